@@ -79,7 +79,9 @@ export function install({ development = true } = {}) {
     else args.push('--omit=dev', ...productWorkspaces.map((path) => `--workspace=./${path}`));
     // On Windows, `npm` is a batch file that only a shell can start.
     const npmCliPath = process.env.npm_execpath;
-    const [command, ...prefixArgs] = npmCliPath?.endsWith('npm-cli.js') ? [process.execPath, npmCliPath] : ['npm'];
+    const [command, ...prefixArgs] = npmCliPath?.endsWith('npm-cli.js')
+      ? [process.execPath, npmCliPath]
+      : ['npm'];
     run(command, [...prefixArgs, ...args], 'npm could not install the packages');
   });
 }
@@ -143,7 +145,9 @@ function run(command, args, failureMessage) {
     );
     process.exit(1);
   }
-  console.error(`${failureMessage}: '${command} ${args.join(' ')}' exited with ${result.status ?? result.signal}.`);
+  console.error(
+    `${failureMessage}: '${command} ${args.join(' ')}' exited with ${result.status ?? result.signal}.`,
+  );
   process.exit(1);
 }
 

@@ -91,7 +91,8 @@ export async function benchAgainst(options: Options): Promise<void> {
       }
     }
     const rows = [...(currentResults[0]?.keys() ?? [])].map((title) => {
-      const valuesByRound = (results: Metrics[]) => results.map((metrics) => metrics.get(title) ?? Number.NaN);
+      const valuesByRound = (results: Metrics[]) =>
+        results.map((metrics) => metrics.get(title) ?? Number.NaN);
       return { title, ours: valuesByRound(currentResults), theirs: valuesByRound(baselineResults) };
     });
     const result = { ...describeMachine(root), against: describeMachine(folder).commit, rows };

@@ -40,7 +40,8 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
   try {
     execFileSync(process.execPath, [join(root, 'dist/kubelab.mjs'), 'envtest', '--directory', tempDirectory]);
     for (let round = 0; round <= rounds; round += 1)
-      for (const { folder, env, roundResults } of configurations) roundResults.push(await measureRound(folder, env));
+      for (const { folder, env, roundResults } of configurations)
+        roundResults.push(await measureRound(folder, env));
   } finally {
     rmSync(tempDirectory, { recursive: true, force: true });
   }

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { sumBytesByRetainer, type HeapSnapshot, computeHeapGrowth } from '../src/memory/heap-census.js';
+import { computeHeapGrowth, type HeapSnapshot, sumBytesByRetainer } from '../src/memory/heap-census.js';
 
 const strings = ['', 'Cache', 'Map', '#entries', 'table'];
 
@@ -32,9 +32,12 @@ function buildSnapshot(tableBytes: number): HeapSnapshot {
 }
 
 t.test('growth is attributed to the field that retains it', async (t) => {
-  t.strictSame(computeHeapGrowth(sumBytesByRetainer(buildSnapshot(1_000)), sumBytesByRetainer(buildSnapshot(101_000))), {
-    beforeBytes: 1_048,
-    afterBytes: 101_048,
-    retainers: [{ name: 'Cache.#entries', growthBytes: 100_000 }],
-  });
+  t.strictSame(
+    computeHeapGrowth(sumBytesByRetainer(buildSnapshot(1_000)), sumBytesByRetainer(buildSnapshot(101_000))),
+    {
+      beforeBytes: 1_048,
+      afterBytes: 101_048,
+      retainers: [{ name: 'Cache.#entries', growthBytes: 100_000 }],
+    },
+  );
 });

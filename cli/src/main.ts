@@ -21,7 +21,7 @@ import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './host/command-host.js';
 import { rememberOwner } from './host/owner.adapter.js';
 import { mountPoint, toContainerPath } from './host/shared-directory.js';
-import { keyboardSignals, onInterrupt, handleOutputFailure, withCleanUp } from './host/signals.adapter.js';
+import { handleOutputFailure, keyboardSignals, onInterrupt, withCleanUp } from './host/signals.adapter.js';
 import { createProgram } from './program.js';
 
 const silentLogOptions = { level: 'silent', destination: { write: () => undefined } } as const;

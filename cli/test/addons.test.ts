@@ -7,7 +7,12 @@ import { pollUntil } from '../src/features/addons/api.js';
 import { readAddonObjects } from '../src/features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../src/features/addons/contract.js';
 import { downloadCrd, gatewayCrdNames, selectCrds } from '../src/features/addons/gateway-api.js';
-import { belongsToAddon, isWorkload, computeAddonState, explainNoImageSupport } from '../src/features/addons/state.js';
+import {
+  belongsToAddon,
+  computeAddonState,
+  explainNoImageSupport,
+  isWorkload,
+} from '../src/features/addons/state.js';
 
 const world = createRealWorld({ host: 'test' });
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -24,7 +29,9 @@ t.test(
         t.equal(spec?.template.metadata?.labels?.['kubelab.dev/addon'], name);
         for (const { image } of containers) t.match(image, /:v?\d+\.\d+\.\d+$/);
         for (const { name, items = [] } of volumes.flatMap(({ configMap }) => configMap ?? [])) {
-          const configMap = addonObjects.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === name);
+          const configMap = addonObjects.find(
+            ({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === name,
+          );
           t.match(configMap, { data: Object.fromEntries(items.map(({ key }) => [key, String])) });
         }
       }

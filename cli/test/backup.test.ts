@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { type PersistentVolume, parseVersion, encodeFormatRecord } from '@kubelab/api';
+import { encodeFormatRecord, type PersistentVolume, parseVersion } from '@kubelab/api';
 import { tarHeader } from '@kubelab/kubelet/backup';
 import { readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { withoutPendingJoins } from '@kubelab/supervisor/service';
@@ -43,7 +43,10 @@ function makeFile(bytes: Buffer): OpenFile {
 }
 
 t.test('a backup is a tar archive whose parts can be read back', async (t) => {
-  const secondVolume = [makeEntry('volumes/b', 'directory'), makeEntry(`volumes/b/${'n'.repeat(200)}`, 'file')];
+  const secondVolume = [
+    makeEntry('volumes/b', 'directory'),
+    makeEntry(`volumes/b/${'n'.repeat(200)}`, 'file'),
+  ];
   const bytes = await buildArchive(makeEntry('volumes/a', 'directory'), ...secondVolume);
   t.equal(execFileSync('tar', ['-xOf', '-', 'snapshot.db'], { input: bytes, encoding: 'utf8' }), 'snapshot');
   const archive = await readArchive(makeFile(bytes));
@@ -162,8 +165,8 @@ t.test('a volume in any state is saved or named', async (t) => {
 });
 
 /**
- * Returns the calls of a restore in which the step `failingStep` throws. `signal at STEP` interrupts that step
- * instead.
+ * Returns the calls of a restore in which the step `failingStep` throws. `signal at STEP` interrupts that
+ * step instead.
  */
 async function recordRestoreCalls(t: Test, failingStep: string, reason?: RegExp): Promise<string> {
   const calls: string[] = [];
@@ -173,10 +176,17 @@ async function recordRestoreCalls(t: Test, failingStep: string, reason?: RegExp)
     if (failingStep === `signal at ${name}`) interruption.abort();
     if (name === failingStep) throw new Error('it fails');
   };
-  const stepsOf = (name: string) => ({ unstage: makeStep(`unstage ${name}`), install: makeStep(`install ${name}`) });
+  const stepsOf = (name: string) => ({
+    unstage: makeStep(`unstage ${name}`),
+    install: makeStep(`install ${name}`),
+  });
   const driver: RestoreDriver = {
     prepare: async () => ['a', 'b'],
-    getMember: (name) => ({ stage: makeStep(`stage ${name}`), fence: makeStep(`fence ${name}`), ...stepsOf(name) }),
+    getMember: (name) => ({
+      stage: makeStep(`stage ${name}`),
+      fence: makeStep(`fence ${name}`),
+      ...stepsOf(name),
+    }),
     getVolumes: () => ({
       stage: () => makeStep('stage v')().then(() => 0),
       provide: makeStep('provide d'),
@@ -262,7 +272,11 @@ function makeBackupKeys(objects: Record<string, object>) {
     put: (key, value) => void values.set(key, value),
     delete: (key) => void values.delete(key),
   };
-  return { keys, values, objectAt: (keyPath: string) => JSON.parse(values.get(`/registry/${keyPath}`) ?? 'null') };
+  return {
+    keys,
+    values,
+    objectAt: (keyPath: string) => JSON.parse(values.get(`/registry/${keyPath}`) ?? 'null'),
+  };
 }
 
 const affinityTo = (name: string) => ({
@@ -272,7 +286,11 @@ const affinityTo = (name: string) => ({
     ],
   },
 });
-const runningStatus = { phase: 'Running', podIP: '10.244.1.5', conditions: [{ type: 'Ready', status: 'True' }] };
+const runningStatus = {
+  phase: 'Running',
+  podIP: '10.244.1.5',
+  conditions: [{ type: 'Ready', status: 'True' }],
+};
 /** The objects in a backup of a two-node Docker Compose cluster. */
 const composeObjects = {
   'core/configmaps/default/kube-root-ca.crt': { data: { 'ca.crt': 'old' } },
@@ -328,11 +346,16 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
   const savedNode = {
     metadata: { labels: { old: 'a', mine: 'b' }, annotations: { 'kubelab.dev/given': 'old' } },
   };
-  const { keys, objectAt } = makeBackupKeys({ 'core/nodes/node-1': savedNode, 'core/nodes/node-2': savedNode });
+  const { keys, objectAt } = makeBackupKeys({
+    'core/nodes/node-1': savedNode,
+    'core/nodes/node-2': savedNode,
+  });
   const own = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
   adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, own }, ''));
   t.strictSame(objectAt('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
-  t.strictSame(objectAt('core/nodes/node-1').spec.taints, [{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]);
+  t.strictSame(objectAt('core/nodes/node-1').spec.taints, [
+    { key: 'gpu', value: 'true', effect: 'NoSchedule' },
+  ]);
   t.strictSame(objectAt('core/nodes/node-2').metadata.labels, savedNode.metadata.labels);
 });
 
@@ -371,7 +394,11 @@ t.test('only a Compose cluster that replaces a lost cluster adopts the version o
   t.equal(minorAfterRestore('1.36-lenient', 'new'), 34);
   t.equal(minorAfterRestore('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
   t.equal(minorAfterRestore('1.36', 'new'), 36, 'an explicitly chosen version is kept');
-  t.equal(minorAfterRestore('1.36-lenient', 'new', false), 36, "a cluster of host processes keeps its version");
+  t.equal(
+    minorAfterRestore('1.36-lenient', 'new', false),
+    36,
+    'a cluster of host processes keeps its version',
+  );
   keys.put('/kubelab/format', encodeFormatRecord(37));
   t.throws(() => minorAfterRestore('1.36-lenient', 'new'), /start it with KUBELAB_KUBERNETES_VERSION=1.37/);
   await writeCluster(world, cluster);

@@ -9,15 +9,20 @@ import { kubectlAddress } from '@kubelab/supervisor/cluster';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { findCertificateDefect } from '../src/features/by-hand/certificate-defect.js';
-import type { ComponentFacts, ClusterFacts } from '../src/features/by-hand/contract.js';
+import type { ClusterFacts, ComponentFacts } from '../src/features/by-hand/contract.js';
 import {
-  emptyCluster,
   buildComponentFlags,
+  emptyCluster,
   possibleInstances,
   requireInstance,
   withInstance,
 } from '../src/features/by-hand/layout.js';
-import { factsOf, findProblems, findStartProblem, findStaticPodProblem } from '../src/features/by-hand/problems.js';
+import {
+  factsOf,
+  findProblems,
+  findStartProblem,
+  findStaticPodProblem,
+} from '../src/features/by-hand/problems.js';
 import { findComponentProcesses } from '../src/features/by-hand/processes.adapter.js';
 import { findTutorialProgress, steps } from '../src/features/by-hand/steps.js';
 
@@ -40,7 +45,8 @@ function makeFacts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>)
   };
 }
 
-const startError = (clusterFacts: ClusterFacts, name: string) => findStartProblem(clusterFacts, factsOf(clusterFacts, name));
+const startError = (clusterFacts: ClusterFacts, name: string) =>
+  findStartProblem(clusterFacts, factsOf(clusterFacts, name));
 
 t.test('the steps are the numbered sections of the guide', async (t) => {
   const guide = readFileSync(new URL('../../../docs/start/by-hand.md', import.meta.url), 'utf8');
@@ -54,11 +60,21 @@ t.test('the next step follows the last finished step; only required steps count 
   t.match(findTutorialProgress(makeFacts({})).nextStep, { number: 2 });
   const objects = { hasDeployment: true, hasNode: true, hasBoundPod: false };
   t.match(
-    findTutorialProgress({ ...makeFacts({ ...etcdAndApiserver, 'controller-manager-0': runningState }), objects }).nextStep?.command,
+    findTutorialProgress({
+      ...makeFacts({ ...etcdAndApiserver, 'controller-manager-0': runningState }),
+      objects,
+    }).nextStep?.command,
     /binding \|/,
   );
-  const clusterFacts = makeFacts({ ...etcdAndApiserver, 'controller-manager-0': runningState, 'node-1': runningState });
-  t.match(findTutorialProgress(clusterFacts).nextStep, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
+  const clusterFacts = makeFacts({
+    ...etcdAndApiserver,
+    'controller-manager-0': runningState,
+    'node-1': runningState,
+  });
+  t.match(findTutorialProgress(clusterFacts).nextStep, {
+    number: 10,
+    command: 'kubelab by-hand start kube-proxy-1',
+  });
   t.strictSame(findProblems(clusterFacts), [
     "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
   ]);
@@ -74,14 +90,19 @@ t.test(
       apiserverProblems({ ...stoppedState, lastError: 'no space' }),
       /^apiserver-0 is not running \(no space\).*start apiserver-0'$/,
     );
-    t.match(apiserverProblems({ ...runningState, status: undefined }), /^apiserver-0 is running but not responding/);
+    t.match(
+      apiserverProblems({ ...runningState, status: undefined }),
+      /^apiserver-0 is running but not responding/,
+    );
     t.match(
       apiserverProblems({ ...runningState, status: { ready: false, role: '' } }),
       /is not ready.*log apiserver-0'$/,
     );
     t.match(apiserverProblems({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
     t.match(
-      findProblems(makeFacts({ ...etcdAndApiserver, 'apiserver-0': { ...stoppedState, isStatic: true } })).join(),
+      findProblems(
+        makeFacts({ ...etcdAndApiserver, 'apiserver-0': { ...stoppedState, isStatic: true } }),
+      ).join(),
       /start node-1'/,
     );
   },
@@ -89,7 +110,10 @@ t.test(
 
 t.test('a learner does not count for the quorum, and a promoted member does', async (t) => {
   t.equal(
-    startError(makeFacts({ ...etcdAndApiserver, 'etcd-raft-1': { ...stoppedState, isLearner: true } }), 'scheduler-0'),
+    startError(
+      makeFacts({ ...etcdAndApiserver, 'etcd-raft-1': { ...stoppedState, isLearner: true } }),
+      'scheduler-0',
+    ),
     undefined,
   );
   const withoutQuorum = makeFacts({ ...etcdAndApiserver, 'etcd-raft-1': stoppedState });
@@ -102,10 +126,16 @@ t.test('a learner does not count for the quorum, and a promoted member does', as
 });
 
 t.test('a start is refused while something that the component needs is missing', async (t) => {
-  t.match(startError(makeFacts({ 'etcd-raft-0': runningState }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
+  t.match(
+    startError(makeFacts({ 'etcd-raft-0': runningState }), 'node-1'),
+    /needs an apiserver.*start apiserver-0'/,
+  );
   t.match(startError(makeFacts(etcdAndApiserver), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
   const stoppedStaticPod = { ...stoppedState, isStatic: true };
-  t.equal(startError(makeFacts({ 'etcd-raft-0': stoppedStaticPod, 'apiserver-0': stoppedStaticPod }), 'node-1'), undefined);
+  t.equal(
+    startError(makeFacts({ 'etcd-raft-0': stoppedStaticPod, 'apiserver-0': stoppedStaticPod }), 'node-1'),
+    undefined,
+  );
 });
 
 t.test('static pods need a kubelet, and can restart etcd when it is down', async (t) => {
@@ -125,13 +155,25 @@ t.test('static pods need a kubelet, and can restart etcd when it is down', async
 t.test(
   'kubectl uses an apiserver until there is an endpoint; a container can publish the page',
   async (t) => {
-    const apiserverOnlyCluster = withInstance(clusterWithoutComponents, requireInstance(clusterWithoutComponents, 'apiserver-0'));
+    const apiserverOnlyCluster = withInstance(
+      clusterWithoutComponents,
+      requireInstance(clusterWithoutComponents, 'apiserver-0'),
+    );
     t.equal(kubectlAddress(apiserverOnlyCluster).port, 10_444);
-    t.equal(kubectlAddress(withInstance(apiserverOnlyCluster, requireInstance(clusterWithoutComponents, 'endpoint-0'))).port, 10_443);
-    const flags = buildComponentFlags(apiserverOnlyCluster, requireInstance(clusterWithoutComponents, 'dashboard-0'), {
-      root: '/checkout',
-      dashboardHost: '0.0.0.0',
-    });
+    t.equal(
+      kubectlAddress(
+        withInstance(apiserverOnlyCluster, requireInstance(clusterWithoutComponents, 'endpoint-0')),
+      ).port,
+      10_443,
+    );
+    const flags = buildComponentFlags(
+      apiserverOnlyCluster,
+      requireInstance(clusterWithoutComponents, 'dashboard-0'),
+      {
+        root: '/checkout',
+        dashboardHost: '0.0.0.0',
+      },
+    );
     t.match(Object.fromEntries(flags), { 'plain-listen': '0.0.0.0:10499', listen: '127.0.0.1:10500' });
   },
 );
@@ -143,14 +185,26 @@ t.test('each defect of a certificate is named', async (t) => {
     await ensurePki(world, folder, [certRequest, { ...certRequest, name: 'b', hosts: ['b'] }]);
     return new Map(readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]));
   };
-  const [validFiles, foreignFiles] = [await createPkiFiles(`${directory}/own`), await createPkiFiles(`${directory}/foreign`)];
+  const [validFiles, foreignFiles] = [
+    await createPkiFiles(`${directory}/own`),
+    await createPkiFiles(`${directory}/foreign`),
+  ];
   const nowMs = world.clock.nowMs();
   const defectWith = (file: string, text = '') =>
     findCertificateDefect(new Map([...validFiles, [file, text]]), certRequest, nowMs);
   t.equal(findCertificateDefect(validFiles, certRequest, nowMs), undefined);
-  t.match(findCertificateDefect(validFiles, { ...certRequest, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
-  t.match(findCertificateDefect(validFiles, { ...certRequest, commonName: 'bob' }, nowMs), /ann instead of bob/);
-  t.match(findCertificateDefect(validFiles, { ...certRequest, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
+  t.match(
+    findCertificateDefect(validFiles, { ...certRequest, sharedKeys: ['c.key'] }, nowMs),
+    /c.key is missing/,
+  );
+  t.match(
+    findCertificateDefect(validFiles, { ...certRequest, commonName: 'bob' }, nowMs),
+    /ann instead of bob/,
+  );
+  t.match(
+    findCertificateDefect(validFiles, { ...certRequest, organizations: ['nodes'] }, nowMs),
+    /lacks the group nodes/,
+  );
   t.match(findCertificateDefect(validFiles, certRequest, nowMs + 400 * 86_400_000), /expired at/);
   t.match(defectWith('a.crt', 'text'), /is not a certificate/);
   t.match(defectWith('a.crt', foreignFiles.get('a.crt')), /not signed by the cluster's CA/);

@@ -120,6 +120,9 @@ t.test('an inapplicable flag is an error, but only a warning in older fault synt
   t.strictSame(findIgnoredFlags(['link', 'leader', '*'], { block: true, drop: ['AppendEntries'] }), []);
   t.strictSame(findIgnoredFlags(['power-off', 'node-1'], { wholeNode: true }), []);
   t.throws(() => findIgnoredFlags(['power-off', 'node-1'], { oneWay: true }), /--one-way does not apply/);
-  t.throws(() => findIgnoredFlags(['isolate', 'pod/db-0'], { wholeNode: true }), /--whole-node does not apply/);
+  t.throws(
+    () => findIgnoredFlags(['isolate', 'pod/db-0'], { wholeNode: true }),
+    /--whole-node does not apply/,
+  );
   t.throws(() => findIgnoredFlags(['pod-partition', 'a', 'b'], { from: 'api' }), /--from does not apply/);
 });

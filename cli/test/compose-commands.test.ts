@@ -113,7 +113,10 @@ t.test('env prints values for the machine, also in a container', async (t) => {
       { ...cluster, published: { prefix: '', ports: {}, address: '', folder: dataDirectory } },
       'kubeconfig',
     );
-  t.equal(kubeconfigPathFor('/home/ada/my lab', './.kubelab'), "'/home/ada/my lab/.kubelab/compose/kubeconfig'");
+  t.equal(
+    kubeconfigPathFor('/home/ada/my lab', './.kubelab'),
+    "'/home/ada/my lab/.kubelab/compose/kubeconfig'",
+  );
   t.equal(kubeconfigPathFor('C:\\lab', '.\\data'), 'C:/lab/data/compose/kubeconfig');
   t.equal(kubeconfigPathFor('/lab', '/srv/$data'), "'/srv/$data/compose/kubeconfig'");
 });
@@ -121,7 +124,10 @@ t.test('env prints values for the machine, also in a container', async (t) => {
 t.test('`kubelab env prometheus` prints host ports and paths, even in a container', async (t) => {
   const scrapeConfigOf = async (dataDirectory: string) =>
     parse(await runKubelab(dataDirectory, 'env', 'prometheus')).scrape_configs[0];
-  const [hostConfig, containerConfig] = [await scrapeConfigOf(`${hostDirectory}/compose`), await scrapeConfigOf(containerDirectory)];
+  const [hostConfig, containerConfig] = [
+    await scrapeConfigOf(`${hostDirectory}/compose`),
+    await scrapeConfigOf(containerDirectory),
+  ];
   t.strictSame(
     hostConfig.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets,
     ['127.0.0.1:27000'],
@@ -143,16 +149,26 @@ t.test('commands prefer a running cluster (processes first), then the one starte
     return server;
   };
   // The supervisors listen on free ports, which are then written to each cluster's cluster.json.
-  const [processSupervisor, composeSupervisor] = [await startSupervisor(hostDirectory), await startSupervisor(`${hostDirectory}/compose`)];
+  const [processSupervisor, composeSupervisor] = [
+    await startSupervisor(hostDirectory),
+    await startSupervisor(`${hostDirectory}/compose`),
+  ];
   const port = processSupervisor.address.port - ports(0).supervisor.port;
   const published = { prefix: '', ports: { 6495: composeSupervisor.address.port }, address: '127.0.0.1' };
-  await writeCluster(world, { ...(await loadCluster(`${hostDirectory}/compose`)).cluster, published, startedAtMs: 2 });
+  await writeCluster(world, {
+    ...(await loadCluster(`${hostDirectory}/compose`)).cluster,
+    published,
+    startedAtMs: 2,
+  });
   const chosen = async (startedAtMs: number) => {
     await writeCluster(world, { ...processCluster, port, startedAtMs });
     return (await selectCluster(world, hostDirectory))?.cluster.containers === true ? 'compose' : 'processes';
   };
   t.equal(await chosen(1), 'processes', 'both run');
-  t.match(await runKubelab(hostDirectory, 'clusters'), /running +https:\/\/127.0.0.1:26443 +2 +\S+out\/compose\n/);
+  t.match(
+    await runKubelab(hostDirectory, 'clusters'),
+    /running +https:\/\/127.0.0.1:26443 +2 +\S+out\/compose\n/,
+  );
   await processSupervisor.close(0);
   t.equal(await chosen(3), 'compose', 'only the containers run');
   await t.rejects(runKubelab(hostDirectory, 'down', '--wipe'), /'docker compose down --volumes'/);
@@ -177,7 +193,11 @@ t.test('if no container runs, the error says how to start the containers', async
   await writeCluster(world, { ...cluster, published, startedAtMs: 4 });
   await Promise.all(
     ['status', 'dashboard'].map((command) =>
-      t.rejects(runKubelab(hostDirectory, command), /are not running; start them with 'docker compose up -d'/, command),
+      t.rejects(
+        runKubelab(hostDirectory, command),
+        /are not running; start them with 'docker compose up -d'/,
+        command,
+      ),
     ),
   );
 });

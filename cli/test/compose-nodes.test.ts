@@ -32,7 +32,9 @@ const parseServices = (text: string): Record<string, Service> =>
 const services = parseServices(composeFile({ nodes: 3 }));
 
 t.test('only nodes that run containers get more privileges than Docker grants by default', async (t) => {
-  const { process: processNodeSettings } = parseServices(readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'));
+  const { process: processNodeSettings } = parseServices(
+    readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'),
+  );
   t.strictSame(Object.keys(processNodeSettings ?? {}), ['security_opt']);
   for (const [name, service] of Object.entries(services)) {
     const isNode = name.startsWith('node-');
@@ -70,10 +72,14 @@ t.test('a kubelet that exits is started again, with growing delays, until SIGTER
   const fakeKubeletScript = `echo run >>runs; [ "$(wc -l <runs)" -gt 2 ] || exit 3
 trap 'echo stopped >&2; exit' TERM; echo "runs with $1" >&2; while :; do sleep 0.05; done`;
   const folder = t.testdir();
-  const script = spawn(join(root, 'deploy/compose/kubelet.sh'), ['unused', 'sh', '-c', fakeKubeletScript, 'kubelet'], {
-    cwd: folder,
-    env: { PATH: process.env.PATH, KUBELAB_RUNTIME: 'process', KUBELAB_HEALTH_DIRECTORY: folder },
-  });
+  const script = spawn(
+    join(root, 'deploy/compose/kubelet.sh'),
+    ['unused', 'sh', '-c', fakeKubeletScript, 'kubelet'],
+    {
+      cwd: folder,
+      env: { PATH: process.env.PATH, KUBELAB_RUNTIME: 'process', KUBELAB_HEALTH_DIRECTORY: folder },
+    },
+  );
   const scriptExit = once(script, 'close');
   const lines: string[] = [];
   for await (const line of createInterface(script.stderr)) {

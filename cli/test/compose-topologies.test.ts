@@ -7,8 +7,8 @@ import {
   chooseInstances,
   createContainerDriver,
   prepareContainerPki,
-  topologyOfFile,
   serializeTopology,
+  topologyOfFile,
   WatchedContainers,
 } from '@kubelab/supervisor/containers';
 import { type Change, NoSupervisor } from '@kubelab/supervisor/control';
@@ -20,7 +20,7 @@ import t, { type Test } from 'tap';
 import { parse } from 'yaml';
 import { buildComponentServices } from '../src/features/compose/compose-components.js';
 import { envTextToAppend } from '../src/features/compose/compose-env.js';
-import { parseTopologyServices, generateTopologyFile } from '../src/features/compose/topology-file.js';
+import { generateTopologyFile, parseTopologyServices } from '../src/features/compose/topology-file.js';
 import { createDockerSteps } from '../src/features/reconfigure/docker-steps.js';
 
 /*
@@ -57,7 +57,9 @@ t.test('no change alters a service that stays, so Compose recreates none', async
   const servicesOf = (cluster: ClusterOptions) =>
     new Map(buildComponentServices(topologyOfFile(cluster)).map(({ name, fields }) => [name, fields]));
   const changes = [
-    ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) => addChange(kind)),
+    ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) =>
+      addChange(kind),
+    ),
     ...['node-1', 'etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-2'].map(removeChange),
   ];
   let cluster = defaultCluster;
@@ -67,7 +69,8 @@ t.test('no change alters a service that stays, so Compose recreates none', async
     const changedServices = stages
       .flatMap((stage) => [...servicesOf(stage)])
       .filter(
-        ([name, fields]) => previousServices.has(name) && JSON.stringify(previousServices.get(name)) !== JSON.stringify(fields),
+        ([name, fields]) =>
+          previousServices.has(name) && JSON.stringify(previousServices.get(name)) !== JSON.stringify(fields),
       );
     t.strictSame(changedServices, [], JSON.stringify(change));
     cluster = applyChanges(cluster, change);
@@ -75,8 +78,16 @@ t.test('no change alters a service that stays, so Compose recreates none', async
 });
 
 t.test('the topology file adds services, and keeps removed ones for Docker to delete', async (t) => {
-  const grownCluster = applyChanges(defaultCluster, addChange('kubelet', { cpu: '1' }), addChange('etcd-raft'));
-  const grownFileText = generateTopologyFile(baseTopology, grownCluster, parseTopologyServices(baseTopology, ''));
+  const grownCluster = applyChanges(
+    defaultCluster,
+    addChange('kubelet', { cpu: '1' }),
+    addChange('etcd-raft'),
+  );
+  const grownFileText = generateTopologyFile(
+    baseTopology,
+    grownCluster,
+    parseTopologyServices(baseTopology, ''),
+  );
   const { services, volumes } = parseCompose(grownFileText);
   t.strictSame(Object.keys(services), [
     'set-up',
@@ -90,8 +101,15 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.ok(services.supervisor.volumes.includes('pki-node-3:/identities/node-3'));
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
-  const shrunkCluster = applyChanges(grownCluster, removeChange('node-1'), removeChange('etcd-raft-3'), addChange('kubelet', { cpu: '2' }));
-  const shrunkServices = parseCompose(generateTopologyFile(baseTopology, shrunkCluster, parseTopologyServices(baseTopology, grownFileText))).services;
+  const shrunkCluster = applyChanges(
+    grownCluster,
+    removeChange('node-1'),
+    removeChange('etcd-raft-3'),
+    addChange('kubelet', { cpu: '2' }),
+  );
+  const shrunkServices = parseCompose(
+    generateTopologyFile(baseTopology, shrunkCluster, parseTopologyServices(baseTopology, grownFileText)),
+  ).services;
   t.match(shrunkServices['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.strictSame(shrunkServices.supervisor, services.supervisor, 'the supervisor service is unchanged');
   t.ok(shrunkServices['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
@@ -99,9 +117,14 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
 
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
-  const cluster = applyChanges(defaultCluster, removeChange('scheduler-1'), addChange('scheduler', { program }));
-  const { command, volumes } = parseCompose(generateTopologyFile(baseTopology, cluster, parseTopologyServices(baseTopology, '')))
-    .services['scheduler-1'];
+  const cluster = applyChanges(
+    defaultCluster,
+    removeChange('scheduler-1'),
+    addChange('scheduler', { program }),
+  );
+  const { command, volumes } = parseCompose(
+    generateTopologyFile(baseTopology, cluster, parseTopologyServices(baseTopology, '')),
+  ).services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
   t.ok(command.includes('--program=/program/kube-scheduler'));
   t.strictSame(
@@ -184,7 +207,9 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   await driver.apply(applyChanges(smallCluster, addChange('etcd-raft'), removeChange('etcd-raft-0')));
   t.strictSame(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
   t.notOk(existsSync(`${keysFolder}/erase`));
-  t.strictSame((await chooseInstances({ world, env: {} }, folder, baseTopology)).numbers, { 'etcd-raft': [1] });
+  t.strictSame((await chooseInstances({ world, env: {} }, folder, baseTopology)).numbers, {
+    'etcd-raft': [1],
+  });
 });
 
 t.test('new volumes start with the last topology; a file cannot change existing members', async (t) => {
@@ -253,7 +278,8 @@ async function mockCliContainer(t: Test, variables: object = {}) {
     cluster,
     places: paths,
     terminal,
-    openDockerSteps: () => createDockerSteps({ world: { ...world, network, clock }, terminal, env }, knownCluster, paths),
+    openDockerSteps: () =>
+      createDockerSteps({ world: { ...world, network, clock }, terminal, env }, knownCluster, paths),
     readCheckoutFile: (path: string) => readFileSync(`${paths.checkout}/${path}`, 'utf8'),
   };
 }

@@ -41,7 +41,11 @@ t.test("components that call the outside keep Node.js' certificate authorities",
 });
 
 t.test('other programs get their arguments unchanged', async (t) => {
-  t.strictSame(runStartScript(['dist/kubelab.mjs', 'status']), ['dist/kubelab.mjs', 'status', ...allocatorVariables]);
+  t.strictSame(runStartScript(['dist/kubelab.mjs', 'status']), [
+    'dist/kubelab.mjs',
+    'status',
+    ...allocatorVariables,
+  ]);
 });
 
 t.test('the settings of a kind replace the general ones', async (t) => {

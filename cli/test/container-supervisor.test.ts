@@ -43,7 +43,10 @@ const connect = (options: ConnectOptions) =>
   hasNetwork
     ? realWorld.network.connect(options)
     : Promise.reject(new NetworkError('unreachable', 'no such host'));
-const world = { ...realWorld, network: { listen: realWorld.network.listen.bind(realWorld.network), connect } };
+const world = {
+  ...realWorld,
+  network: { listen: realWorld.network.listen.bind(realWorld.network), connect },
+};
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
 
 /**
@@ -141,7 +144,9 @@ t.test('the supervisor records its start, which resolves the incident for its ex
 
 t.test('the supervisor waits until all components are ready, and names the missing ones', async (t) => {
   const [reportSlowStart, notReadyStatus] = [createSlowStartReporter(), await client.status()];
-  t.strictSame(reportSlowStart(notReadyStatus), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
+  t.strictSame(reportSlowStart(notReadyStatus), [
+    'kubelab is still starting; waiting for node-1, kube-proxy-1',
+  ]);
   t.strictSame(reportSlowStart(notReadyStatus, 'overloaded'), [
     'kubelab is starting slowly: overloaded. Waiting for node-1, kube-proxy-1',
   ]);
@@ -150,7 +155,10 @@ t.test('the supervisor waits until all components are ready, and names the missi
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);
   t.equal(lines.at(-1), 'Check the logs first: docker compose logs node-1');
   t.match(containerFindings({ runtime: 'namespace' }, await client.status()), [{ ok: false }, { ok: false }]);
-  await Promise.all([supervisor.waitUntilReady(), ...[...fakeContainers.values()].map((managedProcess) => managedProcess.start())]);
+  await Promise.all([
+    supervisor.waitUntilReady(),
+    ...[...fakeContainers.values()].map((managedProcess) => managedProcess.start()),
+  ]);
   const status = await client.status();
   t.match(status, { ready: true, components: [{ state: 'running', role: 'standing', restarts: 0 }] });
   t.match(containerFindings({ runtime: 'namespace' }, status), [{ ok: true }, { ok: true }]);

@@ -91,7 +91,13 @@ t.test(
       `--nodes-folder=${tempDirectory}/nodes`,
     ];
     const runtimeAfterSetUp = async (runtimeFlag: string) => {
-      await runKubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...flags, `--runtime=${runtimeFlag}`);
+      await runKubelab(
+        '--data',
+        `${tempDirectory}/state`,
+        'set-up-containers',
+        ...flags,
+        `--runtime=${runtimeFlag}`,
+      );
       return readFileSync(`${tempDirectory}/nodes/runtime`, 'utf8').trim();
     };
     t.equal(await runtimeAfterSetUp(''), 'namespace');

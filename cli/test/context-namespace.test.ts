@@ -13,7 +13,10 @@ const kubeconfigFor = (server: string, namespace?: string) => ({
 
 t.test("the namespace of kubectl's context is used only if that context is for this cluster", async (t) => {
   t.equal(
-    selectNamespace([undefined, kubeconfigFor('here', 'shop'), kubeconfigFor('there', 'prod')], kubeconfigFor('here')),
+    selectNamespace(
+      [undefined, kubeconfigFor('here', 'shop'), kubeconfigFor('there', 'prod')],
+      kubeconfigFor('here'),
+    ),
     'shop',
   );
   t.equal(selectNamespace([kubeconfigFor('there', 'prod')], kubeconfigFor('here')), 'default');

@@ -20,7 +20,11 @@ t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', asyn
   t.strictSame(resolveTargets('scheduler-0', components), ['scheduler-0']);
   t.strictSame(resolveTargets('active etcd-raft', components), []);
   const staleLeader = { name: 'etcd-raft-2', kind: 'etcd-raft', role: 'leader' } as const;
-  t.equal(resolveTargets('leader', [...components, staleLeader]).length, 1, 'a stale leader is not counted too');
+  t.equal(
+    resolveTargets('leader', [...components, staleLeader]).length,
+    1,
+    'a stale leader is not counted too',
+  );
 });
 
 t.test('control commands report when they have no effect, or else print how to undo them', async (t) => {
@@ -82,7 +86,10 @@ t.test('writes during a kill are counted; a write without a response is retried'
     describeWrites(writes),
     /^\d+ writes during the recovery: none failed, none was lost, the slowest took .* \(1 got no response/,
   );
-  t.match(describeWrites({ ...writes, failedCount: 2, hasLostWrite: true }), /: 2 failed, an acknowledged write is LOST/);
+  t.match(
+    describeWrites({ ...writes, failedCount: 2, hasLostWrite: true }),
+    /: 2 failed, an acknowledged write is LOST/,
+  );
 });
 
 t.test('a kill can be reported while etcd has no quorum', async (t) => {

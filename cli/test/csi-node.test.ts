@@ -20,7 +20,7 @@ import { SimulatedCluster, simulateApiserver } from '@kubelab/apiserver/testing'
 import { Client, EventRecorder } from '@kubelab/client';
 import { VolumeManager } from '@kubelab/kubelet/volume-manager';
 import { type NodePlugin, nodeCalls, nodeCapability } from '@kubelab/wire/csi';
-import { createGrpcClient, createDispatcher, GrpcError } from '@kubelab/wire/grpc';
+import { createDispatcher, createGrpcClient, GrpcError } from '@kubelab/wire/grpc';
 import t from 'tap';
 
 /*
@@ -148,7 +148,12 @@ class TestNode extends SimulatedCluster {
       volume: await this.get<PersistentVolume>(volumeKind, 'v'),
     });
     const requestToken = async () => `head.${Buffer.from('{"exp":60}').toString('base64url')}.signature`;
-    const request = { pod, volume, requestToken, ...(volume.csi === undefined ? { binding: await readBoundVolume() } : {}) };
+    const request = {
+      pod,
+      volume,
+      requestToken,
+      ...(volume.csi === undefined ? { binding: await readBoundVolume() } : {}),
+    };
     return this.runUntilDone(() => this.manager.setUp(request));
   }
 
@@ -256,7 +261,10 @@ t.test(
       volumeCapability: { mount: { mountFlags: ['sync'] } },
     };
     t.match(node.calls.splice(0), [
-      { name: 'stage', request: { ...commonRequest, secrets: { key: 'word' }, stagingTargetPath: /globalmount$/ } },
+      {
+        name: 'stage',
+        request: { ...commonRequest, secrets: { key: 'word' }, stagingTargetPath: /globalmount$/ },
+      },
       {
         name: 'publish',
         request: {
@@ -292,7 +300,10 @@ t.test(
     await node.restartKubelet();
     node.takeCallNames();
     await node.runUntilDone(() => node.manager.tearDown('default/b'));
-    t.strictSame([node.takeCallNames(), await node.volumesInUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
+    t.strictSame(
+      [node.takeCallNames(), await node.volumesInUse(), node.errors],
+      [['unpublish', 'unstage'], undefined, []],
+    );
   },
 );
 
@@ -302,7 +313,9 @@ t.test('an inline volume needs a driver that supports ephemeral volumes, but no 
     tokenRequests: [{ audience: 'vault' }],
     requiresRepublish: true,
   });
-  const pod = await node.createPod('a', { csi: { driver: volumeId.driver, nodePublishSecretRef: { name: 's' } } });
+  const pod = await node.createPod('a', {
+    csi: { driver: volumeId.driver, nodePublishSecretRef: { name: 's' } },
+  });
   node.takeCallNames();
   const path = await node.setUpVolume(pod);
   const volumeContext = {

@@ -51,7 +51,8 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   const node = await requestJson('POST /api/v1/nodes', objectNamed('bare'));
   t.has(node.status, { nodeInfo: { bootID: '' }, daemonEndpoints: { kubeletEndpoint: { Port: 0 } } });
   await callApi(`POST ${corePath}/serviceaccounts`, objectNamed('operator'));
-  const { token } = (await requestJson(`POST ${corePath}/serviceaccounts/operator/token`, { spec: {} })).status;
+  const { token } = (await requestJson(`POST ${corePath}/serviceaccounts/operator/token`, { spec: {} }))
+    .status;
   t.match(await callApi(`GET ${corePath}/pods`, undefined, token), { code: 403, text: 'default:operator' });
   t.equal((await callApi(`GET ${corePath}/pods`, undefined, 'wrong')).code, 401);
   const kubectl = spawnSync(
@@ -105,11 +106,21 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     spec: { type: 'NodePort', ports: [{ port: 80 }] },
   });
   t.match(service.spec, { clusterIP: /^10\.0\.0\./, ports: [{ nodePort: 20_000 }] });
-  t.equal((await callApi(`POST ${corePath}/configmaps`, objectNamed('owned', { ownerReferences }), 'secret')).code, 201);
-  t.match(await callApi(`PATCH ${corePath}/configmaps/owned`, objectNamed('owned', { ownerReferences: null }), 'secret'), {
-    code: 403,
-    text: "cannot set an ownerRef on a resource you can't delete",
-  });
+  t.equal(
+    (await callApi(`POST ${corePath}/configmaps`, objectNamed('owned', { ownerReferences }), 'secret')).code,
+    201,
+  );
+  t.match(
+    await callApi(
+      `PATCH ${corePath}/configmaps/owned`,
+      objectNamed('owned', { ownerReferences: null }),
+      'secret',
+    ),
+    {
+      code: 403,
+      text: "cannot set an ownerRef on a resource you can't delete",
+    },
+  );
   const blockingDependent = objectNamed('blocking', {
     ownerReferences: [{ ...ownerReferences[0], blockOwnerDeletion: true }],
   });
@@ -134,10 +145,16 @@ t.test('environment variables add controllers and nodes', async (t) => {
   const waitUntilGone = (path: string) =>
     waitUntil(`${path} is gone`, async () => (await callApi(`GET ${path}`)).code === 404);
   await startEtcd();
-  const firstApiserver = await startApiserver(['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'], {
-    KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
-  });
-  t.equal((await callApi(`POST ${corePath}/configmaps`, objectNamed('orphan', { ownerReferences }), '')).code, 201);
+  const firstApiserver = await startApiserver(
+    ['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'],
+    {
+      KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
+    },
+  );
+  t.equal(
+    (await callApi(`POST ${corePath}/configmaps`, objectNamed('orphan', { ownerReferences }), '')).code,
+    201,
+  );
   await waitUntilGone(`${corePath}/configmaps/orphan`);
   await callApi('POST /api/v1/namespaces', objectNamed('shop'));
   t.equal((await callApi('DELETE /api/v1/namespaces/shop')).code, 200);
@@ -164,9 +181,9 @@ t.test('the etcd replacement exits when the test suite that started it is killed
   const url = `http://127.0.0.1:${await findFreePort()}`;
   const etcdCommand = [join(assetsFolder, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
   const suite = spawn('/bin/sh', ['-c', '"$@" & wait', 'sh', ...etcdCommand], { stdio: 'ignore' });
-  await waitUntil("etcd is healthy", () => isHealthy(`${url}/health`));
+  await waitUntil('etcd is healthy', () => isHealthy(`${url}/health`));
   suite.kill('SIGKILL');
-  await waitUntil("etcd has exited", async () => !(await isHealthy(`${url}/health`)));
+  await waitUntil('etcd has exited', async () => !(await isHealthy(`${url}/health`)));
 });
 
 t.test('the command prefers an installed kubectl, and overwrites no other program', async (t) => {
@@ -178,7 +195,10 @@ t.test('the command prefers an installed kubectl, and overwrites no other progra
   t.equal(spawnSync(join(folder, 'kubectl'), ['a b'], { encoding: 'utf8' }).stdout, 'installed a b\n');
   t.match(runEnvtest({}, '--directory', bin), { status: 1, stderr: 'kubectl was not written by kubelab' });
   t.equal(readFileSync(join(bin, 'kubectl'), 'utf8'), fakeKubectl);
-  t.match(runEnvtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), { status: 2, stderr: /'gc'.*garbage-collector/ });
+  t.match(runEnvtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), {
+    status: 2,
+    stderr: /'gc'.*garbage-collector/,
+  });
 });
 
 t.test('flags are parsed in the same way as by the upstream kube-apiserver', async (t) => {
@@ -197,11 +217,16 @@ t.test('flags are parsed in the same way as by the upstream kube-apiserver', asy
   t.throws(() => parseFlags('--cert-dir'), /needs a value/);
   const enabledPlugins = (line: string) =>
     [...readPlugins(parseFlags(line), warn)].flatMap(([name, isOn]) => (isOn ? [name] : []));
-  t.strictSame(enabledPlugins('--admission-control=Priority,AlwaysPullImages --allow-privileged'), ['Priority']);
+  t.strictSame(enabledPlugins('--admission-control=Priority,AlwaysPullImages --allow-privileged'), [
+    'Priority',
+  ]);
   t.notOk(enabledPlugins('').includes('NodeRestriction'));
   t.throws(() => enabledPlugins('--allow-privileged=yes'), /true or false/);
   t.throws(() => enabledPlugins('--disable-admission-plugins=RoleEscalation'), /no admission plugin/);
-  t.throws(() => enabledPlugins('--enable-admission-plugins=Priority --disable-admission-plugins=Priority'), /both/);
+  t.throws(
+    () => enabledPlugins('--enable-admission-plugins=Priority --disable-admission-plugins=Priority'),
+    /both/,
+  );
   t.strictSame(warnings, [
     '--constructor has no effect in kubelab',
     'the admission plugin AlwaysPullImages has no effect in kubelab',

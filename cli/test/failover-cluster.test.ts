@@ -4,7 +4,7 @@
 import { createRealWorld } from '@kubelab/world';
 import { listOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { excludeClientNode, clientNode } from '../src/features/failover/cluster/client-node.js';
+import { clientNode, excludeClientNode } from '../src/features/failover/cluster/client-node.js';
 import { buildStrictConfig, withOverrides } from '../src/features/failover/cluster/config.js';
 import { describeDifferences, requireStrict } from '../src/features/failover/cluster/fidelity.js';
 import { checkMachineRequirements } from '../src/features/failover/cluster/requirements.js';
@@ -36,16 +36,23 @@ const makeWorkload = (replicas: number, spec: object = {}, { kind = 'Deployment'
   },
 });
 const requiredRules = (rules: object) => ({ requiredDuringSchedulingIgnoredDuringExecution: rules });
-const affinityTerm = (topologyKey: string, app = 'web') => ({ topologyKey, labelSelector: { matchLabels: { app } } });
+const affinityTerm = (topologyKey: string, app = 'web') => ({
+  topologyKey,
+  labelSelector: { matchLabels: { app } },
+});
 const antiAffinity = (key: string, app?: string) => ({
   affinity: { podAntiAffinity: requiredRules([affinityTerm(key, app)]) },
 });
 const spreadConstraint = (key: string, overrides: object = {}) => ({
-  topologySpreadConstraints: [{ ...affinityTerm(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...overrides }],
+  topologySpreadConstraints: [
+    { ...affinityTerm(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...overrides },
+  ],
 });
 const withNodeAffinity = (key: string, operator: string, nodeLabelValues: readonly string[] = []) => ({
   affinity: {
-    nodeAffinity: requiredRules({ nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: nodeLabelValues }] }] }),
+    nodeAffinity: requiredRules({
+      nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: nodeLabelValues }] }],
+    }),
   },
 });
 /** Returns the planned nodes, without the last node, which is reserved for the test client. */
@@ -78,10 +85,10 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
   for (const [name, count, ...manifests] of cases)
     t.equal((await planWorkers(...manifests)).length, count, name);
   for (const nodes of [1, [{}, clientNode]])
-    t.strictSame(buildStrictConfig(await readTest([makeWorkload(3)], { cluster: { nodes } }), machine).nodes, [
-      {},
-      clientNode,
-    ]);
+    t.strictSame(
+      buildStrictConfig(await readTest([makeWorkload(3)], { cluster: { nodes } }), machine).nodes,
+      [{}, clientNode],
+    );
 });
 
 t.test('nodes get the labels and the capacity that the workloads need', async (t) => {
@@ -90,16 +97,36 @@ t.test('nodes get the labels and the capacity that the workloads need', async (t
     (await planWorkers(...manifests)).map((node) => valueAt(node, 'labels', key) ?? '-').join('');
   const workloadInPool = (pool: string) => makeWorkload(1, { nodeSelector: { pool } }, { name: pool });
   t.equal(await nodeLabelValues(zoneKey, makeWorkload(3, antiAffinity(zoneKey))), 'abcd');
-  t.equal(await nodeLabelValues(zoneKey, makeWorkload(2, { affinity: { podAffinity: requiredRules([affinityTerm(zoneKey)]) } })), 'aaa');
   t.equal(
-    await nodeLabelValues(zoneKey, makeWorkload(2, { ...spreadConstraint(zoneKey), ...withNodeAffinity(zoneKey, 'In', ['x', 'y']) })),
+    await nodeLabelValues(
+      zoneKey,
+      makeWorkload(2, { affinity: { podAffinity: requiredRules([affinityTerm(zoneKey)]) } }),
+    ),
+    'aaa',
+  );
+  t.equal(
+    await nodeLabelValues(
+      zoneKey,
+      makeWorkload(2, { ...spreadConstraint(zoneKey), ...withNodeAffinity(zoneKey, 'In', ['x', 'y']) }),
+    ),
     'xyxy',
   );
   t.equal(await nodeLabelValues('pool', workloadInPool('a'), workloadInPool('b'), makeWorkload(2)), 'aabb');
-  t.equal(await nodeLabelValues('pool', makeWorkload(1, withNodeAffinity('pool', 'DoesNotExist')), workloadInPool('a')), '--aa');
+  t.equal(
+    await nodeLabelValues(
+      'pool',
+      makeWorkload(1, withNodeAffinity('pool', 'DoesNotExist')),
+      workloadInPool('a'),
+    ),
+    '--aa',
+  );
   t.equal(await nodeLabelValues('cores', makeWorkload(1, withNodeAffinity('cores', 'Gt', ['4']))), '55');
   const containers = [{ name: 'web', resources: { requests: { cpu: 4 }, limits: { memory: '8Gi' } } }];
-  t.strictSame((await planWorkers(makeWorkload(1, { containers })))[0], { labels: {}, cpu: '8', memory: '16Gi' });
+  t.strictSame((await planWorkers(makeWorkload(1, { containers })))[0], {
+    labels: {},
+    cpu: '8',
+    memory: '16Gi',
+  });
 });
 
 t.test("pods that tolerate every taint avoid the client's node", async (t) => {
@@ -137,10 +164,16 @@ t.test('a substitute StorageClass is planned for each class name that the manife
     'kubelab-test-default=disk,gp3=disk,standard=disk',
   );
   t.equal(
-    await classSummary([makeStorageClass('a', 'ebs.csi.aws.com'), makeStorageClass('b', 'rancher.io/local-path')]),
+    await classSummary([
+      makeStorageClass('a', 'ebs.csi.aws.com'),
+      makeStorageClass('b', 'rancher.io/local-path'),
+    ]),
     'a=disk,b=local',
   );
-  t.equal(await classSummary([makePvc(''), makePvc('mine'), makeStorageClass('a', 'kubernetes.io/no-provisioner')]), '');
+  t.equal(
+    await classSummary([makePvc(''), makePvc('mine'), makeStorageClass('a', 'kubernetes.io/no-provisioner')]),
+    '',
+  );
   t.equal(await classSummary([makePvc('manual'), { ...makePvc('manual'), kind: 'PersistentVolume' }]), '');
   const database = {
     apiVersion: 'example.com/v1',
@@ -150,10 +183,14 @@ t.test('a substitute StorageClass is planned for each class name that the manife
   };
   t.equal(await classSummary([database]), 'ssd=disk,kubelab-test-default=disk');
   t.equal(
-    await classSummary([makePvc(), makePvc('gp3')], { storage: { default: 'local', classes: { gp3: 'local' } } }),
+    await classSummary([makePvc(), makePvc('gp3')], {
+      storage: { default: 'local', classes: { gp3: 'local' } },
+    }),
     'gp3=local,kubelab-test-default=local',
   );
-  t.strictSame((await planStorageFor([makePvc('efs', 'ReadWriteMany')])).classes[0]?.parameters, { shared: 'true' });
+  t.strictSame((await planStorageFor([makePvc('efs', 'ReadWriteMany')])).classes[0]?.parameters, {
+    shared: 'true',
+  });
   t.strictSame(await planStorageFor([makePvc(), makePvc('gp3'), makePvc('standard')], { strict: false }), {
     classes: [],
     missingClasses: ['gp3'],
@@ -175,7 +212,10 @@ t.test('a strict test requires the components to report that they run in strict 
   const nonStrictKubelet = { name: 'node-3', kind: 'kubelet', state: 'running' } as const;
   t.equal(requireStrict([proxy, { ...nonStrictKubelet, kind: 'dashboard' }], 'up'), undefined);
   t.throws(() => requireStrict([proxy, nonStrictKubelet], 'up'), /not strict: node-3\)\. Run: up$/);
-  t.equal(requireStrict([proxy, { ...nonStrictKubelet, state: 'unresponsive' }], 'up'), 'no response from node-3');
+  t.equal(
+    requireStrict([proxy, { ...nonStrictKubelet, state: 'unresponsive' }], 'up'),
+    'no response from node-3',
+  );
   t.match(describeDifferences([nonStrictKubelet], {}), 'not strict');
   t.match(describeDifferences([{ ...proxy, proxyMode: 'userspace' }], {}), 'connect timeouts');
   t.notMatch(describeDifferences([{ ...proxy, proxyMode: 'nftables' }], {}), /not strict|connect timeouts/);
@@ -202,5 +242,8 @@ t.test('the machine is checked for what the chosen faults need', async (t) => {
   await t.rejects(checkMachineWithout(/\/(ip|apt-get)$/), /dnf install --assumeyes iproute$/);
   await t.resolves(checkMachineWithout(/\/nft$/, { suite: { faults: ['crash'] } }));
   const fault = { kind: 'podLink', from: 'app=web', to: 'app=db', lossRate: '5%', duration: '10s' };
-  await t.rejects(checkMachineWithout(/^$/, { steps: [{ fault }] }), /CONFIG_NFT_NUMGEN for podLink \(unsupported\)/);
+  await t.rejects(
+    checkMachineWithout(/^$/, { steps: [{ fault }] }),
+    /CONFIG_NFT_NUMGEN for podLink \(unsupported\)/,
+  );
 });

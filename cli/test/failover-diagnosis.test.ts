@@ -3,9 +3,20 @@
 // 71.
 
 import t from 'tap';
-import { diagnoseFixture, failsBetween, makePod, type FailureFixture, webEvents, makeWorkload } from './failover-evidence.js';
+import {
+  diagnoseFixture,
+  type FailureFixture,
+  failsBetween,
+  makePod,
+  makeWorkload,
+  webEvents,
+} from './failover-evidence.js';
 
-const rolloutFailure = { fault: 'rolling-restart', rule: 'no-errors', targetPods: ['web-a', 'web-b'] } as const;
+const rolloutFailure = {
+  fault: 'rolling-restart',
+  rule: 'no-errors',
+  targetPods: ['web-a', 'web-b'],
+} as const;
 const freezeFailure = { fault: 'freeze', rule: 'recovers' } as const;
 const terminationHistory = (seconds: number, code = 0) =>
   `0 ready, 10 ready terminating, ${seconds} terminating exit=${code}`;
@@ -42,7 +53,10 @@ const crashLog = {
 const crashLoop: FailureFixture = {
   fault: 'crash',
   rule: 'stays-up',
-  pods: [makePod('web-a', '0 ready, 10.5 exit=137, 12 restarts=1 exit=1', { logs: [crashLog] }), makePod('web-b')],
+  pods: [
+    makePod('web-a', '0 ready, 10.5 exit=137, 12 restarts=1 exit=1', { logs: [crashLog] }),
+    makePod('web-b'),
+  ],
 };
 const losesWritesFrom = (from: number): FailureFixture => {
   const survivingValues = Array.from({ length: 999 }, (_, tick) => tick / 10).filter(
@@ -146,7 +160,11 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
   ],
   [
     'no-room-to-surge',
-    { ...rolloutFailure, rule: 'completes', pods: [...bothWebPods('0 ready'), makePod('web-c', '11 pending')] },
+    {
+      ...rolloutFailure,
+      rule: 'completes',
+      pods: [...bothWebPods('0 ready'), makePod('web-c', '11 pending')],
+    },
   ],
   [
     'budget-blocks-drain',
@@ -193,7 +211,10 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
     {
       ...frozenBackend,
       workloads: [makeWorkload('web', { livenessProbe }), makeWorkload('api', {}, { replicas: 1 })],
-      pods: [...bothWebPods('0 ready, 35 restarts=1, 71 ready restarts=2'), makePod('api-c', unreadyDuringFault)],
+      pods: [
+        ...bothWebPods('0 ready, 35 restarts=1, 71 ready restarts=2'),
+        makePod('api-c', unreadyDuringFault),
+      ],
       events: livenessKills,
       client: failsBetween(35, 72),
     },
@@ -217,7 +238,9 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
     {
       ...crashLoop,
       pods: [
-        makePod('web-a', '0 ready, 11 ready restarts=1', { sockets: [socketSample(0, 8080), socketSample(12_000)] }),
+        makePod('web-a', '0 ready, 11 ready restarts=1', {
+          sockets: [socketSample(0, 8080), socketSample(12_000)],
+        }),
       ],
     },
   ],
@@ -240,7 +263,12 @@ const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
   ['data-not-persistent', { ...losesWritesFrom(0), workloads: [makeWorkload('web', {}, { replicas: 1 })] }],
   [
     'overload?',
-    { ...rolloutFailure, pods: rolloutPods(15.3), overload: 'load 30', client: failsBetween(11, 40, 'timeout', 2) },
+    {
+      ...rolloutFailure,
+      pods: rolloutPods(15.3),
+      overload: 'load 30',
+      client: failsBetween(11, 40, 'timeout', 2),
+    },
   ],
   [
     'single-replica? overload?',

@@ -101,7 +101,12 @@ export function webEvents(seconds: number, reason: string, message: string): Eve
  * A client whose operations fail between the times `from` and `to`. If `every` is 2, only every second
  * operation fails.
  */
-export function failsBetween(from: number, to: number, text = 'ECONNREFUSED', every = 1): FailureFixture['client'] {
+export function failsBetween(
+  from: number,
+  to: number,
+  text = 'ECONNREFUSED',
+  every = 1,
+): FailureFixture['client'] {
   return (seconds) =>
     seconds > from && seconds <= to && Math.round(seconds * 10) % every === 0 ? `fail ${text}` : undefined;
 }
@@ -145,7 +150,15 @@ export function diagnoseFixture(fixture: FailureFixture): CaseResult {
     node: nodeFaults.includes(name) ? 'node-a' : undefined,
   };
   const faults = [{ text: name, kind, fromMs: 10_000, toMs: healedMs ?? 16_000, healedMs, ...targets }];
-  const emptyFields = { replicas: [], notes: [], limits: {}, timeline: [], output: [], incidents: [], rerun: '' };
+  const emptyFields = {
+    replicas: [],
+    notes: [],
+    limits: {},
+    timeline: [],
+    output: [],
+    incidents: [],
+    rerun: '',
+  };
   const result: CaseResult = {
     ...emptyFields,
     name,

@@ -65,7 +65,11 @@ t.test('a mistake is reported with its line and cause', async (t) => {
     [`steps: [${'{ sleep: 1s },'.repeat(501)}]`, /at most 500/],
   ];
   for (const [text, reason] of mistakes)
-    t.match(await catchError(readTest(`${applicationYaml}${text}`)), { file: path, line: 3, reason }, reason.source);
+    t.match(
+      await catchError(readTest(`${applicationYaml}${text}`)),
+      { file: path, line: 3, reason },
+      reason.source,
+    );
   t.match(await catchError(readTest(`workload: sts/web\n${probeYaml}`)), {
     line: 1,
     reason: /have no StatefulSet default\/web/,
@@ -113,7 +117,11 @@ t.test('the examples are valid, and the published schema is current', async (t) 
     const text = readFileSync(file, 'utf8').replace(/^images: .*/m, '');
     await t.resolves(readFailoverTest(disk, { path: file, text }, { isNewCluster: true }), name);
   }
-  t.equal(readFileSync(join(examplesFolder, 'scenario.schema.json'), 'utf8'), scenarioSchema(), 'npm run generate');
+  t.equal(
+    readFileSync(join(examplesFolder, 'scenario.schema.json'), 'utf8'),
+    scenarioSchema(),
+    'npm run generate',
+  );
 });
 
 t.test('the parser accepts exactly the integer ranges that the schema publishes', async (t) => {
@@ -124,7 +132,8 @@ t.test('the parser accepts exactly the integer ranges that the schema publishes'
     ['expect', 'duplicates'],
   ] as const) {
     const { minimum, maximum } = properties[parent].properties[name];
-    const readWith = (value: number) => readTest(`${applicationYaml}${probeYaml}${parent}:\n  ${name}: ${value}`);
+    const readWith = (value: number) =>
+      readTest(`${applicationYaml}${probeYaml}${parent}:\n  ${name}: ${value}`);
     for (const value of [minimum, maximum]) await t.resolves(readWith(value), `${name}: ${value}`);
     for (const value of [minimum - 1, maximum + 1])
       t.match(await catchError(readWith(value)), { line: 5, reason: `${name} must be a whole number` });

@@ -12,9 +12,9 @@ import { clientKey } from '../src/features/failover/contract.js';
 import { describePodState } from '../src/features/failover/readiness.js';
 import {
   findFaultDefect,
+  findStepFaultDefect,
   healingNotes,
   holdDurationsMs,
-  findStepFaultDefect,
   unnoticedMisses,
   withoutPatchValues,
 } from '../src/features/failover/run/findings.js';
@@ -57,7 +57,9 @@ t.test('a node fault must hit the application, but not the test client', async (
   t.match(defectOnNode('node-3', { workload: undefined }), /hit nothing/);
   t.match(defectOnNode('node-4'), /hit nothing/);
   t.equal(
-    defectOnNode('node-4', { objects: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } }] }),
+    defectOnNode('node-4', {
+      objects: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } }],
+    }),
     undefined,
   );
   t.match(findFaultDefect({ text: '', hits: 0 }, pods, application), /hit nothing/);
@@ -78,7 +80,10 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
   t.strictSame(holdDurationsMs(await parseSteps(`${timedFault}, { heal: all }`), [2_000, 5_000]), [0]);
   t.strictSame(holdDurationsMs(await parseSteps(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
   t.strictSame(
-    holdDurationsMs(await parseSteps(`${untimedFault}, { sleep: 2s }, ${timedFault}, { heal: a }`), [0, 2_000, 3_000, 3_100]),
+    holdDurationsMs(
+      await parseSteps(`${untimedFault}, { sleep: 2s }, ${timedFault}, { heal: a }`),
+      [0, 2_000, 3_000, 3_100],
+    ),
     [3_000, 60_000],
   );
 });
@@ -102,7 +107,9 @@ t.test('a note is added if the client recovers, or starts failing, only after th
 
 t.test('a fault on a pod outside the manifests is valid only if it affects the client', async (t) => {
   const misses = [{ text: 'missed', fromMs: 10_000, toMs: 20_000 }];
-  const gapsWithErrorAt = (fromMs: number) => [{ fromMs, toMs: fromMs + 100, isDisturbed: true, isOpen: false }];
+  const gapsWithErrorAt = (fromMs: number) => [
+    { fromMs, toMs: fromMs + 100, isDisturbed: true, isOpen: false },
+  ];
   t.strictSame(unnoticedMisses(misses, gapsWithErrorAt(15_000)), []);
   t.strictSame(unnoticedMisses(misses, gapsWithErrorAt(5_000)), ['missed']);
 });
@@ -112,7 +119,10 @@ t.test('credentials are redacted from reports, and long client log lines are not
   t.equal(withoutPatchValues(`line 1: ${step?.text}: denied`, step), 'line 1: patch Secret db: denied');
   const state = { waiting: { reason: 'RunContainerError', message: 'exec: "cli hunter2": not found' } };
   const containerStatuses = [{ name: 'a', image: '', imageID: '', ready: false, restartCount: 0, state }];
-  t.match(describePodState({ ...clientPod, status: { containerStatuses } }), /^RunContainerError: (?!.*hunter2)/);
+  t.match(
+    describePodState({ ...clientPod, status: { containerStatuses } }),
+    /^RunContainerError: (?!.*hunter2)/,
+  );
   const line = `TIME kubelab read ${Array.from({ length: 9_000 }, (_, index) => `v${index}`).join(' ')}`;
   t.strictSame(
     redactLines([`${line} hunter2`], (text) => redactOutput(text, { pod: clientPod })),

@@ -37,7 +37,12 @@ const maskedFailure = diagnoseFixture({
   workloads: [web],
   client: failsBetween(10, 70, 'timeout', 2),
 });
-const passedResult = (id: string): CaseResult => ({ ...maskedFailure, id, verdict: 'passed', causes: undefined });
+const passedResult = (id: string): CaseResult => ({
+  ...maskedFailure,
+  id,
+  verdict: 'passed',
+  causes: undefined,
+});
 const makeReport = (fixes: Fixes): TestReport => ({
   format: 1,
   strict: true,
@@ -47,7 +52,11 @@ const makeReport = (fixes: Fixes): TestReport => ({
   cases: failedCases,
   fixes,
 });
-const passingCluster = { install: async () => {}, runCase: async (id: string) => passedResult(id), progress: () => {} };
+const passingCluster = {
+  install: async () => {},
+  runCase: async (id: string) => passedResult(id),
+  progress: () => {},
+};
 
 t.test(
   'a problem revealed by one patch adds a second patch, and all cases rerun with the final patches',
@@ -97,8 +106,13 @@ t.test("a patch that adds a replica also raises the autoscaler's minReplicas", a
     spec,
   };
   const autoscaledManifests = { ...manifests, objects: [deployment, autoscaler] };
-  const causes = (failedCases[0]?.causes ?? []).map((cause) => withApplicableChanges(cause, autoscaledManifests));
-  t.strictSame(applyPatches(autoscaledManifests, buildPatches(causes, autoscaledManifests))[1]?.spec, { ...spec, minReplicas: 2 });
+  const causes = (failedCases[0]?.causes ?? []).map((cause) =>
+    withApplicableChanges(cause, autoscaledManifests),
+  );
+  t.strictSame(applyPatches(autoscaledManifests, buildPatches(causes, autoscaledManifests))[1]?.spec, {
+    ...spec,
+    minReplicas: 2,
+  });
 });
 
 t.test("the application's text is escaped in Markdown", async (t) => {

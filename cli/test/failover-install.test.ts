@@ -58,7 +58,10 @@ async function inSession<T>(
       return [200, { metadata: {}, items: key === 'pods' ? pods : items }];
     }
     if (method === 'PATCH' || method === 'POST')
-      storedObjects.set(key, { ...JSON.parse(body), status: pods.length === 0 ? { completionTime: 'now' } : {} });
+      storedObjects.set(key, {
+        ...JSON.parse(body),
+        status: pods.length === 0 ? { completionTime: 'now' } : {},
+      });
     const object = storedObjects.get(key);
     if (object === undefined) return [404, statusErrors.notFound(podKind, key).status];
     if (method === 'DELETE') storedObjects.delete(key);
@@ -79,7 +82,12 @@ async function inSession<T>(
     await world.disk.makeDirectory('/kubelab/images/kubelab/probe');
     await world.disk.writeFileAtomic('/kubelab/images/kubelab/probe/image.json', '{}');
   };
-  const testFields = { strict: true, skipUnknownKinds: true, timeout: '10s', client: { http: 'http://web/' } };
+  const testFields = {
+    strict: true,
+    skipUnknownKinds: true,
+    timeout: '10s',
+    client: { http: 'http://web/' },
+  };
   const text = JSON.stringify({ ...testFields, manifests, steps: [{ delete: 'pod/web' }] });
   const context = { world, telemetry: silentTelemetry(world, 'test', 'cli'), links: createLinks() };
   const session: Session = {

@@ -4,9 +4,9 @@
 
 import t from 'tap';
 import { summarizeOperations } from '../src/features/failover/client/evidence.js';
-import { effectiveLimits, describeUnmetLimits } from '../src/features/failover/client/limits.js';
+import { describeUnmetLimits, effectiveLimits } from '../src/features/failover/client/limits.js';
 import { ClientLog } from '../src/features/failover/client/log.js';
-import { isHealthy, computeClientMetrics, buildTimeline } from '../src/features/failover/client/metrics.js';
+import { buildTimeline, computeClientMetrics, isHealthy } from '../src/features/failover/client/metrics.js';
 import { excerptOf } from '../src/features/failover/client/output.js';
 import type { TestReport } from '../src/features/failover/contract.js';
 import { htmlReport } from '../src/features/failover/report/html.js';
@@ -58,12 +58,20 @@ t.test('all metrics are computed for a failover that loses one write', async (t)
     errors: [{ message: 'reset', count: 2 }],
   });
   t.strictSame(
-    describeUnmetLimits(metrics, { outage: 5_000, errorRate: 0.5, latency: 40, recovery: 5_500, lostWrites: 1 }),
+    describeUnmetLimits(metrics, {
+      outage: 5_000,
+      errorRate: 0.5,
+      latency: 40,
+      recovery: 5_500,
+      lostWrites: 1,
+    }),
     [],
   );
   t.equal(
-    describeUnmetLimits(metrics, effectiveLimits(metrics, { outage: 4_999, errorRate: 0.4, latency: 39, recovery: 5_499 }))
-      .length,
+    describeUnmetLimits(
+      metrics,
+      effectiveLimits(metrics, { outage: 4_999, errorRate: 0.4, latency: 39, recovery: 5_499 }),
+    ).length,
     5,
   );
 });
@@ -71,7 +79,10 @@ t.test('all metrics are computed for a failover that loses one write', async (t)
 t.test('a client that hangs has an outage until the end, and meets no limit', async (t) => {
   const metrics = computeClientMetrics(buildLog('1 ok'), [fault], 61_000);
   t.equal(metrics.outageMs, 60_000);
-  t.equal(describeUnmetLimits(metrics, { errorRate: 1, latency: 1e9, recovery: 1e9, lostWrites: 9 }).length, 4);
+  t.equal(
+    describeUnmetLimits(metrics, { errorRate: 1, latency: 1e9, recovery: 1e9, lostWrites: 9 }).length,
+    4,
+  );
 });
 
 t.test('recovery time is measured separately for each fault', async (t) => {
@@ -80,7 +91,8 @@ t.test('recovery time is measured separately for each fault', async (t) => {
 });
 
 t.test('lost writes are determined only from a read after the fault and after the last write', async (t) => {
-  const lostWritesOf = (...lines: string[]) => computeClientMetrics(buildLog('1 ok write=a', ...lines), [fault], 9_000).lostWrites;
+  const lostWritesOf = (...lines: string[]) =>
+    computeClientMetrics(buildLog('1 ok write=a', ...lines), [fault], 9_000).lostWrites;
   t.equal(lostWritesOf(), null);
   t.equal(lostWritesOf('2 read a'), null);
   t.equal(lostWritesOf('7 read a', '8 ok write=b'), null);
@@ -90,7 +102,8 @@ t.test('lost writes are determined only from a read after the fault and after th
 
 t.test('only the final read is checked for lost writes, and it may span several lines', async (t) => {
   const lostWritesOf = (...lines: string[]) =>
-    computeClientMetrics(buildLog('1 ok write=a', '1 ok write=b', '1 ok write=c', ...lines), [fault], 9_000).lostWrites;
+    computeClientMetrics(buildLog('1 ok write=a', '1 ok write=b', '1 ok write=c', ...lines), [fault], 9_000)
+      .lostWrites;
   t.equal(lostWritesOf('7 read a b c', '7 read'), 3);
   t.equal(lostWritesOf('7 read a b c', '7 read c b'), 1);
   t.equal(lostWritesOf('7 read a b', '7 read c', '8 read'), 3);
@@ -98,7 +111,11 @@ t.test('only the final read is checked for lost writes, and it may span several 
   t.equal(lostWritesOf('7 read a b', '8 read a c'), 1);
   t.equal(lostWritesOf('2 read a b c', '8 read a b c'), 0, 'a read during the fault is replaced');
   t.equal(lostWritesOf('7 read a', '7 read', '8 read b c', '8 read'), 0, 'empty pages');
-  t.equal(lostWritesOf('7 read a', '7 read b', '7 read a', '7 read c', '7 read c'), 0, 'redelivered messages');
+  t.equal(
+    lostWritesOf('7 read a', '7 read b', '7 read a', '7 read c', '7 read c'),
+    0,
+    'redelivered messages',
+  );
 });
 
 t.test('duplicated, refused and unwritten values are counted', async (t) => {
@@ -200,7 +217,10 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
     rerun: text,
     faults: [{ ...fault, text }],
   };
-  const measurements = { figures: computeClientMetrics(log, [fault], 7_000), timeline: buildTimeline(log.operations, 7_000) };
+  const measurements = {
+    figures: computeClientMetrics(log, [fault], 7_000),
+    timeline: buildTimeline(log.operations, 7_000),
+  };
   const report: TestReport = {
     format: 1,
     strict: false,

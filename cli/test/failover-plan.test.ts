@@ -9,7 +9,7 @@ import { readFailoverTest } from '../src/features/failover/file/read.js';
 import { probeObstacle } from '../src/features/failover/install/probe-check.js';
 import { createRenderer } from '../src/features/failover/install/renderer.js';
 import { requireKnownKinds } from '../src/features/failover/install/unknown-kinds.js';
-import { toYamlDocuments, type Files, createHost, makeManifest, makeTier } from './failover-applications.js';
+import { createHost, type Files, makeManifest, makeTier, toYamlDocuments } from './failover-applications.js';
 
 /**
  * A three-tier application in which web calls api, and api calls db. Each tier is a Deployment followed by
@@ -57,7 +57,10 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
     client: { http: 'http://web:80/', timeout: '2s' },
   });
   t.strictSame((await planAndReadTest(t, {}, { app: '-' })).plan, { ...plan, manifests: ['-'] });
-  t.strictSame((await planAndReadTest(t, { 'a.yaml': shopObjects, 'old/a.yaml': makeTier('web') })).plan.manifests, ['a.yaml']);
+  t.strictSame(
+    (await planAndReadTest(t, { 'a.yaml': shopObjects, 'old/a.yaml': makeTier('web') })).plan.manifests,
+    ['a.yaml'],
+  );
 });
 
 t.test("the probe's address and protocol are derived from the manifests and --entry", async (t) => {
@@ -77,14 +80,26 @@ t.test("the probe's address and protocol are derived from the manifests and --en
     [shopObjects, 'https://api:80', { http: 'https://api:80/' }],
     [shopObjects, 'service/db', { tcp: 'db:6379', send: 'EXISTS kubelab\r\n', response: ':0' }],
     [shopObjects, 'tcp://db', { tcp: 'db:6379' }],
-    [[...shopObjects, ingress], undefined, { http: 'http://api:80/v1', headers: { Host: 'shop.example.com' } }],
+    [
+      [...shopObjects, ingress],
+      undefined,
+      { http: 'http://api:80/v1', headers: { Host: 'shop.example.com' } },
+    ],
     [
       [...shopObjects, ingress],
       'ingress/shop',
       { http: 'http://shop.example.com/v1', ingress: true, service: 'api:80' },
     ],
-    [[...shopObjects, ...makeTier('lb', { service: { type: 'LoadBalancer' } })], undefined, { http: 'http://lb:80/' }],
-    [[...shopObjects, ...makeTier('injector', { calls: 'web' }), webhook], undefined, { http: 'http://web:80/' }],
+    [
+      [...shopObjects, ...makeTier('lb', { service: { type: 'LoadBalancer' } })],
+      undefined,
+      { http: 'http://lb:80/' },
+    ],
+    [
+      [...shopObjects, ...makeTier('injector', { calls: 'web' }), webhook],
+      undefined,
+      { http: 'http://web:80/' },
+    ],
     [makeTier('a', { service: headlessSpec }), undefined, { http: 'http://a:3000/' }],
   ];
   for (const [objects, entry, client] of cases)
@@ -98,7 +113,11 @@ t.test('an error names the flag or the file to change', async (t) => {
   const overlay = 'resources: [../base/]';
   const baseFiles = { 'base/a.yaml': shopObjects, 'base/kustomization.yaml': 'resources: [a.yaml]' };
   const cases: readonly (readonly [Files, AppFlags, RegExp])[] = [
-    [{ 'a.yaml': [...makeTier('a'), ...makeTier('b')] }, {}, /several entry points.*--entry a:80.*--entry b:80/s],
+    [
+      { 'a.yaml': [...makeTier('a'), ...makeTier('b')] },
+      {},
+      /several entry points.*--entry a:80.*--entry b:80/s,
+    ],
     [{ 'a.yaml': shopObjects }, { entry: 'web:81' }, /matches nothing.*--entry web:80/s],
     [{ 'a.yaml': shopObjects }, { values: ['a.yaml'] }, /need a Helm chart/],
     [{ 'a.yaml': shopObjects, 'b.yaml': 'kind: Pod\nspec: [' }, {}, /b.yaml, line/],
@@ -112,7 +131,8 @@ t.test('an error names the flag or the file to change', async (t) => {
     [{ 'Chart.yaml': 'name: shop', 'bin/helm': '#!/bin/sh\necho no tag >&2; exit 1' }, {}, /failed: no tag/],
     [{}, {}, /there is no manifest/],
   ];
-  for (const [files, flags, error] of cases) t.match(await planAndReadTest(t, files, flags).catch(messageOf), error);
+  for (const [files, flags, error] of cases)
+    t.match(await planAndReadTest(t, files, flags).catch(messageOf), error);
 });
 
 t.test('a chart is rendered once, and the saved plan yields the same test', async (t) => {
@@ -154,10 +174,14 @@ t.test('kubectl builds only the kustomizations that the built-in kustomize rejec
 });
 
 t.test('an unknown custom kind can be skipped, but a removed built-in API version is an error', async (t) => {
-  const testWith = async (id: string) => (await planAndReadTest(t, { 'a.yaml': [...shopObjects, makeManifest(id)] })).test;
+  const testWith = async (id: string) =>
+    (await planAndReadTest(t, { 'a.yaml': [...shopObjects, makeManifest(id)] })).test;
   const testWithMonitor = await testWith('monitoring.coreos.com/v1/ServiceMonitor/web');
   t.doesNotThrow(() => requireKnownKinds(testWithMonitor));
-  t.throws(() => requireKnownKinds({ ...testWithMonitor, skipsUnknownKinds: false }), /add its CRD to manifests/);
+  t.throws(
+    () => requireKnownKinds({ ...testWithMonitor, skipsUnknownKinds: false }),
+    /add its CRD to manifests/,
+  );
   await t.rejects(
     testWith('policy/v1beta1/PodDisruptionBudget/web').then(requireKnownKinds),
     /use policy\/v1$/,

@@ -29,7 +29,12 @@ const cases: readonly (readonly [string, Server, object, string])[] = [
   ['http', webServer(200), { keepAlive: true, response: 'ell' }, 'ok'],
   ['http', webServer(503), {}, 'fail status 503'],
   ['http', webServer(200), { response: 'bye' }, 'fail unexpected response'],
-  ['http', httpEchoServer(), { ...customRequest, statuses: [409], response: 'DELETE shop.invalid t é' }, 'ok'],
+  [
+    'http',
+    httpEchoServer(),
+    { ...customRequest, statuses: [409], response: 'DELETE shop.invalid t é' },
+    'ok',
+  ],
   ['http', webServer(200), { statuses: [201] }, 'fail status 200'],
   ['tcp', tcpEchoServer(), {}, 'ok'],
   ['tcp', tcpEchoServer(), { keepAlive: true, send: 'ping', response: 'ping' }, 'ok'],

@@ -72,8 +72,15 @@ t.test('the report waits for history-0 only while records may be missing', async
     withFakeSession({ objects: [] }, async (session) => {
       const { clock } = session.host.world;
       const toMs = clock.nowMs();
-      const readIncidents = async () => ({ incidents: states.map((state) => ({ state })), atMs: clock.nowMs() });
-      const { atMs } = await readSettledIncidents(session, { toMs, faults: [{ toMs: toMs - faultAgeMs }] }, readIncidents);
+      const readIncidents = async () => ({
+        incidents: states.map((state) => ({ state })),
+        atMs: clock.nowMs(),
+      });
+      const { atMs } = await readSettledIncidents(
+        session,
+        { toMs, faults: [{ toMs: toMs - faultAgeMs }] },
+        readIncidents,
+      );
       return Math.round((atMs - toMs) / 100) * 100;
     });
   t.equal(await measureWaitMs(5_000, 'resolved'), 0);

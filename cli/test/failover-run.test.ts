@@ -1,12 +1,19 @@
-// Runs failover test cases against a fake cluster. `makeShopObjects()` has the workload under test (pod web-0) and an
-// unrelated workload with the same labels (pod mailer-0).
+// Runs failover test cases against a fake cluster. `makeShopObjects()` has the workload under test (pod
+// web-0) and an unrelated workload with the same labels (pod mailer-0).
 
 import type { KubeObject, Pod } from '@kubelab/api';
 import t from 'tap';
 import { findService } from '../src/features/failover/client/evidence.js';
 import { SetupJobs } from '../src/features/failover/run/jobs.js';
 import { Targets } from '../src/features/failover/run/targets.js';
-import { withFakeSession, labels, makeObject, makePod, runCase, makeShopObjects } from './failover-session.js';
+import {
+  labels,
+  makeObject,
+  makePod,
+  makeShopObjects,
+  runCase,
+  withFakeSession,
+} from './failover-session.js';
 
 const killStepYaml = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 
@@ -19,7 +26,9 @@ t.test('a fault targets a pod that the workload owns, not one that only matches 
 
 t.test('a blocked eviction does not delay other evictions, and the node is uncordoned last', async (t) => {
   const { writes, failures } = await runCase({ objects: makeShopObjects() });
-  const drainRequests = writes.flatMap((write) => /[\w-]+(?=\/eviction)|(?<="unschedulable":)\w+/.exec(write) ?? []);
+  const drainRequests = writes.flatMap(
+    (write) => /[\w-]+(?=\/eviction)|(?<="unschedulable":)\w+/.exec(write) ?? [],
+  );
   t.strictSame([...drainRequests.slice(0, 3), drainRequests.at(-1)], ['true', 'mailer-0', 'web-0', 'null']);
   t.match(failures.join(), /the drain did not complete/);
 });
@@ -39,12 +48,18 @@ t.test('steps must hit the application, with or without a client', async (t) => 
     [],
     'a fault on a node that also runs the application is valid',
   );
-  const deletion = await runCase({ objects: makeShopObjects(), testYaml: 'steps: [{ delete: pod/mailer-0 }]' });
+  const deletion = await runCase({
+    objects: makeShopObjects(),
+    testYaml: 'steps: [{ delete: pod/mailer-0 }]',
+  });
   t.match(deletion.failures.join(), /no pod of the application/);
 });
 
 t.test('a test without a client still fails if the workload does not recover', async (t) => {
-  t.match((await runCase({ objects: makeShopObjects(0), testYaml: killStepYaml })).failures.join(), /not ready.*0 of 1 pods/);
+  t.match(
+    (await runCase({ objects: makeShopObjects(0), testYaml: killStepYaml })).failures.join(),
+    /not ready.*0 of 1 pods/,
+  );
 });
 
 t.test('continuing errors yield no recovery time, whichever operation is last', async (t) => {
@@ -65,8 +80,9 @@ t.test("a headless Service is chosen as the client's Service only if no other on
     const objects = clusterIps.map((clusterIP, index) =>
       makeObject(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),
     );
-    return (await withFakeSession({ objects }, (session) => findService(session, makePod('web-0', 'web') as Pod)))
-      ?.service;
+    return (
+      await withFakeSession({ objects }, (session) => findService(session, makePod('web-0', 'web') as Pod))
+    )?.service;
   };
   t.equal(await chosenService('None', '10.0.0.1'), 'default/s1');
   t.equal(await chosenService('None'), 'default/s0');

@@ -121,7 +121,11 @@ async function startFakeChaos(server: WireContext, client: WireContext, setup: S
       return { head: { notHealed: [] }, payload: noBytes };
     },
   };
-  await serveWire(server, { address, tls, services: [{ unary, stream: { [liveMethods.run]: runScenario } }] });
+  await serveWire(server, {
+    address,
+    tls,
+    services: [{ unary, stream: { [liveMethods.run]: runScenario } }],
+  });
   return dialWire(client, { addresses: [address], tls, to: 'chaos-0' });
 }
 
@@ -133,7 +137,11 @@ export async function withFakeSession<T>(
   setup: Setup,
   work: (session: Session, writes: string[]) => Promise<T>,
 ): Promise<T> {
-  const { objects, testYaml = 'client: { image: app }\nsuite: { faults: [drain] }', lineAt = () => 'ok' } = setup;
+  const {
+    objects,
+    testYaml = 'client: { image: app }\nsuite: { faults: [drain] }',
+    lineAt = () => 'ok',
+  } = setup;
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const startMs = world.clock.nowMs();
@@ -171,7 +179,9 @@ export async function withFakeSession<T>(
     stream: async () => Object.assign(streamClientLog(), { code: 200, headers: {}, cancel: () => {} }),
     close: async () => {},
   });
-  const text = testYaml.includes('workload:') ? testYaml : `workload: deployment/web\ntimeout: 10s\n${testYaml}`;
+  const text = testYaml.includes('workload:')
+    ? testYaml
+    : `workload: deployment/web\ntimeout: 10s\n${testYaml}`;
   const test = await readFailoverTest(world.disk, { path: 'test.yaml', text });
   const { signal } = new AbortController();
   const context = createContext(world, 'cli');

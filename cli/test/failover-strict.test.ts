@@ -2,7 +2,14 @@
 // fault.
 import t from 'tap';
 import { cellsOf } from '../src/features/failover/report/summary.js';
-import { type Injection, withFakeSession, labels, makeObject, readyStatus, runCase } from './failover-session.js';
+import {
+  type Injection,
+  labels,
+  makeObject,
+  readyStatus,
+  runCase,
+  withFakeSession,
+} from './failover-session.js';
 
 /** The latest fault, at one moment. Times are in seconds. */
 interface FaultState {
@@ -32,7 +39,12 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     const lastInjection = injections.findLast(({ fromTick }) => fromTick <= tick);
     if (lastInjection === undefined || condition === undefined) return false;
     const sinceHealing = (tick - lastInjection.toTick) / 10;
-    return condition({ ...lastInjection, ageSeconds: (tick - lastInjection.fromTick) / 10, isActive: sinceHealing < 0, sinceHealing });
+    return condition({
+      ...lastInjection,
+      ageSeconds: (tick - lastInjection.fromTick) / 10,
+      isActive: sinceHealing < 0,
+      sinceHealing,
+    });
   };
   const statusFields = [
     'readyReplicas',
@@ -58,7 +70,11 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
       const hasCrashed = fault === 'crash' && injections.some(({ target }) => target.endsWith(`db-${index}`));
       const containerStatuses = [{ restartCount: Number(hasCrashed) + Number(isTrueAt(restartsWhen, tick)) }];
       const spec = { nodeName: `node-${index}`, containers: [container] };
-      return makeObject(`Pod/db-${index}`, { spec, status: { ...readyStatus, containerStatuses } }, `${kind}/db`);
+      return makeObject(
+        `Pod/db-${index}`,
+        { spec, status: { ...readyStatus, containerStatuses } },
+        `${kind}/db`,
+      );
     }),
   ];
   const fields = {
@@ -94,34 +110,39 @@ const forSeconds =
 
 /** `outcome` is the expected verdict, followed by the names of the violated rules. */
 const verdictCases: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
-  ["errors that last until the fault is healed fail the test", 'freeze', { failsWhen: whileActive }, 'FAILED recovers'],
   [
-    "an outage limit does not excuse errors that last until healing",
+    'errors that last until the fault is healed fail the test',
+    'freeze',
+    { failsWhen: whileActive },
+    'FAILED recovers',
+  ],
+  [
+    'an outage limit does not excuse errors that last until healing',
     'freeze',
     { failsWhen: whileActive, testFields: { expect: { outage: '5s' } } },
     'FAILED recovers',
   ],
   [
-    "a short fault duration does not excuse errors that last until healing",
+    'a short fault duration does not excuse errors that last until healing',
     'freeze',
     { failsWhen: whileActive, suite: { duration: '10s' } },
     'FAILED recovers',
   ],
   [
-    "a non-strict test passes, but reports that it would fail with --strict",
+    'a non-strict test passes, but reports that it would fail with --strict',
     'freeze',
     { failsWhen: whileActive, testFields: { strict: false } },
     'passed (--strict: fails) recovers',
   ],
   [
-    "a short fault in a non-strict test leaves the strict verdict undecided",
+    'a short fault in a non-strict test leaves the strict verdict undecided',
     'freeze',
     { failsWhen: whileActive, suite: { duration: '10s' }, testFields: { strict: false } },
     'passed (--strict: undecided) decided',
   ],
-  ["a recovery after 80 s fails the test", 'freeze', { failsWhen: forSeconds(80) }, 'FAILED recovers'],
+  ['a recovery after 80 s fails the test', 'freeze', { failsWhen: forSeconds(80) }, 'FAILED recovers'],
   [
-    "a recovery after 80 s passes with a recovery limit of 90 s",
+    'a recovery after 80 s passes with a recovery limit of 90 s',
     'freeze',
     { failsWhen: forSeconds(80), testFields: { expect: { recovery: '90s' } } },
     'passed',
@@ -142,7 +163,10 @@ const verdictCases: readonly [name: string, fault: string, model: ApplicationMod
   [
     'an error rate limit allows a late error',
     'api-outage',
-    { failsWhen: ({ ageSeconds }) => ageSeconds > 57 && ageSeconds < 57.5, testFields: { expect: { errorRate: '1%' } } },
+    {
+      failsWhen: ({ ageSeconds }) => ageSeconds > 57 && ageSeconds < 57.5,
+      testFields: { expect: { errorRate: '1%' } },
+    },
     'passed',
   ],
   ['errors that never stop', 'crash', { failsWhen: () => true }, 'FAILED recovers'],
@@ -160,13 +184,13 @@ const verdictCases: readonly [name: string, fault: string, model: ApplicationMod
     'FAILED no-errors',
   ],
   [
-    "a general outage limit does not allow errors",
+    'a general outage limit does not allow errors',
     'api-outage',
     { failsWhen: forSeconds(2), testFields: { expect: { outage: '5s' } } },
     'FAILED no-errors',
   ],
   [
-    "an outage limit for this specific fault allows errors",
+    'an outage limit for this specific fault allows errors',
     'api-outage',
     { failsWhen: forSeconds(2), testFields: { expect: { 'api-outage': { outage: '5s' } } } },
     'passed',
@@ -212,6 +236,8 @@ t.test(
 t.test('a pod fault gets one case per workload, and a node fault one case for all workloads', async (t) => {
   const testYaml =
     'workload: [deploy/web, sts/data/db]\nclient: { image: app }\nsuite: { faults: [crash, drain] }';
-  const ids = await withFakeSession({ objects: [], testYaml }, async ({ test }) => test.cases.map(({ id }) => id));
+  const ids = await withFakeSession({ objects: [], testYaml }, async ({ test }) =>
+    test.cases.map(({ id }) => id),
+  );
   t.strictSame(ids, ['crash.web', 'crash.db', 'drain']);
 });

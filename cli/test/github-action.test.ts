@@ -39,10 +39,21 @@ t.test(
   async (t) => {
     for (const { run } of action.runs.steps) t.notMatch(run, /\$\{\{/);
     const shellMetacharacters = `-my "app's" $(echo x); \\n *`;
-    const inputs = { app: shellMetacharacters, 'try-fixes': 'true', args: `--only=crash\n\n${shellMetacharacters}\n` };
+    const inputs = {
+      app: shellMetacharacters,
+      'try-fixes': 'true',
+      args: `--only=crash\n\n${shellMetacharacters}\n`,
+    };
     t.strictSame(runStep(t, inputs, 'echo failed >kubelab-report/summary.md; return 1'), {
       status: 1,
-      lines: ['test', '--report=kubelab-report', `--app=${shellMetacharacters}`, '--try-fixes', '--only=crash', shellMetacharacters],
+      lines: [
+        'test',
+        '--report=kubelab-report',
+        `--app=${shellMetacharacters}`,
+        '--try-fixes',
+        '--only=crash',
+        shellMetacharacters,
+      ],
       page: 'failed\n',
     });
   },
@@ -53,6 +64,10 @@ t.test('a failed setup does not show the summary of an earlier run', async (t) =
 });
 
 t.test('invalid inputs start no test', async (t) => {
-  const invalidInputs: Record<string, string>[] = [{}, { app: 'a', 'try-fixes': 'yes' }, { app: 'a', report: '' }];
+  const invalidInputs: Record<string, string>[] = [
+    {},
+    { app: 'a', 'try-fixes': 'yes' },
+    { app: 'a', report: '' },
+  ];
   for (const inputs of invalidInputs) t.match(runStep(t, inputs, ':'), { status: 2, lines: [/^::error::/] });
 });

@@ -117,7 +117,10 @@ t.test('pull with the credentials of docker login', async (t) => {
     { credsStore: 'absent', credHelpers: { [registry.host]: 'mine' } },
   ]) {
     writeFixture('.docker/config.json', config);
-    t.strictSame(await runKubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}\n` });
+    t.strictSame(await runKubelab('image', 'pull', imageName), {
+      code: 0,
+      text: `Pulled image: ${imageName}\n`,
+    });
   }
   writeFixture('.docker/config.json', { credsStore: 'absent' });
   t.match(await runKubelab('image', 'pull', imageName), {
@@ -173,7 +176,9 @@ t.test('in a Compose cluster, the image commands go through a kubelet', async (t
   const runFromHost = (...args: readonly string[]) => runKubelab(`--data=${hostDirectory}`, ...args);
   writeFixture('large/config.json', '{}');
   writeFixture('large/layer.tar', 'x'.repeat(20_000_000));
-  writeFixture('large/manifest.json', [{ Config: 'config.json', RepoTags: ['web:1'], Layers: ['layer.tar'] }]);
+  writeFixture('large/manifest.json', [
+    { Config: 'config.json', RepoTags: ['web:1'], Layers: ['layer.tar'] },
+  ]);
   const [folder, archive] = [join(directory, 'large'), join(directory, 'large.tar')];
   execFileSync('tar', ['-cf', archive, '-C', folder, ...readdirSync(folder)]);
   t.strictSame(await runFromHost('image', 'load', folder), { code: 0, text: 'Loaded image: web:1\n' });

@@ -17,7 +17,11 @@ import { NoHistoryError } from '../src/cluster/history-client.js';
 import { followIncident, waitForIncident } from '../src/features/incidents/follow.js';
 import { latestKillReport } from '../src/features/incidents/kill-report.js';
 import { incidentEntries } from '../src/features/incidents/recorded-incidents.js';
-import { queryLastExitAtMs, createIncidentReader, createStatusReader } from '../src/features/incidents/recovery.js';
+import {
+  createIncidentReader,
+  createStatusReader,
+  queryLastExitAtMs,
+} from '../src/features/incidents/recovery.js';
 
 const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
 const victim = 'component/etcd-raft-2';
@@ -75,7 +79,11 @@ function mockHistory(getIncidents: () => readonly Incident[]): QueryHistory {
 }
 
 t.test('an incident report shows times, actors, causes, waits and inferences', async (t) => {
-  const incident = makeIncident(leaderKillSteps, { state: 'recovered', open: ['node-1 is down'], omitted: 1 });
+  const incident = makeIncident(leaderKillSteps, {
+    state: 'recovered',
+    open: ['node-1 is down'],
+    omitted: 1,
+  });
   const rows = timelineRows(incident, { all: false });
   t.strictSame(rowLines(terminal, incident, rows), [
     '*   1   +0.000 s  supervisor            kills etcd-raft-2',
@@ -131,7 +139,12 @@ t.test('--follow shows each step once, even a late step, and survives a history-
   );
   await simulation.run({ untilMs: 5_000 });
   t.equal((await finalIncident).state, 'resolved');
-  t.strictSame(shownSteps, ['1 kills etcd-raft-2', '2 ends 1', '3 loses its leader 1', '4 leads in term 4 3']);
+  t.strictSame(shownSteps, [
+    '1 kills etcd-raft-2',
+    '2 ends 1',
+    '3 loses its leader 1',
+    '4 leads in term 4 3',
+  ]);
 });
 
 t.test(
@@ -141,7 +154,11 @@ t.test(
     const queryHistory = mockHistory(() => [currentIncident]);
     let elapsedMs = 0;
     const readRecovery = (previousExitAtMs: number) =>
-      createIncidentReader(queryHistory, { victim: 'etcd-raft-2', previousExitAtMs, elapsedMs: () => elapsedMs })();
+      createIncidentReader(queryHistory, {
+        victim: 'etcd-raft-2',
+        previousExitAtMs,
+        elapsedMs: () => elapsedMs,
+      })();
     t.strictSame(await readRecovery(0), {
       takeoverLine: 'etcd-raft-0 leads after 0.09 s',
       restartLine: 'etcd-raft-2 was started again and is ready after 1.5 s',
@@ -156,7 +173,10 @@ t.test(
       [2_000, 'etcd-raft-2', 'component.ended', victim, 'ends'],
       [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
     ]);
-    t.match(await readRecovery(earlierMs), { takeoverLine: 'etcd-raft-1 leads after 0.4 s', restartLine: undefined });
+    t.match(await readRecovery(earlierMs), {
+      takeoverLine: 'etcd-raft-1 leads after 0.4 s',
+      restartLine: undefined,
+    });
     currentIncident = { ...currentIncident, isStale: true };
     await t.rejects(readRecovery(earlierMs), { message: 'history-0 cannot store new steps' });
   },
@@ -167,7 +187,11 @@ t.test('without history-0, the report of `kubelab kill` gives upper bounds for t
     ({ name, role, pid, kind: 'scheduler', ready: true }) as ComponentStatus;
   const killedScheduler = makeStatus('scheduler-0', 'active', 1);
   let components = [killedScheduler, makeStatus('scheduler-1', 'standby', 2)];
-  const readRecovery = createStatusReader({ status: async () => ({ components }) }, killedScheduler, () => 700);
+  const readRecovery = createStatusReader(
+    { status: async () => ({ components }) },
+    killedScheduler,
+    () => 700,
+  );
   t.match(await readRecovery(), {
     takeoverLine: undefined,
     restartLine: undefined,

@@ -4,10 +4,19 @@
 import { spawnSync } from 'node:child_process';
 import type { Node } from '@kubelab/api';
 import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
-import { blockRangesScript, countIcmpErrors, sysctlCommandsOf, createTwoMachines } from '@kubelab/supervisor/two-machines';
+import {
+  blockRangesScript,
+  countIcmpErrors,
+  createTwoMachines,
+  sysctlCommandsOf,
+} from '@kubelab/supervisor/two-machines';
 import t from 'tap';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../src/features/join/advertise.js';
-import { containerJoinNetwork, networkCommands, processJoinNetwork } from '../src/features/join/join-network.js';
+import {
+  containerJoinNetwork,
+  networkCommands,
+  processJoinNetwork,
+} from '../src/features/join/join-network.js';
 
 const cluster: ClusterOptions = {
   port: 6443,
@@ -39,7 +48,11 @@ t.test('--advertise-address takes an address for other machines, and later start
     '::1',
     'pc',
   ])
-    t.throws(() => chooseAdvertiseAddress(invalidAddress, undefined), /must be an IPv4 address/, invalidAddress);
+    t.throws(
+      () => chooseAdvertiseAddress(invalidAddress, undefined),
+      /must be an IPv4 address/,
+      invalidAddress,
+    );
   const advertisedCluster = { ...cluster, advertiseAddress: '192.0.2.77' };
   await t.rejects(requireAdvertisable({ uid: 1_000 }, advertisedCluster), /runs in an isolated network/);
   await t.rejects(requireAdvertisable({ uid: 0 }, advertisedCluster), /does not have the address 192.0.2.77/);

@@ -20,7 +20,9 @@ const commentsOf = (text: string) => text.match(/# note.*/g);
 function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown) => void): string {
   const parseConfig = (yaml: string) => parse(yaml, { merge: true }) ?? {};
   const originalConfig = parseConfig(text);
-  const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map((key) => originalConfig[key] ?? []);
+  const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map(
+    (key) => originalConfig[key] ?? [],
+  );
   const mergedText = addContext(text, entry);
   assertSame(parseConfig(mergedText), {
     ...originalConfig,
@@ -56,7 +58,13 @@ contexts:
 current-context: prod # note 5
 `;
   const json = JSON.stringify(parse(blockYaml), undefined, 2);
-  for (const text of [blockYaml, blockYaml.replaceAll('\n', '\r\n'), blockYaml.trimEnd(), `---\n${blockYaml}...\n`, json])
+  for (const text of [
+    blockYaml,
+    blockYaml.replaceAll('\n', '\r\n'),
+    blockYaml.trimEnd(),
+    `---\n${blockYaml}...\n`,
+    json,
+  ])
     t.equal(roundTrip(text, t.strictSame), text);
   t.equal(JSON.parse(addContext(json, entry))['current-context'], name, 'JSON stays JSON');
 });

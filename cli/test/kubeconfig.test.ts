@@ -53,7 +53,11 @@ t.test('the context is added, selected and removed again', async (t) => {
     authority: undefined,
     previous: 'gone',
   });
-  t.equal(currentContext(withoutPrevious ?? ''), undefined, 'a context that no longer exists is not selected');
+  t.equal(
+    currentContext(withoutPrevious ?? ''),
+    undefined,
+    'a context that no longer exists is not selected',
+  );
 });
 
 t.test('a context can be added to an empty file, empty lists or JSON, but not invalid YAML', async (t) => {

@@ -41,7 +41,9 @@ t.test('the dashboard includes the licences of its packages and its font', async
 });
 
 t.test('the web worker of the in-browser cluster includes the licences of its packages', async (t) => {
-  const licenses = [...readRepoFile(`tab/dist/worker/${licenseFile}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
+  const licenses = [
+    ...readRepoFile(`tab/dist/worker/${licenseFile}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm),
+  ];
   t.ok(licenses.length > 5);
   for (const [title, license = ''] of licenses) t.ok(permissiveLicenses.includes(license), title);
 });

@@ -42,7 +42,11 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   t.equal(runProgram('--max-lazy'), 'false', 'the rejected cache was replaced');
   const intactCache = readFileSync(cachePath);
   const half = intactCache.length >> 1;
-  for (const damagedCache of [intactCache.subarray(0, 0), intactCache.subarray(0, half), Buffer.from(intactCache).fill(0, half)]) {
+  for (const damagedCache of [
+    intactCache.subarray(0, 0),
+    intactCache.subarray(0, half),
+    Buffer.from(intactCache).fill(0, half),
+  ]) {
     writeFileSync(cachePath, damagedCache);
     t.equal(runProgram('--max-lazy'), 'undefined', 'V8 does not get damaged code, which could crash it');
     t.equal(runProgram('--max-lazy'), 'false', 'the damaged cache was replaced');

@@ -78,8 +78,13 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
       line.text.includes(query.grep ?? '');
     const matchingLines = storedLines.filter(matches);
     const limit = Math.min(query.limit ?? 3, 3);
-    const startIndex = Number(query.after ?? Math.max(0, Number(query.before ?? matchingLines.length) - limit));
-    const lines = matchingLines.slice(startIndex, Math.min(startIndex + limit, Number(query.before ?? matchingLines.length)));
+    const startIndex = Number(
+      query.after ?? Math.max(0, Number(query.before ?? matchingLines.length) - limit),
+    );
+    const lines = matchingLines.slice(
+      startIndex,
+      Math.min(startIndex + limit, Number(query.before ?? matchingLines.length)),
+    );
     const position = String(query.after === undefined ? matchingLines.length : startIndex + lines.length);
     return { lines, position, gaps: history.gaps, older: startIndex > 0 ? String(startIndex) : undefined };
   };
@@ -97,8 +102,8 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
     await start(filter, options);
     return printedLines.splice(0);
   };
-  // Records lost lines just before the line with index `lineIndex`. The same number is used as the count of lost
-  // lines.
+  // Records lost lines just before the line with index `lineIndex`. The same number is used as the count of
+  // lost lines.
   const addGap = (lineIndex: number) =>
     history.gaps.push({ source: 'node-1', lane: 'logs', count: lineIndex, timeMs: startMs + lineIndex });
   return { simulation, world, history, printedLines, addLine, addGap, start, run };

@@ -21,7 +21,10 @@ interface MachineProblems {
 }
 
 /** Returns the result of the search on a machine with these problems, and the attempts that it made. */
-async function runSearch({ networkProblem, missingPrivileges = {}, runtimeErrors = {} }: MachineProblems, fixedPlacement?: Placement) {
+async function runSearch(
+  { networkProblem, missingPrivileges = {}, runtimeErrors = {} }: MachineProblems,
+  fixedPlacement?: Placement,
+) {
   const attempts: string[] = [];
   const listOf = async (line: string | undefined) => (line === undefined ? [] : [line]);
   const machine: MachineChecks = {
@@ -65,13 +68,19 @@ t.test('root gets containers wherever an ordinary user would', async (t) => {
     missingForMachine: ['SYS_ADMIN'],
     attempts: ['machine crun', 'user-namespace crun'],
   });
-  t.match(await runSearch({ missingPrivileges: { machine: 'SYS_ADMIN', 'user-namespace': 'user namespaces' } }), {
-    missing: ['SYS_ADMIN', 'or else user namespaces'],
-  });
+  t.match(
+    await runSearch({ missingPrivileges: { machine: 'SYS_ADMIN', 'user-namespace': 'user namespaces' } }),
+    {
+      missing: ['SYS_ADMIN', 'or else user namespaces'],
+    },
+  );
 });
 
 t.test('an existing cluster keeps its placement', async (t) => {
-  t.strictSame(await runSearch({ networkProblem: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
+  t.strictSame(await runSearch({ networkProblem: 'forwarding' }, 'machine'), {
+    missing: ['forwarding'],
+    attempts: [],
+  });
   t.strictSame((await runSearch({}, 'namespaces')).attempts, ['namespaces crun']);
   const [root, user, runtime] = [{ uid: 0 }, { uid: 1000 }, 'namespace'];
   t.equal(placementOf(root, { runtime }), 'machine', 'earlier releases stored no placement');
@@ -121,7 +130,11 @@ t.test('doctor gives advice for each failed check', async (t) => {
     canUseLowPorts: false,
     kubectl: undefined,
   });
-  t.match(containersFinding, { subject: 'containers', ok: true, text: /^run with built-in, in a user namespace/ });
+  t.match(containersFinding, {
+    subject: 'containers',
+    ok: true,
+    text: /^run with built-in, in a user namespace/,
+  });
   t.strictSame(
     otherFindings.filter(({ ok, advice }) => ok || advice.length === 0),
     [],

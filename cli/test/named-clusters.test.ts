@@ -15,7 +15,8 @@ t.test('a named cluster has its folder next to the default one', async (t) => {
   t.equal(clusterNameOf(defaultDirectory, '/home/ann/shop/.kubelab-a'), 'a');
   for (const otherDirectory of [defaultDirectory, '/home/ann/.kubelab-a', '/home/ann/shop/.kubelab-A/x'])
     t.equal(clusterNameOf(defaultDirectory, otherDirectory), undefined, otherDirectory);
-  for (const invalidName of ['', 'A', '../x', '-a', 'a-', 'a b']) t.notOk(isClusterName(invalidName), invalidName);
+  for (const invalidName of ['', 'A', '../x', '-a', 'a-', 'a b'])
+    t.notOk(isClusterName(invalidName), invalidName);
 });
 
 t.test('commands suggested in messages get the --name or --data flag of the selected cluster', async (t) => {

@@ -23,13 +23,26 @@ function makeRecord(revision: number, previous: number, overrides: Partial<Chang
   const author = { user: 'ada', manager: 'kubectl', verb: 'patch', subresource: '', instance: 'apiserver-0' };
   const type = previous === 0 ? 'created' : 'updated';
   const timeMs = revision * 1_000 + 1;
-  return { ...identity, ...author, revision, previous, type, timeMs, object: { step: revision }, ...overrides };
+  return {
+    ...identity,
+    ...author,
+    revision,
+    previous,
+    type,
+    timeMs,
+    object: { step: revision },
+    ...overrides,
+  };
 }
 
 /**
- * `etcdRevisions` lists the [revision, version] pairs that etcd still has. It is null if the object was deleted.
+ * `etcdRevisions` lists the [revision, version] pairs that etcd still has. It is null if the object was
+ * deleted.
  */
-async function readStates(records: ChangeRecord[], etcdRevisions?: readonly (readonly [number, number])[] | null) {
+async function readStates(
+  records: ChangeRecord[],
+  etcdRevisions?: readonly (readonly [number, number])[] | null,
+) {
   const kvs = (etcdRevisions ?? []).map(([modRevision, version]): KeyValue => {
     const value = Buffer.from(JSON.stringify({ step: modRevision }));
     return { key: value, value, modRevision, version, createRevision: 1, lease: 0n };
@@ -43,10 +56,17 @@ async function readStates(records: ChangeRecord[], etcdRevisions?: readonly (rea
 }
 
 const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: SpanRecord[] = []) =>
-  formatObjectHistory(terminal, describeRevisions(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
+  formatObjectHistory(terminal, describeRevisions(states, spans, false), 0).map((line) =>
+    line.trim().replace(/ +/g, ' '),
+  );
 
 t.test('without etcd, deletion and recreation are shown, and unreported writes are marked', async (t) => {
-  const records = [makeRecord(1, 0), makeRecord(3, 2), makeRecord(4, 3, { type: 'deleted' }), makeRecord(5, 0)];
+  const records = [
+    makeRecord(1, 0),
+    makeRecord(3, 2),
+    makeRecord(4, 3, { type: 'deleted' }),
+    makeRecord(5, 0),
+  ];
   t.strictSame(
     linesOf(await readStates(records)).filter((line) => line !== 'by ada'),
     [
@@ -76,7 +96,10 @@ t.test('etcd supplies the writes that history-0 lacks, without a time or an auth
 });
 
 t.test('heartbeats are not shown and are not gaps, but count for the version', async (t) => {
-  const { states } = await readStates([makeRecord(2, 1), makeRecord(7, 2, { heartbeats: 3 }), makeRecord(8, 7)], [[8, 10]]);
+  const { states } = await readStates(
+    [makeRecord(2, 1), makeRecord(7, 2, { heartbeats: 3 }), makeRecord(8, 7)],
+    [[8, 10]],
+  );
   t.has(states, [
     { revision: 2, version: 6 },
     { revision: 8, version: 10, followsGap: false },

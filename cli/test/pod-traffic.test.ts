@@ -35,10 +35,13 @@ t.test("a pod's trace prints flow changes, and does not report unobserved flows 
     targets: new Set(['default/db-0']),
     blocks: () => true,
   };
-  t.strictSame(linesAt(6_000, [{ ...replicationFlow, stalled: 1, stalledSinceMs: 3_000 }], [isolationFault]), [
-    'db-0 cut fault f1: isolate pod/db-0',
-    'db-1 > db-0:5432 stalled 1 of 1 connection without a response for 3 s; fault f1',
-  ]);
+  t.strictSame(
+    linesAt(6_000, [{ ...replicationFlow, stalled: 1, stalledSinceMs: 3_000 }], [isolationFault]),
+    [
+      'db-0 cut fault f1: isolate pod/db-0',
+      'db-1 > db-0:5432 stalled 1 of 1 connection without a response for 3 s; fault f1',
+    ],
+  );
   t.strictSame(linesAt(8_000, []), ['db-1 > db-0:5432 closed', 'db-0 healed fault f1: isolate pod/db-0']);
   t.strictSame(linesAt(10_000, [replicationFlow]), [openLine]);
   t.strictSame(linesAt(12_000, undefined), ['db-0 not observed its sockets are no longer reported']);

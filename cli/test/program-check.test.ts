@@ -21,7 +21,10 @@ t.test('a program that cannot run is rejected with a suggested fix', async (t) =
   await t.rejects(checkScheduler(folder), /is not a file/);
   await t.rejects(checkScheduler(createFile('plain', '#!/bin/sh', 0o644)), /chmod \+x/);
   await t.rejects(checkScheduler(createFile('windows.exe', 'MZ', 0o755)), /not a program for this system/);
-  await t.rejects(checkScheduler(join(folder, 'kube-controller-manager')), /'kubelab add controller-manager'/);
+  await t.rejects(
+    checkScheduler(join(folder, 'kube-controller-manager')),
+    /'kubelab add controller-manager'/,
+  );
   await t.rejects(checkScheduler(join(folder, 'kubelet')), /kubelet cannot run in the place of a scheduler/);
   await t.rejects(checkScheduler(join(folder, 'mine.mjs'), true), /cannot be mounted/);
 });

@@ -3,19 +3,28 @@
 
 import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
-import { beginChange, completePhase, instanceNames, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
+import {
+  beginChange,
+  completePhase,
+  instanceNames,
+  withNumbers,
+  withoutKinds,
+} from '@kubelab/supervisor/reconfigure';
 import { createReconfigureHandlers } from '@kubelab/supervisor/service';
 import type { RequestContext } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { parseClusterConfig } from '../src/features/reconfigure/config-file.js';
 import { parseAddArguments } from '../src/features/reconfigure/add-arguments.js';
+import { parseClusterConfig } from '../src/features/reconfigure/config-file.js';
 import { withConfig } from '../src/features/reconfigure/with-config.js';
 
 const baseCluster: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };
 
 const parseAddition = (kindName: string, flags: object = {}, args: string[] = []) =>
-  parseAddArguments({ resolvePath: (path) => `/home/${path}` }, { kindName, args, flags: { wait: true, ...flags } });
+  parseAddArguments(
+    { resolvePath: (path) => `/home/${path}` },
+    { kindName, args, flags: { wait: true, ...flags } },
+  );
 
 function flagOf(cluster: ClusterOptions, name: string, flag: string): string | undefined {
   const args = components(cluster).find((spec) => spec.name === name)?.args ?? [];
@@ -28,7 +37,11 @@ const phasesOf = ({ own = {} }: ClusterOptions) =>
     .sort();
 
 t.test('a new instance gets the lowest free number, and a removed one loses its settings', async (t) => {
-  const { cluster: duringRemoval } = beginChange(baseCluster, { action: 'remove', name: 'node-1', force: false });
+  const { cluster: duringRemoval } = beginChange(baseCluster, {
+    action: 'remove',
+    name: 'node-1',
+    force: false,
+  });
   const afterRemoval = completePhase(duringRemoval, 'node-1');
   t.strictSame(
     [afterRemoval.nodes, instanceNames(afterRemoval, 'kube-proxy'), afterRemoval.own],
@@ -36,7 +49,10 @@ t.test('a new instance gets the lowest free number, and a removed one loses its 
   );
   t.strictSame(beginChange(afterRemoval, parseAddition('node')).names, ['node-1']);
   t.strictSame(beginChange(duringRemoval, parseAddition('node')).names, ['node-3']);
-  t.throws(() => beginChange(duringRemoval, { action: 'remove', name: 'node-2', force: true }), /the last node/);
+  t.throws(
+    () => beginChange(duringRemoval, { action: 'remove', name: 'node-2', force: true }),
+    /the last node/,
+  );
 });
 
 t.test(
@@ -58,7 +74,10 @@ t.test('the largest cluster has no duplicate ports, and cannot grow', async (t) 
       kind,
       Array.from({ length: max }, (_, index) => index + Number(displayName === 'node')),
     );
-    t.throws(() => beginChange(cluster, parseAddition(displayName)), new RegExp(`at most ${max} ${displayName}s`));
+    t.throws(
+      () => beginChange(cluster, parseAddition(displayName)),
+      new RegExp(`at most ${max} ${displayName}s`),
+    );
   }
   const ports = components(cluster).flatMap((spec) => spec.ports);
   t.equal(new Set(ports).size, ports.length);
@@ -83,7 +102,10 @@ t.test(
 );
 
 t.test('invalid additions are refused', async (t) => {
-  t.throws(() => parseAddition('node', { memory: '512m' }), /--memory: '512m' is not a valid memory quantity/);
+  t.throws(
+    () => parseAddition('node', { memory: '512m' }),
+    /--memory: '512m' is not a valid memory quantity/,
+  );
   t.throws(() => parseAddition('node', { cpu: '-1' }), /--cpu: '-1' is not a valid CPU quantity/);
   t.throws(() => parseAddition('node', { label: ['a=b,c'] }), /--label: 'a=b,c'/);
   t.throws(() => parseAddition('node', { taint: ['a=b'] }), /--taint: 'a=b' is not KEY=VALUE:EFFECT/);
@@ -125,8 +147,14 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
     baseCluster,
     parseAddition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }),
   );
-  const { cluster } = beginChange(nodeAddition.cluster, parseAddition('scheduler', { program: 'mine' }, ['--v=2']));
-  const results = writeAndRead(baseCluster).then(async (baseResult) => [baseResult, await writeAndRead(cluster)]);
+  const { cluster } = beginChange(
+    nodeAddition.cluster,
+    parseAddition('scheduler', { program: 'mine' }, ['--v=2']),
+  );
+  const results = writeAndRead(baseCluster).then(async (baseResult) => [
+    baseResult,
+    await writeAndRead(cluster),
+  ]);
   await simulation.run({ untilMs: 10_000 });
   const [first, changedResult] = await results;
   t.strictSame([first?.format, changedResult?.format], [1, 2]);
@@ -153,9 +181,16 @@ schedulerConfig: s.yaml`);
 });
 
 t.test('in an existing cluster, --config marks etcd members and nodes as joining or leaving', async (t) => {
-  const grownCluster = withConfig(withoutKinds(baseCluster, ['dns']), parseConfig('members: 5\nnodes: 1'), true);
+  const grownCluster = withConfig(
+    withoutKinds(baseCluster, ['dns']),
+    parseConfig('members: 5\nnodes: 1'),
+    true,
+  );
   t.strictSame(phasesOf(grownCluster), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
-  t.strictSame([grownCluster.own?.['etcd-raft-0'], instanceNames(grownCluster, 'dns').length], [{ joins: true }, 2]);
+  t.strictSame(
+    [grownCluster.own?.['etcd-raft-0'], instanceNames(grownCluster, 'dns').length],
+    [{ joins: true }, 2],
+  );
   t.strictSame(withConfig(grownCluster, parseConfig('members: 5\nnodes: 1'), true), grownCluster);
   const shrunkCluster = withConfig(baseCluster, parseConfig('members: 1'), true);
   t.strictSame(phasesOf(shrunkCluster), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);

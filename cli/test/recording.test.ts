@@ -70,7 +70,11 @@ async function writeRecording(name: string): Promise<string> {
 
 t.test('a recording can be saved and opened, compressed or not', async (t) => {
   for (const name of ['plain.ndjson', 'small.ndjson.gz']) {
-    const { header, entries: readEntries, truncated } = await readRecordingFile(disk, await writeRecording(name));
+    const {
+      header,
+      entries: readEntries,
+      truncated,
+    } = await readRecordingFile(disk, await writeRecording(name));
     t.equal(header.startedAtMs, startedAtMs);
     t.strictSame(readEntries, JSON.parse(JSON.stringify(entries)), name);
     t.equal(truncated, false);

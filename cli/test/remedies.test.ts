@@ -39,13 +39,21 @@ const remediesFor = (overrides: StatusOverrides): string[] => remediesOf(makeSta
 const dockerCommandsFor = (overrides: StatusOverrides): string[][] =>
   remediesFor(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
-const failedContainers = (failureMode: Parameters<typeof dockerAdvice>[1], ...failedNames: string[]): StatusOverrides =>
-  Object.fromEntries(failedNames.map((name) => [name, { needsDocker: dockerAdvice(name, failureMode, componentNames) }]));
+const failedContainers = (
+  failureMode: Parameters<typeof dockerAdvice>[1],
+  ...failedNames: string[]
+): StatusOverrides =>
+  Object.fromEntries(
+    failedNames.map((name) => [name, { needsDocker: dockerAdvice(name, failureMode, componentNames) }]),
+  );
 
 t.test('the advice for several killed containers is merged into one line', async (t) => {
   t.strictSame(remediesFor({}), []);
   t.strictSame(dockerCommandsFor(failedContainers('gone', 'etcd-raft-0', 'node-1', 'kube-proxy-1')), [
-    ['docker compose start etcd-raft-0 machine-1', `${recreateCommand} etcd-raft-0 machine-1 node-1 kube-proxy-1`],
+    [
+      'docker compose start etcd-raft-0 machine-1',
+      `${recreateCommand} etcd-raft-0 machine-1 node-1 kube-proxy-1`,
+    ],
   ]);
   t.strictSame(dockerCommandsFor(failedContainers('ended', 'node-1')), [
     ['docker compose start node-1', 'docker compose logs node-1', `${recreateCommand} node-1`],
@@ -55,14 +63,24 @@ t.test('the advice for several killed containers is merged into one line', async
 t.test("after a node's machine container was recreated, one command repairs every container", async (t) => {
   const detachedContainers = failedContainers('ended', 'node-1', 'kube-proxy-1');
   t.strictSame(dockerCommandsFor(detachedContainers), [[`${recreateCommand} node-1 kube-proxy-1`]]);
-  t.strictSame(dockerCommandsFor({ ...detachedContainers, ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
-    [`${recreateCommand} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`],
-  ]);
+  t.strictSame(
+    dockerCommandsFor({
+      ...detachedContainers,
+      ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2'),
+    }),
+    [[`${recreateCommand} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`]],
+  );
 });
 
 t.test('paused containers and unfinished changes get separate lines of advice', async (t) => {
-  const overrides = { ...failedContainers('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChangeAdvice } };
-  t.strictSame(remediesFor(overrides), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChangeAdvice]);
+  const overrides = {
+    ...failedContainers('frozen', 'node-1'),
+    'node-2': { needsDocker: unfinishedChangeAdvice },
+  };
+  t.strictSame(remediesFor(overrides), [
+    dockerAdvice('node-1', 'frozen', componentNames),
+    unfinishedChangeAdvice,
+  ]);
 });
 
 t.test('the remedy for lost data depends on the quorum', async (t) => {
@@ -99,7 +117,8 @@ t.test(
 
 t.test('a busy node does not mask a lost quorum, and a busy etcd member counts as present', async (t) => {
   const busyStatus = { state: 'unresponsive', mayBeBusy: true } as const;
-  const healthFor = (overrides: StatusOverrides) => assessHealth({ ready: false, components: makeStatuses(overrides) }, false);
+  const healthFor = (overrides: StatusOverrides) =>
+    assessHealth({ ready: false, components: makeStatuses(overrides) }, false);
   t.equal(healthFor({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busyStatus }).health, 'noMajority');
   t.match(healthFor({ 'etcd-raft-0': {}, 'etcd-raft-1': busyStatus }).text, 'etcd-raft-1 may only be busy');
 });

@@ -51,7 +51,11 @@ t.test('a new cluster runs pods as containers if possible, and otherwise as proc
     );
   t.strictSame(await choose({}, {}), { runtime: 'namespace', ...containerSupport });
   t.strictSame(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
-  t.strictSame(await choose({}, { previousOptions: {} }), { runtime: 'process' }, 'old clusters keep processes');
+  t.strictSame(
+    await choose({}, { previousOptions: {} }),
+    { runtime: 'process' },
+    'old clusters keep processes',
+  );
   t.strictSame(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');
   t.strictSame(unavailableFeatures, []);
   t.strictSame(await choose({}, {}, 'a setting', 'a program'), { runtime: 'process' });

@@ -23,8 +23,8 @@ const makeIngress = (name: string, ip: string): Ingress => ({
 });
 
 /**
- * Returns the printed URL table for sample Services and Ingresses. `ipPrefix` is the first three octets of their
- * load balancer IPs.
+ * Returns the printed URL table for sample Services and Ingresses. `ipPrefix` is the first three octets of
+ * their load balancer IPs.
  */
 function urlTable(inContainers: boolean, ipPrefix: string): string[] {
   const webSpec = { type: 'LoadBalancer', ports: [{ port: 443, nodePort: 30_081 }, { port: 81 }] };
@@ -40,7 +40,12 @@ function urlTable(inContainers: boolean, ipPrefix: string): string[] {
       makeService('dns', dnsSpec, '', '53/UDP=none'),
     ],
     ingresses: [makeIngress('shop', `${ipPrefix}.2`), makeIngress('of-nginx', `${ipPrefix}.3`)],
-    ingressService: makeService('kubelab-ingress', { type: 'LoadBalancer', ports }, `${ipPrefix}.2`, ingressPorts),
+    ingressService: makeService(
+      'kubelab-ingress',
+      { type: 'LoadBalancer', ports },
+      `${ipPrefix}.2`,
+      ingressPorts,
+    ),
     inContainers,
   });
   return formatUrlTable(urls, false);

@@ -70,7 +70,10 @@ const quotedPath = (name: string) => shellQuote(join(folder, name));
 
 async function runShell(line: string, interruptAt?: RegExp) {
   const script = `kubelab() { exec ${nodePath} ${shellQuote(cliPath)} "$@"; }; ${line}`;
-  const child = spawn('sh', ['-c', script], { cwd: examplesFolder, env: { ...process.env, INIT_CWD: examplesFolder } });
+  const child = spawn('sh', ['-c', script], {
+    cwd: examplesFolder,
+    env: { ...process.env, INIT_CWD: examplesFolder },
+  });
   const output = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const)
     child[stream].on('data', (bytes) => {
@@ -129,7 +132,8 @@ t.test('the exit code is 2 for invalid input or an operator that cannot start', 
     "shop.yaml -- sh -c 'printf oops; exit 7'": /exited with 7 before its first request.*\n.*\n {2}oops/,
     '--timeout 200ms shop.yaml -- sleep 600': /sent no request within 200 ?ms/,
     [`${quotedPath('fault.yaml')} -- true`]: /fault\.yaml, line 2: shake cannot run/,
-    [`${quotedPath('typo.yaml')} -- ${nodePath} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
+    [`${quotedPath('typo.yaml')} -- ${nodePath} dist/shop.js`]:
+      /fails without faults: line 2, .* no kind 'shoop'/,
   };
   for (const [args, stderr] of Object.entries(errorsByArguments))
     t.match(await runShell(`${shakeCommand} ${args}`), { code: 2, stderr }, args);

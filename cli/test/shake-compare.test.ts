@@ -9,8 +9,8 @@ import { Recorder } from '../src/features/shake/recorder.js';
 import { change, makeRun, stages } from './shake-records.js';
 
 /**
- * Compares `actualEntries` against two baseline runs of `scenario`. The `digit` argument differs in each run, and
- * stands in for random values.
+ * Compares `actualEntries` against two baseline runs of `scenario`. The `digit` argument differs in each run,
+ * and stands in for random values.
  */
 function findDifferences(
   scenario: (digit: number) => Entry[],
@@ -19,7 +19,9 @@ function findDifferences(
 ): string[] {
   const ignores = builtInIgnores.concat(parseIgnore(ignore) ?? []);
   const baseline = new Baseline(stages, [makeRun(scenario(1)), makeRun(scenario(2))], ignores);
-  return baseline.findDifferences(actualEntries, 2, plan).map(({ text }) => text.replaceAll('configmaps/default/', ''));
+  return baseline
+    .findDifferences(actualEntries, 2, plan)
+    .map(({ text }) => text.replaceAll('configmaps/default/', ''));
 }
 
 const makeUid = (digit: number) => `0000000${digit}-0000-0000-0000-000000000000`;
@@ -29,7 +31,9 @@ t.test('generated and random names, uids, times and random keys do not count as 
   const scenario = (digit: number) => [
     change(1, { name: `web-abcd${digit}`, generateName: 'web-', uid: makeUid(digit) }),
     change(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
-    change(1, objectA, { data: { child: `web-abcd${digit}`, uid: makeUid(digit), at: `2026-01-0${digit}T00:00:00Z` } }),
+    change(1, objectA, {
+      data: { child: `web-abcd${digit}`, uid: makeUid(digit), at: `2026-01-0${digit}T00:00:00Z` },
+    }),
   ];
   t.strictSame(findDifferences(scenario), []);
   t.strictSame(findDifferences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
@@ -43,7 +47,10 @@ t.test('generated names are distinguished by their owners', async (t) => {
     return { ...entry, target: { ...entry.target, owner: change(1, { name: owner }).target } };
   };
   t.strictSame(
-    findDifferences(() => [childChange('web-1', 'a'), childChange('web-2', 'b')], [childChange('web-3', 'a'), childChange('web-4', 'a')]),
+    findDifferences(
+      () => [childChange('web-1', 'a'), childChange('web-2', 'b')],
+      [childChange('web-3', 'a'), childChange('web-4', 'a')],
+    ),
     ['web-* of a exists 2 times instead of once', 'web-* of b is missing'],
   );
 });
@@ -72,9 +79,13 @@ t.test('a random value must be present, equal its copies, and not change', async
     'b .key differs from a .key; without faults they are equal',
   ]);
   const unchangedScenario = (digit: number) => [change(1, objectA, secretFields(digit))];
-  t.match(findDifferences(unchangedScenario, [...unchangedScenario(3), change(2, objectA, secretFields(4), 'MODIFIED')]), [
-    /^a \.key has a new value/,
-  ]);
+  t.match(
+    findDifferences(unchangedScenario, [
+      ...unchangedScenario(3),
+      change(2, objectA, secretFields(4), 'MODIFIED'),
+    ]),
+    [/^a \.key has a new value/],
+  );
 });
 
 t.test('list order is not a difference, and ignore rules exclude only matching fields', async (t) => {
@@ -83,9 +94,16 @@ t.test('list order is not a difference, and ignore rules exclude only matching f
     { type: 'Full', status: 'False' },
   ];
   const scenario = () => [change(1, objectA, { conditions: [readyCondition, fullCondition] })];
-  t.strictSame(findDifferences(scenario, [change(1, objectA, { conditions: [fullCondition, readyCondition] })]), []);
-  const actualEntries = [change(1, objectA, { conditions: [fullCondition, { ...readyCondition, status: 'False' }] })];
-  t.strictSame(findDifferences(scenario, actualEntries), ['a .conditions[Ready].status is "False" instead of "True"']);
+  t.strictSame(
+    findDifferences(scenario, [change(1, objectA, { conditions: [fullCondition, readyCondition] })]),
+    [],
+  );
+  const actualEntries = [
+    change(1, objectA, { conditions: [fullCondition, { ...readyCondition, status: 'False' }] }),
+  ];
+  t.strictSame(findDifferences(scenario, actualEntries), [
+    'a .conditions[Ready].status is "False" instead of "True"',
+  ]);
   for (const [ignore, count] of Object.entries({
     '*:.conditions': 0,
     'configmaps/a*:.conditions[*].status': 0,
@@ -123,7 +141,12 @@ t.test('a stale list may roll a Deployment back and forth, but no pod may stay m
   const revisionChange = (value: string, type: ChangeType) =>
     change(1, { ...objectA, annotations: { 'deployment.kubernetes.io/revision': value } }, {}, type);
   const scenario = () => [revisionChange('2', 'ADDED'), podChange('a-1', 'ADDED')];
-  const rolloutEntries = [...scenario(), revisionChange('4', 'MODIFIED'), podChange('a-1', 'DELETED'), podChange('a-2', 'ADDED')];
+  const rolloutEntries = [
+    ...scenario(),
+    revisionChange('4', 'MODIFIED'),
+    podChange('a-1', 'DELETED'),
+    podChange('a-2', 'ADDED'),
+  ];
   const plan: Plan = { kind: 'stale', step: 1, from: 1, side: 'before', resource: 'shops' };
   t.strictSame(findDifferences(scenario, rolloutEntries, { plan }), []);
   t.match(findDifferences(scenario, rolloutEntries.slice(0, -1), { plan }), [/^pods.* is missing/]);

@@ -92,12 +92,12 @@ for (const [operator, command] of Object.entries(operatorCommands))
           runInNewCluster(makeSettings([...command, bug], 2_000), { baseline, plan }),
           runInNewCluster(makeSettings(command, 20_000), { baseline, plan }),
         ]);
-        t.match(
-          buggyRun.differences.map((difference) => difference.text).join('\n'),
-          symptoms[bug],
-          bug,
+        t.match(buggyRun.differences.map((difference) => difference.text).join('\n'), symptoms[bug], bug);
+        t.strictSame(
+          [buggyRun.hasFired, correctRun.hasFired, correctRun.differences],
+          [true, true, []],
+          planName,
         );
-        t.strictSame([buggyRun.hasFired, correctRun.hasFired, correctRun.differences], [true, true, []], planName);
       }
     },
   );

@@ -17,7 +17,15 @@ export function change(
 }
 
 export function makeRun(entries: readonly Entry[], overrides: Partial<Run> = {}): Run {
-  return { entries, lastStep: 0, differences: [], hasFired: true, pausesMs: new Map(), output: [], ...overrides };
+  return {
+    entries,
+    lastStep: 0,
+    differences: [],
+    hasFired: true,
+    pausesMs: new Map(),
+    output: [],
+    ...overrides,
+  };
 }
 
 export const stages: readonly Stage[] = [0, 1, 2, 3].map((step) => ({ step, text: '', steps: [] }));

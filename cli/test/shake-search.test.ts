@@ -9,7 +9,12 @@ import { type RunRequest, type SearchOptions, search } from '../src/features/sha
 import { change, makeRun, stages } from './shake-records.js';
 
 /** A sample difference, whose text needs escaping in XML. */
-const missingObject = { in: 'existence', object: 'b', path: '', text: 'b is <missing> & "\u0001\uffff' } as const;
+const missingObject = {
+  in: 'existence',
+  object: 'b',
+  path: '',
+  text: 'b is <missing> & "\u0001\uffff',
+} as const;
 
 function entriesOf(step: number): Entry[] {
   if (step === 0) return [{ is: 'read', step, verb: 'list', resource: 'configmaps', allowsStale: true }];
@@ -84,7 +89,10 @@ t.test('a plan passes only if its fault fired, and a difference counts only if i
   const cases: [string, (request: RunRequest) => Partial<Run>][] = [
     ['notFired', () => ({ hasFired: false })],
     ['inconclusive', () => ({ hasFired: false, differences: [missingObject] })],
-    ['inconclusive', ({ timeoutFactor }) => ({ differences: timeoutFactor === undefined ? [missingObject] : [] })],
+    [
+      'inconclusive',
+      ({ timeoutFactor }) => ({ differences: timeoutFactor === undefined ? [missingObject] : [] }),
+    ],
   ];
   for (const [outcome, outcomeFor] of cases) {
     const report = await searchWith(outcomeFor, { plans: [{ kind: 'restart', step: 1 }] });

@@ -7,7 +7,8 @@ import { Server } from 'node:net';
 import { propertiesOf } from '@kubelab/world/helpers';
 
 const system = process.env.SIMULATED_SYSTEM;
-const makeError = (code: string, syscall: string) => Object.assign(new Error(`${code}: ${syscall}`), { code });
+const makeError = (code: string, syscall: string) =>
+  Object.assign(new Error(`${code}: ${syscall}`), { code });
 Object.defineProperty(process, 'platform', { value: system });
 
 // macOS has one loopback address. Windows has named pipes in place of Unix sockets.

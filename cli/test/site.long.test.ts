@@ -36,7 +36,8 @@ explanation: None.`;
     t.notOk(existsSync(siteFolder));
 
     await writeSite(host, siteFolder, { ...options, play: false });
-    const materialFileName = readdirSync(join(siteFolder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
+    const materialFileName =
+      readdirSync(join(siteFolder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
     t.strictSame(
       [...new Map(JSON.parse(readFileSync(join(siteFolder, 'assets', materialFileName), 'utf8'))).keys()],
       ['own/exercises/mine.yaml', 'own/exercises/manifests/web.yaml'],

@@ -40,7 +40,9 @@ t.test('custom labs and exercises change the build id, and unused files are not 
   t.ok(existsSync(join(siteFolder, 'CNAME')));
   t.ok(existsSync(join(siteFolder, 'assets/slides.pdf')));
   t.equal(statSync(join(siteFolder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'world-readable');
-  const files = JSON.parse(readFileSync(join(siteFolder, `assets/material-${readBuildId(siteFolder)}.json`), 'utf8'));
+  const files = JSON.parse(
+    readFileSync(join(siteFolder, `assets/material-${readBuildId(siteFolder)}.json`), 'utf8'),
+  );
   const publishedPaths = [...new Map<string, string>(files).keys()];
   t.strictSame(
     publishedPaths.filter((path) => path.includes('/mine/')),

@@ -35,12 +35,16 @@ t.test('each component runs in one container of the stack', async (t) => {
 });
 
 t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
-  const requiredKinds = descriptions.filter(({ observer, instanceCount }) => !observer && instanceCount(swarmTopology) > 0);
+  const requiredKinds = descriptions.filter(
+    ({ observer, instanceCount }) => !observer && instanceCount(swarmTopology) > 0,
+  );
   for (const failedMachine of machines) {
     const survivors = containers
       .filter(({ machine }) => machine !== failedMachine)
       .flatMap(({ components }) => components);
-    const missingKinds = requiredKinds.filter((kind) => !survivors.some(({ description }) => description === kind));
+    const missingKinds = requiredKinds.filter(
+      (kind) => !survivors.some(({ description }) => description === kind),
+    );
     t.strictSame(
       missingKinds.map(({ kind }) => kind),
       [],
@@ -59,7 +63,12 @@ t.test('each volume stays on the same machine as in released versions', async (t
     volumes.map((volume) => `${volume} ${deploy.placement.constraints}`),
   );
   const releasedPlacements = { 'etcd-raft-0': 1, 'etcd-raft-1': 2, 'etcd-raft-2': 3, 'chaos-0': 3 };
-  for (const [volume, machine] of Object.entries({ ...releasedPlacements, 'node-1': 1, 'node-2': 2, 'node-3': 3 }))
+  for (const [volume, machine] of Object.entries({
+    ...releasedPlacements,
+    'node-1': 1,
+    'node-2': 2,
+    'node-3': 3,
+  }))
     t.ok(placements.includes(`${volume}:/data node.labels.kubelab == ${machine}`), volume);
 });
 
@@ -70,7 +79,8 @@ t.test('each /pki file that a flag names is a Swarm secret, and the CA key is le
 });
 
 t.test('for pods as containers, each node gets the capabilities that it has in docker compose', async (t) => {
-  const readYaml = (path: string) => parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
+  const readYaml = (path: string) =>
+    parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
   const composeCapabilities = readYaml('deploy/compose/rights.yml').services.namespace.cap_add;
   const { services } = readYaml('deploy/swarm/namespace.yml');
   for (const machine of machines) t.strictSame(services[`machine-${machine}`].cap_add, composeCapabilities);

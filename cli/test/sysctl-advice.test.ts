@@ -4,7 +4,9 @@ import { lowPortsCommand } from '@kubelab/world/helpers';
 import { missingPrograms } from '@kubelab/world/needs';
 import t from 'tap';
 
-const preflightScript = fileURLToPath(new URL('../../../services/kubelet/assets/preflight.sh', import.meta.url));
+const preflightScript = fileURLToPath(
+  new URL('../../../services/kubelet/assets/preflight.sh', import.meta.url),
+);
 
 t.test('the advised settings apply at once, and again after a boot', async (t) => {
   const skip = missingPrograms('sysctl', 'ip');
@@ -25,7 +27,8 @@ t.test('the advised settings apply at once, and again after a boot', async (t) =
   };
   if (runAfterBoot('').status !== 0) return void t.pass(t.name, { skip: 'needs user namespaces' });
   const checkScript = 'sh "$0" machine-network; sysctl -n net.ipv4.ip_unprivileged_port_start';
-  const [, advisedCommand] = /^forwarding between pods \((.*); docker/.exec(runAfterBoot(checkScript).stdout) ?? [];
+  const [, advisedCommand] =
+    /^forwarding between pods \((.*); docker/.exec(runAfterBoot(checkScript).stdout) ?? [];
   t.equal(runAfterBoot(`{ ${advisedCommand}; ${lowPortsCommand(80)}; } >&2; ${checkScript}`).stdout, '80\n');
   t.equal(runAfterBoot(checkScript).stdout, '80\n');
 });

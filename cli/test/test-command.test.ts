@@ -41,9 +41,13 @@ function startCommand(t: Test, [program = '', ...args]: readonly string[], env: 
 t.test('the command gets KUBECONFIG, its arguments and stdio, and temporary files are removed', async (t) => {
   const script =
     'setsid sleep 600 & cat; grep -c server: "$KUBECONFIG"; echo "$@$KUBERNETES_SERVICE_HOST"; exit 7';
-  const { child, closed } = startCommand(t, [...minimalTestCommand, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
-    KUBERNETES_SERVICE_HOST: '127.0.0.1',
-  });
+  const { child, closed } = startCommand(
+    t,
+    [...minimalTestCommand, '--', 'sh', '-c', script, 'sh', '--name', '$x *'],
+    {
+      KUBERNETES_SERVICE_HOST: '127.0.0.1',
+    },
+  );
   child.stdin.end('input\n');
   t.strictSame(await closed, { code: 7, files: [], stdout: 'input\n1\n--name $x *\n', stderr: '' });
 });
@@ -70,16 +74,27 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
   const argv = [...minimalTestCommand, '--', process.execPath, '-e', sigintCounterScript];
   const commandLine = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
-  const { child, waitForOutput, closed } = startCommand(t, ['script', '-qec', `exec ${commandLine}`, '/dev/null'], {
-    SHELL: '/bin/sh',
-  });
+  const { child, waitForOutput, closed } = startCommand(
+    t,
+    ['script', '-qec', `exec ${commandLine}`, '/dev/null'],
+    {
+      SHELL: '/bin/sh',
+    },
+  );
   await waitForOutput('stdout', /runs/);
   child.stdin.write('\x03');
   t.equal((await closed).code, 41);
 });
 
 t.test('--keep prints a link that signs in to the dashboard', async (t) => {
-  const { child, waitForOutput, closed } = startCommand(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
+  const { child, waitForOutput, closed } = startCommand(t, [
+    ...minimalTestCommand,
+    '--keep',
+    '--',
+    'sh',
+    '-c',
+    'exit 3',
+  ]);
   const loginLink = new URL(await waitForOutput('stderr', /http:\S+(?=\n)/));
   const loginResponse = await fetch(loginLink, { redirect: 'manual' });
   const headers = { cookie: loginResponse.headers.get('set-cookie')?.split(';')[0] ?? '' };
@@ -94,8 +109,13 @@ t.test('--keep prints a link that signs in to the dashboard', async (t) => {
 });
 
 t.test('the error names a wrong flag, and no file is left', async (t) => {
-  const { code, files, stderr } = await startCommand(t, [...minimalTestCommand, '--crds', 'missing', '--', 'true'])
-    .closed;
+  const { code, files, stderr } = await startCommand(t, [
+    ...minimalTestCommand,
+    '--crds',
+    'missing',
+    '--',
+    'true',
+  ]).closed;
   t.strictSame([code, files], [2, []]);
   t.match(stderr, /^kubelab: --crds names '.*missing', which cannot be read/);
 });
@@ -106,11 +126,16 @@ t.test('errors name flags, not the options of the library', async (t) => {
     ['--ready-timeout', '1h30m', /^kubelab: --ready-timeout must be from 1s to 10m/],
     ['--controllers', 'typo', /^kubelab: --controllers must be names from deployment, /],
   ] as const)
-    t.match(await startCommand(t, [...minimalTestCommand, flag, value, '--', 'true']).closed, { code: 2, stderr });
+    t.match(await startCommand(t, [...minimalTestCommand, flag, value, '--', 'true']).closed, {
+      code: 2,
+      stderr,
+    });
 });
 
 t.test('through the Compose wrapper, `kubelab test` fails and suggests npx', async (t) => {
-  const { closed } = startCommand(t, [...minimalTestCommand, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
+  const { closed } = startCommand(t, [...minimalTestCommand, '--', 'true'], {
+    KUBELAB_SHARED_DIRECTORY: '/home/ann',
+  });
   t.match(await closed, { code: 2, stderr: /Use npx --no kubelab test/ });
 });
 

@@ -63,12 +63,20 @@ t.test('for an unknown component, the error lists the existing ones', async (t) 
   t.throws(() => requireKnownComponent('apiserver-7', components), { message: /'apiserver-7'/ });
 });
 
-const makeMessage = (kind: string, key: string, timeMs = 0): MessageRecord => ({ ...makeRecord(timeMs), kind, key });
+const makeMessage = (kind: string, key: string, timeMs = 0): MessageRecord => ({
+  ...makeRecord(timeMs),
+  kind,
+  key,
+});
 
 t.test(
   'leases, heartbeats and health checks are routine, and so is replication that carries only leases',
   async (t) => {
-    const leaseWrite = makeMessage('store.txn', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1', 1_000);
+    const leaseWrite = makeMessage(
+      'store.txn',
+      '/registry/coordination.k8s.io/leases/kube-node-lease/node-1',
+      1_000,
+    );
     const podWrite = makeMessage('store.txn', '/registry/core/pods/default/web', 5_000);
     const routineMessages = new RoutineMessages();
     for (const entry of [leaseWrite, podWrite]) routineMessages.observe(entry);
@@ -101,7 +109,8 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
   if (kind === undefined) throw new Error('no deployments');
   const about = createNamedObject(kind, { name: 'web', namespace: 'default' });
   const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
-  const isAbout = (messageKind: string, key: string) => matchesFilter(makeMessage(messageKind, key), { about });
+  const isAbout = (messageKind: string, key: string) =>
+    matchesFilter(makeMessage(messageKind, key), { about });
   t.ok(isAbout('PUT', `${deploymentsPath}/web/status`));
   t.ok(isAbout(`PATCH ${deploymentsPath}/web`, ''));
   t.ok(isAbout('store.txn', '/registry/apps/deployments/default/web'));
@@ -114,7 +123,11 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
 
 t.test('messages of history-0 and reads by the CLI are hidden unless a filter selects them', async (t) => {
   const routineMessages = new RoutineMessages();
-  const makeMessageBetween = (from: string, to: string, kind: string) => ({ ...makeMessage(kind, ''), from, to });
+  const makeMessageBetween = (from: string, to: string, kind: string) => ({
+    ...makeMessage(kind, ''),
+    from,
+    to,
+  });
   const observerMessages = [
     makeMessageBetween('kubelab-trace', 'etcd-raft-0', 'store.range'),
     makeMessageBetween('apiserver-0', 'kubelab', 'GET ok'),
@@ -129,7 +142,12 @@ t.test('messages of history-0 and reads by the CLI are hidden unless a filter se
     t.notOk(routineMessages.hides(entry, { all: false, kind: entry.kind }), name);
     t.notOk(routineMessages.hides(entry, { all: false, from: entry.from, to: entry.to }), name);
   }
-  t.ok(routineMessages.hides(makeMessageBetween('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
+  t.ok(
+    routineMessages.hides(makeMessageBetween('node-1', 'history-0', 'kubelet.logs'), {
+      all: false,
+      from: 'node-1',
+    }),
+  );
   t.notOk(
     routineMessages.hides(makeMessageBetween('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }),
     'a write by a kubelab command is shown',
@@ -142,8 +160,15 @@ t.test('messages of history-0 and reads by the CLI are hidden unless a filter se
 
 t.test("etcd reads are hidden if only a kubelab command's request can have caused them", async (t) => {
   const routineMessages = new RoutineMessages();
-  const makeGetRequest = (from: string, timeMs: number) => ({ ...makeMessage('GET', '/api/v1/pods', timeMs), from });
-  const requests = [makeGetRequest('kubelab', 1_000), makeGetRequest('kubelab', 5_000), makeGetRequest('node-1', 5_020)];
+  const makeGetRequest = (from: string, timeMs: number) => ({
+    ...makeMessage('GET', '/api/v1/pods', timeMs),
+    from,
+  });
+  const requests = [
+    makeGetRequest('kubelab', 1_000),
+    makeGetRequest('kubelab', 5_000),
+    makeGetRequest('node-1', 5_020),
+  ];
   const reads = [1_010, 5_010, 9_000].map((ms) => [
     makeMessage('store.range', '/x', ms),
     makeMessage('ReadIndex', '', ms),

@@ -56,7 +56,8 @@ t.test('a chain of messages is shown once and in order, whichever component has 
           .map((name) => [name, { records: recordsOf(name), sinceMs: 0, hasDropped: false }]),
       );
       return (
-        keysOf(mergeLogs(logs, isInHistory ? componentNames.flatMap(recordsOf) : [])).join() === [...chain.keys()].join()
+        keysOf(mergeLogs(logs, isInHistory ? componentNames.flatMap(recordsOf) : [])).join() ===
+        [...chain.keys()].join()
       );
     },
   );
@@ -68,7 +69,11 @@ t.test("a restarted sender's earlier messages come from the receiver, and the ga
     ['a-0', { records: [makeRecord('send', 2, 6_000)], sinceMs: 5_000, hasDropped: false }],
     [
       'a-1',
-      { records: [makeRecord('receive', 1, 10), makeRecord('receive', 2, 6_001)], sinceMs: 0, hasDropped: false },
+      {
+        records: [makeRecord('receive', 1, 10), makeRecord('receive', 2, 6_001)],
+        sinceMs: 0,
+        hasDropped: false,
+      },
     ],
   ]);
   const pastMessages = {
@@ -81,7 +86,10 @@ t.test("a restarted sender's earlier messages come from the receiver, and the ga
   const filter = { all: true, follow: false, output: 'text' } as const;
   t.match(describeGaps(pastMessages, filter, 0).join(), 'before 00:00:05 are missing');
   t.strictSame(describeGaps(pastMessages, filter, 6_000), [], 'the gap is before the shown messages');
-  t.match(describeGaps({ ...pastMessages, storedMessages: undefined }, filter, 6_000).join(), 'without history-0');
+  t.match(
+    describeGaps({ ...pastMessages, storedMessages: undefined }, filter, 6_000).join(),
+    'without history-0',
+  );
 });
 
 t.test("with --follow, a disconnected sender's unreported messages are shown exactly once", async (t) => {
@@ -89,7 +97,10 @@ t.test("with --follow, a disconnected sender's unreported messages are shown exa
   t.strictSame(keysOf(liveMessages.select('a-0', [makeRecord('send', 1, 10)])), [1]);
   t.strictSame(liveMessages.select('a-1', [makeRecord('receive', 1, 11), makeRecord('receive', 2, 30)]), []);
   t.strictSame(keysOf(liveMessages.takeUnreported('a-0')), [2]);
-  t.strictSame(keysOf(liveMessages.select('a-0', [makeRecord('send', 2, 29), makeRecord('send', 3, 900)])), [3]);
+  t.strictSame(
+    keysOf(liveMessages.select('a-0', [makeRecord('send', 2, 29), makeRecord('send', 3, 900)])),
+    [3],
+  );
 });
 
 t.test("gaps in a dead sender's messages and between election terms are reported", async (t) => {
@@ -102,7 +113,10 @@ t.test("gaps in a dead sender's messages and between election terms are reported
   };
   const filter = { all: true, follow: false, output: 'text' } as const;
   t.match(describeGaps(pastMessages, { ...filter, from: 'a-0' }, 0).join(), 'before 00:00:05 are missing');
-  t.match(describeGaps(pastMessages, { ...filter, kind: 'RequestVote' }, 0).join(), /for term 2, terms 5 to 7$/);
+  t.match(
+    describeGaps(pastMessages, { ...filter, kind: 'RequestVote' }, 0).join(),
+    /for term 2, terms 5 to 7$/,
+  );
   t.notMatch(describeGaps(pastMessages, { ...filter, kind: 'RequestVote', from: 'a-0' }, 0).join(), 'term');
   t.match(describeGaps({ ...pastMessages, storedMessages: undefined }, filter, 0)[0], 'that peers recorded');
 });

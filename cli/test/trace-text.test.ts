@@ -1,13 +1,13 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import t from 'tap';
+import { formatCausalPath } from '../src/actions/trace/causal-path-lines.js';
 import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
 import { explainLatestRevision } from '../src/actions/trace/trace-object.js';
 import { formatSpanTree } from '../src/actions/trace/trace-spans.js';
-import { formatCausalPath } from '../src/actions/trace/causal-path-lines.js';
+import { causalPathTo, findLastEffect } from '../src/features/trace/causal-path.js';
 import { describeRevisions } from '../src/features/trace/object-history.js';
 import type { StoredState } from '../src/features/trace/object-states.js';
 import { SeenMessageKinds } from '../src/features/trace/seen-message-kinds.js';
-import { causalPathTo, findLastEffect } from '../src/features/trace/causal-path.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const traceId = '0af7651916cd43dd8448eb211c80319c';
@@ -42,7 +42,10 @@ function makeSpan(
 const requestAttributes = { 'http.request.method': 'PATCH', 'enduser.id': 'system:node:node-1' };
 /** The trace of a pod update, from the user's PATCH to the kubelet's status update. */
 const spans = [
-  makeSpan([1, 0], ['apiserver-0', 'PATCH pods'], [0, 20], { ...requestAttributes, 'enduser.id': 'kubernetes-admin' }),
+  makeSpan([1, 0], ['apiserver-0', 'PATCH pods'], [0, 20], {
+    ...requestAttributes,
+    'enduser.id': 'kubernetes-admin',
+  }),
   makeSpan([2, 1], ['apiserver-0', 'store txn'], [10, 20], {
     'kubelab.store.key': '/registry/core/pods/default/web',
   }),
@@ -115,7 +118,11 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
 
 t.test("an object's history shows the time, author, change and cause of each revision", async (t) => {
   const traceparentOf = (id: number) => `00-${traceId}-${id.toString(16).padStart(16, '0')}-01`;
-  const makeFieldsEntry = (manager: string) => ({ manager, operation: 'Apply' as const, time: '2026-01-01T00:00:00Z' });
+  const makeFieldsEntry = (manager: string) => ({
+    manager,
+    operation: 'Apply' as const,
+    time: '2026-01-01T00:00:00Z',
+  });
   const states: StoredState[] = [
     {
       revision: 7,
@@ -169,12 +176,16 @@ t.test('for an object, the latest revision with a known trace is explained', asy
     object: {},
     trace: `00-${traceId}-${formatSpanId.padStart(16, '0')}-${flags}`,
   });
-  const explainRevisions = (...states: readonly StoredState[]) => explainLatestRevision(terminal, states, spans).join('\n');
+  const explainRevisions = (...states: readonly StoredState[]) =>
+    explainLatestRevision(terminal, states, spans).join('\n');
   t.match(explainRevisions(makeState(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);
   t.match(
     explainRevisions(makeState(7, '8', '01'), makeState(8, 'ff', '00')),
     /^What led to revision 7.*\nLater revisions were not traced/s,
   );
-  t.match(explainRevisions(makeState(7, '8', '01'), makeState(8, 'ff', '01')), /The spans of revision 8 are missing/);
+  t.match(
+    explainRevisions(makeState(7, '8', '01'), makeState(8, 'ff', '01')),
+    /The spans of revision 8 are missing/,
+  );
   t.match(explainRevisions(makeState(8, 'ff', '00')), /^Revision 8 was not traced/);
 });

@@ -57,7 +57,10 @@ t.test('the options reach the components, and later starts keep the values of om
 t.test('strict mode reaches the components, is remembered, and can be turned off', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
-  const initialCluster = { ...baseCluster, ...chooseTuning(parseFlags('--strict', '--endpoint-delay', '2s'), undefined) };
+  const initialCluster = {
+    ...baseCluster,
+    ...chooseTuning(parseFlags('--strict', '--endpoint-delay', '2s'), undefined),
+  };
   const storedCluster = world.disk
     .makeDirectory('/data')
     .then(() => writeCluster(world, initialCluster))

@@ -13,7 +13,12 @@ const makeReady = (name: string) => ({
   role: '',
   restarts: 0,
 });
-const makeCrashing = (name: string) => ({ ...makeReady(name), ready: false, restarts: 3, lastError: 'no disk' });
+const makeCrashing = (name: string) => ({
+  ...makeReady(name),
+  ready: false,
+  restarts: 3,
+  lastError: 'no disk',
+});
 
 const runUp = (...components: object[]) => runUpWithFaults([], components);
 
@@ -25,7 +30,13 @@ async function runUpWithFaults(faults: string[], components: object[]): Promise<
   const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
   const readStatus = async () =>
     ({ ready: false, components: components as readonly object[] }) as ClusterStatus;
-  const result = waitUntilReady(world, terminal, readStatus, world.clock.monotonicMs(), async () => faults).then(
+  const result = waitUntilReady(
+    world,
+    terminal,
+    readStatus,
+    world.clock.monotonicMs(),
+    async () => faults,
+  ).then(
     () => lines.filter((line) => line.startsWith('warning')).join('\n'),
     (error: Error) => `error: ${error.message}`,
   );
@@ -34,7 +45,11 @@ async function runUpWithFaults(faults: string[], components: object[]): Promise<
 }
 
 t.test('`up` continues if a minority of etcd members cannot start, but fails for a majority', async (t) => {
-  const [first, second, third] = [makeReady('etcd-raft-0'), makeReady('etcd-raft-1'), makeCrashing('etcd-raft-2')];
+  const [first, second, third] = [
+    makeReady('etcd-raft-0'),
+    makeReady('etcd-raft-1'),
+    makeCrashing('etcd-raft-2'),
+  ];
   t.match(await runUp(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
   t.equal(await runUp(first, makeCrashing('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
 });
@@ -54,7 +69,10 @@ t.test('`up` only warns if a user-supplied component cannot start or a node is s
 
 t.test('`up` leaves the cluster running if an active fault keeps a node down', async (t) => {
   const components = [makeReady('chaos-0'), { ...makeReady('node-2'), ready: false, state: 'stopped' }];
-  t.match(await runUpWithFaults(['f1: power off node-2'], components), /^warning: .*f1: power off.*chaos heal/);
+  t.match(
+    await runUpWithFaults(['f1: power off node-2'], components),
+    /^warning: .*f1: power off.*chaos heal/,
+  );
   t.match(await runUp(...components), /^error: not ready/);
 });
 

@@ -54,7 +54,10 @@ t.test('without the history, the scheduler is identified from managedFields or a
     'bound to node-2 by mine,',
   );
   const events = [makeScheduledEvent('old', 'default-scheduler'), makeScheduledEvent('new', 'mine')];
-  t.match(describeBinding({ pod: makePod(creatorEntry), events, changes }), 'by mine, according to its Event');
+  t.match(
+    describeBinding({ pod: makePod(creatorEntry), events, changes }),
+    'by mine, according to its Event',
+  );
 });
 
 t.test('a pod counts as assigned by its author only if the author wrote spec.nodeName', async (t) => {

@@ -62,7 +62,10 @@ const makeIngressClass = (name: string, controller: string): IngressClass => ({
 /** The default cluster state: a NetworkPolicy lets only pods with the label app=api connect to db-0. */
 const defaultObjects: ConnectionObjects = {
   ingresses: [shopIngress],
-  ingressClasses: [makeIngressClass('kubelab', 'kubelab.dev/ingress'), makeIngressClass('nginx', 'k8s.io/ingress-nginx')],
+  ingressClasses: [
+    makeIngressClass('kubelab', 'kubelab.dev/ingress'),
+    makeIngressClass('nginx', 'k8s.io/ingress-nginx'),
+  ],
   pods: [makePod('web-0', 1), makePod('db-0', 2), makePod('old-0', 3, 'Succeeded')],
   namespaces: [],
   services: [service],
@@ -81,7 +84,11 @@ const defaultObjects: ConnectionObjects = {
   ],
 };
 
-function explain(to: string | undefined, overrides: Partial<ConnectionObjects> = {}, from = 'web-0'): string[] {
+function explain(
+  to: string | undefined,
+  overrides: Partial<ConnectionObjects> = {},
+  from = 'web-0',
+): string[] {
   const options = { from, to, namespace: 'default', output: 'text' } as const;
   return formatConnectionReport(terminal, explainConnection({ ...defaultObjects, ...overrides }, options));
 }
@@ -146,7 +153,10 @@ t.test('the class of an Ingress may be an annotation', async (t) => {
 
 t.test('a pod of a namespace called ingress is not mistaken for an Ingress', async (t) => {
   const shopPod = makePod('shop', 1);
-  const pods = [...defaultObjects.pods, { ...shopPod, metadata: { ...shopPod.metadata, namespace: 'ingress' } }];
+  const pods = [
+    ...defaultObjects.pods,
+    { ...shopPod, metadata: { ...shopPod.metadata, namespace: 'ingress' } },
+  ];
   t.match(explain('10.244.2.7:8080', { pods }, 'ingress/shop')[0], /^ingress\/shop cannot connect to /);
 });
 
@@ -154,15 +164,28 @@ const unreadySlice = {
   ...slice,
   endpoints: (slice.endpoints ?? []).map((endpoint) => ({ ...endpoint, conditions: { ready: false } })),
 };
-const externalNameService: Service = { ...service, spec: { type: 'ExternalName', externalName: 'db.example.org' } };
+const externalNameService: Service = {
+  ...service,
+  spec: { type: 'ExternalName', externalName: 'db.example.org' },
+};
 
 const problemCases: readonly (readonly [title: string, to: string, Partial<ConnectionObjects>, RegExp])[] = [
   ['a port that the Service lacks', 'service/db:81', {}, /the Service has no port 81\/TCP: 80\/TCP/],
   ['another protocol', 'service/db:80/udp', {}, /the Service has no port 80\/UDP: 80\/TCP/],
   ['no endpoints', 'svc/db', { slices: [] }, /no running pod has the Service's labels app=db/],
-  ['endpoints that are not ready', 'svc/db', { slices: [unreadySlice] }, /the pod is not ready, so the Service/],
-  ["an ExternalName Service", 'svc/db:80', { services: [externalNameService] }, /the Service is a DNS alias of db\.example\.org/],
-  ["a completed pod", 'pod/old-0:80', {}, /the pod is not running: its phase is Succeeded/],
+  [
+    'endpoints that are not ready',
+    'svc/db',
+    { slices: [unreadySlice] },
+    /the pod is not ready, so the Service/,
+  ],
+  [
+    'an ExternalName Service',
+    'svc/db:80',
+    { services: [externalNameService] },
+    /the Service is a DNS alias of db\.example\.org/,
+  ],
+  ['a completed pod', 'pod/old-0:80', {}, /the pod is not running: its phase is Succeeded/],
   ['a port name that no container has', 'pod/db-0:grpc', {}, /no container of the pod has a port named grpc/],
 ];
 t.test('the result also reports problems other than NetworkPolicies', async (t) => {

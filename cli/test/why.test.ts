@@ -4,7 +4,7 @@ import type { DecisionRecord } from '@kubelab/scheduler';
 import t from 'tap';
 import { formatDecision } from '../src/actions/why/why-scheduled.js';
 import { etcdProblem } from '../src/features/why/api-outage.js';
-import { noDecisionMessage, extractPod } from '../src/features/why/decisions.js';
+import { extractPod, noDecisionMessage } from '../src/features/why/decisions.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const scheduledDecision: DecisionRecord = {
@@ -93,9 +93,12 @@ t.test('the pod is read from a manifest, or from the template of a workload', as
     spec: { template: { metadata: { labels: { app: 'd' } }, spec } },
   };
   const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 's' }, spec: {} };
-  t.match(extractPod([service, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec }], 'default'), {
-    metadata: { name: 'p', namespace: 'default' },
-  });
+  t.match(
+    extractPod([service, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec }], 'default'),
+    {
+      metadata: { name: 'p', namespace: 'default' },
+    },
+  );
   t.match(extractPod([deployment], 'default'), {
     kind: 'Pod',
     metadata: { name: 'd-what-if', namespace: 'prod', labels: { app: 'd' } },

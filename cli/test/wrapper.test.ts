@@ -115,7 +115,9 @@ case $* in
 esac`;
   writeFileSync(join(home, 'bin/docker'), dockerScript, { mode: 0o755 });
   const addNode = (plan: string) => run(join(home, 'bin'), ['../kubelab', 'add', 'node'], { plan });
-  t.match(addNode('files a.yml:my b.yml\ncompose up node-3\nvolume rm x\nresume add.node-3\n'), { status: 0 });
+  t.match(addNode('files a.yml:my b.yml\ncompose up node-3\nvolume rm x\nresume add.node-3\n'), {
+    status: 0,
+  });
   t.match(recordedLines(), [
     `--volume ${home}:/work --workdir /work -e`,
     'a.yml:my b.yml|compose up node-3',

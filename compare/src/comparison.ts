@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { Scenario } from './contract.js';
 import { startKubelab, startKubernetes } from './plane/control-planes.js';
 import { Side } from './side.js';
-import { type Difference, findFailure, findDifferences, type Transcript } from './transcript/differences.js';
+import { type Difference, findDifferences, findFailure, type Transcript } from './transcript/differences.js';
 
 const cacheFolder = fileURLToPath(new URL('../../../node_modules/.cache/compare', import.meta.url));
 /**
@@ -52,7 +52,8 @@ export class Comparison {
       .digest('hex');
     const cacheFile = join(cacheFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
     const isCached = reuse && existsSync(cacheFile);
-    if (!isCached) this.#reference ??= startKubernetes(gates).then((controlPlane) => Side.open(controlPlane, kubectl));
+    if (!isCached)
+      this.#reference ??= startKubernetes(gates).then((controlPlane) => Side.open(controlPlane, kubectl));
     this.#candidate ??= (self ? startKubernetes(gates) : startKubelab(gates)).then((controlPlane) =>
       Side.open(controlPlane, kubectl),
     );

@@ -61,7 +61,9 @@ function chooseScenarios(
 ): Scenario[] {
   const matches = (area: string, name: string) =>
     selectors.length === 0 ||
-    selectors.some((selector) => (Object.hasOwn(scenariosByArea, selector) ? selector === area : name.includes(selector)));
+    selectors.some((selector) =>
+      Object.hasOwn(scenariosByArea, selector) ? selector === area : name.includes(selector),
+    );
   const chosenScenarios = Object.entries(gates ? { gates: gateScenarios } : scenariosByArea)
     .flatMap(([area, scenarios]) => scenarios.filter(({ name }) => matches(area, name)))
     .filter(({ slow, exclusive }) => !brief || !(slow || exclusive));
@@ -140,7 +142,9 @@ async function main(): Promise<number> {
   const verdictCounts = verdicts.map(
     (verdict) => `${verdict}: ${scenarioVerdicts.filter((result) => result === verdict).length}`,
   );
-  print(`${scenarioVerdicts.length} scenarios in ${Math.round(process.uptime())} s; ${verdictCounts.join(', ')}`);
+  print(
+    `${scenarioVerdicts.length} scenarios in ${Math.round(process.uptime())} s; ${verdictCounts.join(', ')}`,
+  );
   return scenarioVerdicts.includes('differs') || scenarioVerdicts.includes('broken') ? 1 : 0;
 }
 

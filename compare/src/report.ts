@@ -18,7 +18,10 @@ export function verdictOf({ scenario, expected, differences }: Outcome, isSelfCo
   return scenario.divergence === undefined || isSelfComparison ? 'differs' : 'known';
 }
 
-export function formatOutcome(outcome: Outcome, { self: isSelfComparison, show: shownMax }: { self: boolean; show: number }): string[] {
+export function formatOutcome(
+  outcome: Outcome,
+  { self: isSelfComparison, show: shownMax }: { self: boolean; show: number },
+): string[] {
   const { scenario, expected, differences, tookMs } = outcome;
   const verdict = verdictOf(outcome, isSelfComparison);
   const differingCount = new Set(differences.map(({ path }) => path[0])).size;
@@ -38,7 +41,9 @@ export function formatOutcome(outcome: Outcome, { self: isSelfComparison, show: 
   return [
     headline,
     ...differenceLines,
-    ...(distinctDifferences.length > shownMax ? [`  and ${distinctDifferences.length - shownMax} more (--show N)`] : []),
+    ...(distinctDifferences.length > shownMax
+      ? [`  and ${distinctDifferences.length - shownMax} more (--show N)`]
+      : []),
   ];
 }
 
@@ -56,7 +61,8 @@ function deduplicate(differences: readonly Difference[]): Difference[] {
 function excerptValues({ expected, actual }: Difference): string[] {
   const [expectedText, actualText] = [formatValue(expected), formatValue(actual)];
   let commonLength = 0;
-  while (commonLength < expectedText.length && expectedText[commonLength] === actualText[commonLength]) commonLength += 1;
+  while (commonLength < expectedText.length && expectedText[commonLength] === actualText[commonLength])
+    commonLength += 1;
   const start = Math.max(0, commonLength - valueLengthMax / 2);
   const end = start + valueLengthMax;
   return [expectedText, actualText].map(

@@ -97,7 +97,11 @@ export class RecordingSession implements Session {
     const env = { KUBECONFIG: kubeconfig, KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), KUBERC: 'off' };
     const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...argv], { env, input });
     if (code === timeoutExitCode) this.record(`until kubectl ${argv.join(' ')} ends`, timeoutMarker);
-    const getMaskedValue = () => ({ code, stdout: this.#mask.maskOutput(stdout), stderr: this.#mask.maskOutput(stderr) });
+    const getMaskedValue = () => ({
+      code,
+      stdout: this.#mask.maskOutput(stdout),
+      stderr: this.#mask.maskOutput(stderr),
+    });
     this.#records.push({ label: `kubectl ${argv.join(' ')}`, getMaskedValue });
   }
 

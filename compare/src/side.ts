@@ -64,7 +64,10 @@ export class Side {
     const owns = (object: KubeObject) => {
       if (this.#mirror.ordinalOf(object) < firstOrdinal) return false;
       const owningScenario = this.#findOwningScenario(object);
-      return owningScenario === namespace || (exclusive && owningScenario === undefined && !isBackgroundNoise(object));
+      return (
+        owningScenario === namespace ||
+        (exclusive && owningScenario === undefined && !isBackgroundNoise(object))
+      );
     };
     await this.#createNamespace(namespace);
     const session = new RecordingSession({
@@ -127,8 +130,11 @@ export class Side {
     const removeAll = async () => {
       const remainingObjects = this.#mirror.objects().filter(matches);
       for (let offset = 0; offset < remainingObjects.length; offset += deletionsMax)
-        await Promise.all(remainingObjects.slice(offset, offset + deletionsMax).map((object) => this.#remove(object)));
-      if (remainingObjects.length > 0) throw new Error(`${remainingObjects.map(kindAndNameOf).join(', ')} remain`);
+        await Promise.all(
+          remainingObjects.slice(offset, offset + deletionsMax).map((object) => this.#remove(object)),
+        );
+      if (remainingObjects.length > 0)
+        throw new Error(`${remainingObjects.map(kindAndNameOf).join(', ')} remain`);
       return true;
     };
     await until("the scenario's objects are deleted", removeAll, { timeoutMs: 30_000 });
@@ -141,7 +147,10 @@ export class Side {
     await this.#api.sendOrThrow({ method: 'DELETE', path, body }, [404, 409]);
     if (deletionTimestamp === undefined || finalizers === undefined) return;
     const headers = { 'content-type': patchTypes.merge };
-    await this.#api.sendOrThrow({ method: 'PATCH', path, headers, body: { metadata: { finalizers: null } } }, [404]);
+    await this.#api.sendOrThrow(
+      { method: 'PATCH', path, headers, body: { metadata: { finalizers: null } } },
+      [404],
+    );
   }
 }
 

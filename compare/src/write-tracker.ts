@@ -26,7 +26,9 @@ export class WriteTracker {
    * Sends any request. After an update or patch, the result also lists which of resourceVersion and
    * generation changed.
    */
-  async send(request: Request): Promise<{ readonly response: ApiResult; readonly changedCounters?: string[] }> {
+  async send(
+    request: Request,
+  ): Promise<{ readonly response: ApiResult; readonly changedCounters?: string[] }> {
     const { method = 'GET', path } = request;
     if (method === 'GET' || path.includes('dryRun=')) return { response: await this.#api.send(request) };
     const isUpdate = method === 'PUT' || method === 'PATCH';
@@ -35,10 +37,16 @@ export class WriteTracker {
     const { body: newObject } = response;
     if (!isStored(newObject)) return { response };
     if (!volatileKinds.includes(newObject.kind))
-      this.#lastWriteByKey.set(`${newObject.kind} ${newObject.metadata.namespace ?? ''}/${newObject.metadata.name}`, newObject);
+      this.#lastWriteByKey.set(
+        `${newObject.kind} ${newObject.metadata.namespace ?? ''}/${newObject.metadata.name}`,
+        newObject,
+      );
     if (!isStored(oldObject)) return { response };
     const counters = ['resourceVersion', 'generation'] as const;
-    return { response, changedCounters: counters.filter((name) => oldObject.metadata[name] !== newObject.metadata[name]) };
+    return {
+      response,
+      changedCounters: counters.filter((name) => oldObject.metadata[name] !== newObject.metadata[name]),
+    };
   }
 
   /**

@@ -31,7 +31,10 @@ t.test('scenario names are unique', async (t) => {
 });
 
 t.test('each intentional divergence has a row in docs/reference/differences.md', async (t) => {
-  const differencesDoc = readFileSync(new URL('../../../docs/reference/differences.md', import.meta.url), 'utf8');
+  const differencesDoc = readFileSync(
+    new URL('../../../docs/reference/differences.md', import.meta.url),
+    'utf8',
+  );
   const divergences = scenarios.flatMap(({ divergence }) => divergence ?? []);
   t.strictSame(
     divergences.filter((divergence) => !differencesDoc.includes(`\n| ${divergence} |`)),

@@ -2,7 +2,12 @@ import t from 'tap';
 import type { Scenario, Session } from '../src/contract.js';
 import { searchSeed, subjects } from '../src/random/search.js';
 import { verdictOf } from '../src/report.js';
-import { findDifferences, failureLabel, type Transcript, timeoutMarker } from '../src/transcript/differences.js';
+import {
+  failureLabel,
+  findDifferences,
+  type Transcript,
+  timeoutMarker,
+} from '../src/transcript/differences.js';
 import { Mask } from '../src/transcript/mask.js';
 import { buildSnapshot } from '../src/transcript/snapshot.js';
 
@@ -37,7 +42,8 @@ t.test(
   async (t) => {
     const expected = snapshotRollout(['5d8f7c9b4', '66b6c48dd5'], ['web-66b6c48dd5-x7k2p']);
     const hashes = ['kkkhwkttpp', 'cfhkmprtw'];
-    const differingPaths = (actual: Transcript) => findDifferences(expected, actual).map(({ path }) => path.join(' '));
+    const differingPaths = (actual: Transcript) =>
+      findDifferences(expected, actual).map(({ path }) => path.join(' '));
     t.strictSame(differingPaths(snapshotRollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
     t.strictSame(differingPaths(snapshotRollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
       'Pod/web-<hash 2>-*****',
@@ -98,7 +104,8 @@ t.test('a random sequence is shrunk to the steps that reproduce the difference',
     await scenario.run(session as Session);
     return makeOutcome(scenario, expected, actual);
   };
-  const shrinkSeed = async (seed: number) => (await searchSeed(subjects[0], seed, runFakeComparison)).steps.join('\n');
+  const shrinkSeed = async (seed: number) =>
+    (await searchSeed(subjects[0], seed, runFakeComparison)).steps.join('\n');
   const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
   const results = await Promise.all(seeds.map(shrinkSeed));
   const failingSequences = results.filter((text) => text !== '');

@@ -1,8 +1,8 @@
 // Helpers that register admission webhooks for conformance checks.
 
+import type { ApiObject } from './api-object.js';
 import type { Lab } from './lab.js';
 import { absent, fieldAt } from './match.js';
-import type { ApiObject } from './api-object.js';
 import type { ClientConfig } from './webhook-server.js';
 
 export interface AdmissionRequest {
@@ -29,7 +29,9 @@ export interface Hook {
 export type HookKind = 'mutating' | 'validating';
 
 export const refuse = (message = 'the lab refuses this'): Verdict => ({ refuse: message });
-export const patchAdding = (path: string, value: unknown): Verdict => ({ patch: [{ op: 'add', path, value }] });
+export const patchAdding = (path: string, value: unknown): Verdict => ({
+  patch: [{ op: 'add', path, value }],
+});
 
 function serveHook(lab: Lab, name: string, respond: Hook['respond']): ClientConfig {
   return lab.webhooks.serve(lab, name, async (review) => {
@@ -106,6 +108,8 @@ export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
     const mismatch = Object.entries(data).find(
       ([key, value]) => fieldAt(createdConfigMap.data, key) !== (value === absent ? undefined : value),
     );
-    return mismatch === undefined ? undefined : `data.${mismatch[0]} is ${fieldAt(createdConfigMap.data, mismatch[0])}`;
+    return mismatch === undefined
+      ? undefined
+      : `data.${mismatch[0]} is ${fieldAt(createdConfigMap.data, mismatch[0])}`;
   }, 'a new ConfigMap');
 }

@@ -1,9 +1,9 @@
 // Helpers for conformance checks that need a CRD. The test resource is called `labs`, in an API group that is
 // unique to each check.
 
+import type { ApiObject, Manifest } from './api-object.js';
 import type { Lab } from './lab.js';
 import { including } from './match.js';
-import type { ApiObject, Manifest } from './api-object.js';
 
 export interface CrdVersion {
   readonly name: string;

@@ -8,9 +8,9 @@ import {
   Refusal,
   type Resource,
 } from '@kubelab/e2e/connection';
-import { findMismatch, expect, formatValue } from './match.js';
+import type { ApiObject, ApiObjectList, Manifest } from './api-object.js';
+import { expect, findMismatch, formatValue } from './match.js';
 import { resourceOf } from './resources.js';
-import type { ApiObject, Manifest, ApiObjectList } from './api-object.js';
 import { Watch } from './watch.js';
 import type { WebhookServer } from './webhook-server.js';
 
@@ -223,7 +223,9 @@ export class Lab {
     );
   }
 
-  /** Retries `findProblem` until it returns undefined instead of a problem. A `Refusal` also causes a retry. */
+  /**
+   * Retries `findProblem` until it returns undefined instead of a problem. A `Refusal` also causes a retry.
+   */
   async wait(
     findProblem: () => Promise<string | undefined>,
     description: string,
@@ -280,7 +282,8 @@ export class Lab {
 
   /** Pods are refused until their namespace has its default service account. */
   #untilServiceAccount(namespace: string): Promise<unknown> {
-    const waitForAccount = () => this.until('serviceaccounts', 'default', {}, defaultTimeoutMs, { namespace });
+    const waitForAccount = () =>
+      this.until('serviceaccounts', 'default', {}, defaultTimeoutMs, { namespace });
     if (namespace !== this.id) return waitForAccount();
     this.#serviceAccountReady ??= waitForAccount();
     return this.#serviceAccountReady;

@@ -15,11 +15,11 @@ import { detectClusterFacts } from './needs.js';
 import {
   countsByArea,
   findOutcome,
-  renderKubernetesReport,
-  parseRecord,
-  serializeRecord,
-  renderReport,
   findRegressions,
+  parseRecord,
+  renderKubernetesReport,
+  renderReport,
+  serializeRecord,
 } from './record.js';
 import { runBehaviours } from './run.js';
 
@@ -132,11 +132,18 @@ function needsContainers({ area, needs }: Behaviour): boolean {
  */
 async function runOnTemporaryClusters(): Promise<RunResult> {
   const containerOutcomes = await runInContainers(selectedChecks.filter(needsContainers));
-  const remainingChecks = selectedChecks.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
+  const remainingChecks = selectedChecks.filter(
+    (behaviour) => findOutcome(containerOutcomes, behaviour) === undefined,
+  );
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
-  const { version, outcomes } = await runChecks(cluster.kubeconfig.path, remainingChecks).finally(() => cluster.stop());
+  const { version, outcomes } = await runChecks(cluster.kubeconfig.path, remainingChecks).finally(() =>
+    cluster.stop(),
+  );
   const allOutcomes = [...containerOutcomes, ...outcomes];
-  return { version, outcomes: selectedChecks.flatMap((behaviour) => findOutcome(allOutcomes, behaviour) ?? []) };
+  return {
+    version,
+    outcomes: selectedChecks.flatMap((behaviour) => findOutcome(allOutcomes, behaviour) ?? []),
+  };
 }
 
 /** Returns no outcomes if this machine cannot run containers. */
@@ -222,7 +229,9 @@ function printTable(outcomes: readonly Outcome[]): void {
     area,
     ...outcomeStates.map((state) => String(counts[state])),
   ]);
-  const sums = outcomeStates.map((state) => String(outcomes.filter((outcome) => outcome.state === state).length));
+  const sums = outcomeStates.map((state) =>
+    String(outcomes.filter((outcome) => outcome.state === state).length),
+  );
   for (const row of [['area', ...outcomeStates].map((word) => word.toUpperCase()), ...rows, ['all', ...sums]])
     print(row.map((cell, column) => (column === 0 ? cell.padEnd(18) : cell.padStart(16))).join(''));
 }

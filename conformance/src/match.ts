@@ -15,7 +15,9 @@ export function findMismatch(value: unknown, pattern: unknown, path = ''): strin
   if (pattern === absent)
     return value === undefined || value === null ? undefined : `${subject} is there: ${formatValue(value)}`;
   if (typeof pattern === 'function')
-    return pattern(value) === true ? undefined : `${subject} is ${formatValue(value)}, which the check rejects`;
+    return pattern(value) === true
+      ? undefined
+      : `${subject} is ${formatValue(value)}, which the check rejects`;
   if (pattern instanceof RegExp)
     return typeof value === 'string' && pattern.test(value)
       ? undefined

@@ -1,8 +1,8 @@
 import WebSocket from 'ws';
+import type { ApiObject } from './api-object.js';
 import type { Lab } from './lab.js';
 import { fieldAt } from './match.js';
 import { busybox, idleContainer } from './samples.js';
-import type { ApiObject } from './api-object.js';
 
 export interface PodOptions {
   readonly name?: string;

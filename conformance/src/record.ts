@@ -122,7 +122,10 @@ export function findOutcome(
 }
 
 /** Returns the checks that fail now but are recorded as passing. */
-export function findRegressions(recordedOutcomes: readonly Outcome[], outcomes: readonly Outcome[]): Outcome[] {
+export function findRegressions(
+  recordedOutcomes: readonly Outcome[],
+  outcomes: readonly Outcome[],
+): Outcome[] {
   const passedOutcomes = recordedOutcomes.filter(({ state }) => state === 'passes' || state === 'second try');
   return outcomes.filter(
     (outcome) => outcome.state === 'fails' && findOutcome(passedOutcomes, outcome) !== undefined,

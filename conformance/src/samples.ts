@@ -2,10 +2,10 @@
 
 import { validObject } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
+import type { Manifest } from './api-object.js';
 import type { Lab } from './lab.js';
 import { resourceOf } from './resources.js';
-import type { Manifest } from './api-object.js';
-import { testStatus, type Sample } from './verbs.js';
+import { type Sample, testStatus } from './verbs.js';
 
 export const busybox = 'busybox:1.36';
 
@@ -101,6 +101,9 @@ const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'makeMani
 
 export function sampleFor(plural: string): Sample {
   const { apiVersion, kind } = resourceOf(plural);
-  const makeSharedManifest = ({ id }: Lab) => ({ ...validObject(`${apiVersion} ${kind}`, id), immutable: undefined });
+  const makeSharedManifest = ({ id }: Lab) => ({
+    ...validObject(`${apiVersion} ${kind}`, id),
+    immutable: undefined,
+  });
   return { plural, makeManifest: customManifests[plural] ?? makeSharedManifest, ...changesByPlural[plural] };
 }

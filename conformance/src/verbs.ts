@@ -1,10 +1,10 @@
 // Generic conformance checks that exercise the standard API verbs on any kind.
 
 import { versionPath } from '@kubelab/e2e/connection';
-import type { Lab } from './lab.js';
-import { fieldAt, expect, formatValue, including } from './match.js';
-import { resourceOf } from './resources.js';
 import type { ApiObject, Manifest } from './api-object.js';
+import type { Lab } from './lab.js';
+import { expect, fieldAt, formatValue, including } from './match.js';
+import { resourceOf } from './resources.js';
 
 /** Describes the test object of one kind, and the changes to send. */
 export interface Sample {
@@ -44,13 +44,22 @@ async function checkDiscovery(lab: Lab, { plural, status }: Sample): Promise<voi
   const resourceList = await lab.request('GET', versionPath(apiVersion));
   const hasVerbs = (verbs: unknown) =>
     Array.isArray(verbs) && standardVerbs.every((verb) => verbs.includes(verb) || plural === 'namespaces');
-  if (!including({ name })(fieldAt(resourceList, 'resources'))) throw new Error(`discovery does not list ${name}`);
+  if (!including({ name })(fieldAt(resourceList, 'resources')))
+    throw new Error(`discovery does not list ${name}`);
   expect(fieldAt(resourceList, 'resources'), including({ name, verbs: hasVerbs }), `discovery of ${name}`);
   if (status !== undefined)
-    expect(fieldAt(resourceList, 'resources'), including({ name: `${name}/status` }), `discovery of ${name}/status`);
+    expect(
+      fieldAt(resourceList, 'resources'),
+      including({ name: `${name}/status` }),
+      `discovery of ${name}/status`,
+    );
 }
 
-async function createSample(lab: Lab, { plural, makeManifest, names }: Sample, index: 0 | 1): Promise<ApiObject> {
+async function createSample(
+  lab: Lab,
+  { plural, makeManifest, names }: Sample,
+  index: 0 | 1,
+): Promise<ApiObject> {
   const manifest = await makeManifest(lab);
   const name = names?.[index] ?? `${lab.id}-${'ab'[index]}`;
   const labels = { lab: lab.id, ...(manifest.metadata?.labels as object | undefined) };
@@ -111,7 +120,10 @@ export async function checkStatus(
   const metadata = annotations ? { metadata: { annotations: { 'lab-status': 'patched' } } } : {};
   const patched = await lab.patch(plural, name, { ...metadata, status }, subresource);
   expect(patched, { ...metadata, status }, 'PATCH of /status');
-  const mergeStatus = (object: ApiObject) => ({ ...object, status: { ...(object.status as object), ...status } });
+  const mergeStatus = (object: ApiObject) => ({
+    ...object,
+    status: { ...(object.status as object), ...status },
+  });
   expect(await lab.replace(plural, name, mergeStatus, subresource), { status }, 'PUT of /status');
 }
 
@@ -126,7 +138,11 @@ export async function checkDeleteCollection(lab: Lab, sample: Sample): Promise<v
     });
   await Promise.all([createInGroup('a', 'goes'), createInGroup('b', 'goes'), createInGroup('c', 'stays')]);
   const deletionSelector = `lab=${lab.id},group=goes`;
-  expect((await lab.listAll(plural, { labelSelector: deletionSelector })).items.length, 2, formatValue(deletionSelector));
+  expect(
+    (await lab.listAll(plural, { labelSelector: deletionSelector })).items.length,
+    2,
+    formatValue(deletionSelector),
+  );
   await lab.removeAll(plural, deletionSelector);
   await lab.untilList(plural, deletionSelector, []);
   expect((await lab.list(plural, { labelSelector: `lab=${lab.id}` })).items.length, 1, 'objects that stay');

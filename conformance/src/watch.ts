@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findMismatch, formatValue } from './match.js';
 import type { ApiObject } from './api-object.js';
+import { findMismatch, formatValue } from './match.js';
 
 export interface WatchEvent {
   readonly type: string;
@@ -39,7 +39,9 @@ export class Watch {
         this.#nextIndex += 1;
         if (findMismatch(event, pattern) === undefined) return event;
       } else if (Date.now() > deadlineMs) {
-        const recentEvents = this.events.slice(-5).map(({ type, object }) => `${type} ${object.metadata?.name}`);
+        const recentEvents = this.events
+          .slice(-5)
+          .map(({ type, object }) => `${type} ${object.metadata?.name}`);
         throw new Error(
           `the watch has no event like ${formatValue(pattern)}; last: ${recentEvents.join(', ') || 'none'}`,
         );

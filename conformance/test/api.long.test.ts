@@ -5,7 +5,7 @@ import { startCluster } from 'kubelab';
 import t from 'tap';
 import { behaviours } from '../src/areas/index.js';
 import { detectClusterFacts } from '../src/needs.js';
-import { findOutcome, parseRecord, findRegressions } from '../src/record.js';
+import { findOutcome, findRegressions, parseRecord } from '../src/record.js';
 import { runBehaviours } from '../src/run.js';
 
 const recordedOutcomes = parseRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
@@ -24,10 +24,15 @@ t.test('conformance checks that need no nodes have the results recorded in recor
     isKnownFailure: () => true, // No check gets a second try.
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
-  t.strictSame(findRegressions(recordedOutcomes, outcomes), [], 'every behaviour that is recorded as passing still passes');
+  t.strictSame(
+    findRegressions(recordedOutcomes, outcomes),
+    [],
+    'every behaviour that is recorded as passing still passes',
+  );
   // If a check for a later Kubernetes version fails, its state is 'not applicable' and not 'fails'.
   const newlyInapplicable = outcomes.filter(
-    (outcome) => outcome.state === 'not applicable' && findOutcome(recordedOutcomes, outcome)?.state !== outcome.state,
+    (outcome) =>
+      outcome.state === 'not applicable' && findOutcome(recordedOutcomes, outcome)?.state !== outcome.state,
   );
   t.strictSame(newlyInapplicable, [], 'no check for a later Kubernetes version has stopped passing');
 });

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Outcome } from '../src/contract.js';
 import { absent, findMismatch, including } from '../src/match.js';
-import { countsByArea, parseRecord, serializeRecord, renderReport, findRegressions } from '../src/record.js';
+import { countsByArea, findRegressions, parseRecord, renderReport, serializeRecord } from '../src/record.js';
 import { mergeAttempts } from '../src/run.js';
 
 const makeOutcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
@@ -29,8 +29,17 @@ t.test('conformance results round-trip through record.json, and are rendered as 
 });
 
 t.test('a behaviour that passed before and fails now is a regression', async (t) => {
-  const recordedOutcomes = [makeOutcome('a', 'passes'), makeOutcome('b', 'fails'), makeOutcome('c', 'passes')];
-  const currentOutcomes = [makeOutcome('a', 'fails'), makeOutcome('b', 'fails'), makeOutcome('c', 'not run'), makeOutcome('d', 'fails')];
+  const recordedOutcomes = [
+    makeOutcome('a', 'passes'),
+    makeOutcome('b', 'fails'),
+    makeOutcome('c', 'passes'),
+  ];
+  const currentOutcomes = [
+    makeOutcome('a', 'fails'),
+    makeOutcome('b', 'fails'),
+    makeOutcome('c', 'not run'),
+    makeOutcome('d', 'fails'),
+  ];
   t.strictSame(findRegressions(recordedOutcomes, currentOutcomes), [makeOutcome('a', 'fails')]);
 });
 

@@ -1,13 +1,18 @@
 // Fault injection tests that run against a shared Docker Compose cluster.
 
 import { isBrief } from '../src/brief.js';
-import { checkMeasuredFaults, checkRow, removeServers, startServer } from '../src/fault-contract/on-cluster.js';
+import {
+  checkMeasuredFaults,
+  checkRow,
+  removeServers,
+  startServer,
+} from '../src/fault-contract/on-cluster.js';
 import { faultContract, isNodeFault } from '../src/fault-contract/table.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
-import { untilVerdictIsClean, untilEchoRuns } from './recovery-checks.js';
+import { untilEchoRuns, untilVerdictIsClean } from './recovery-checks.js';
 
 /** All kinds of faults, with the expected description of each. */
 const faultCases: readonly {
@@ -20,8 +25,16 @@ const faultCases: readonly {
   { args: ['restart', 'active', 'scheduler'], text: /restart/, needsHealing: false },
   { args: ['pause', 'apiserver-1'], text: /pause apiserver-1/, needsHealing: true },
   { args: ['stop', 'controller-manager-0'], text: /stop controller-manager-0/, needsHealing: true },
-  { args: ['partition', 'etcd-raft-0', '/', 'etcd-raft-1,etcd-raft-2'], text: /partition/, needsHealing: true },
-  { args: ['link', 'etcd-raft-0', '*', '--drop', 'AppendEntries'], text: /AppendEntries/, needsHealing: true },
+  {
+    args: ['partition', 'etcd-raft-0', '/', 'etcd-raft-1,etcd-raft-2'],
+    text: /partition/,
+    needsHealing: true,
+  },
+  {
+    args: ['link', 'etcd-raft-0', '*', '--drop', 'AppendEntries'],
+    text: /AppendEntries/,
+    needsHealing: true,
+  },
   {
     args: ['link', 'apiserver-0', 'etcd-raft-1', '--delay', '50ms', '--jitter', '20ms'],
     text: /50/,
@@ -54,7 +67,10 @@ const commandTests = selectedFaults.map(
         );
         return listedFaults.find((fault) => fault.id === id && fault.state === expectedState);
       };
-      t.match((await until(`'${injectOutput}' is ${expectedState}`, findFault, { timeoutMs: waitTimeoutMs })).text, text);
+      t.match(
+        (await until(`'${injectOutput}' is ${expectedState}`, findFault, { timeoutMs: waitTimeoutMs })).text,
+        text,
+      );
       if (needsHealing) t.match(await kubelab('chaos', 'heal', id), /healed/);
       await cluster.untilReady();
       await untilEchoRuns(cluster);
@@ -62,15 +78,22 @@ const commandTests = selectedFaults.map(
         await kubectl.result(['create', 'configmap', `after-${id}`]);
         return (await listNames(kubectl, 'configmaps')).has(`after-${id}`);
       };
-      await until("a write succeeds", tryWrite, { timeoutMs: waitTimeoutMs });
+      await until('a write succeeds', tryWrite, { timeoutMs: waitTimeoutMs });
     },
   }),
 );
 
 const apiFaultTest: ClusterTest = {
-  title: "an API fault with --count=1 fails exactly one request, on any apiserver",
+  title: 'an API fault with --count=1 fails exactly one request, on any apiserver',
   run: async (t, { kubelab, kubectl }) => {
-    const conflictArgs = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=1'];
+    const conflictArgs = [
+      'api',
+      'fail',
+      '--code=409',
+      '--verbs=create',
+      '--object-name=unlucky',
+      '--count=1',
+    ];
     const { id } = JSON.parse(await kubelab('chaos', 'inject', ...conflictArgs, '-o', 'json'));
     const tryCreate = async () => (await kubectl.result(['create', 'configmap', 'unlucky'])).code;
     t.strictSame([await tryCreate(), await tryCreate()], [1, 0]);
@@ -81,7 +104,7 @@ const apiFaultTest: ClusterTest = {
 };
 
 const faultObjectsTest: ClusterTest = {
-  title: "Fault objects of every kind can be active at once, and leave no violations after healing",
+  title: 'Fault objects of every kind can be active at once, and leave no violations after healing',
   run: async (t, cluster) => {
     const { kubectl } = cluster;
     const { code, stderr } = await kubectl.result(['apply', '-f', '-'], faultObjects);
@@ -92,7 +115,7 @@ const faultObjectsTest: ClusterTest = {
         phases.filter((phase) => phase === 'Injected' || phase === 'Healed').length === faultNames.length
       );
     };
-    await until("all faults are injected or healed", areInjected, { timeoutMs: waitTimeoutMs, everyMs: 500 });
+    await until('all faults are injected or healed', areInjected, { timeoutMs: waitTimeoutMs, everyMs: 500 });
     await kubectl('delete', 'faults', '--all', '--timeout=90s');
     await cluster.untilReady();
     await untilEchoRuns(cluster);
@@ -107,7 +130,7 @@ const faultObjectsTest: ClusterTest = {
 export const chaosFaultTests: readonly ClusterTest[] = [...commandTests, apiFaultTest, faultObjectsTest];
 
 const contractTest: ClusterTest = {
-  title: "node faults and pod faults have their specified effects",
+  title: 'node faults and pod faults have their specified effects',
   run: async (t, cluster) => {
     await startServer(cluster, 'client', 'node-1');
     await Promise.all(

@@ -103,9 +103,11 @@ export async function createComposeCluster(options: ComposeOptions): Promise<Com
     network: `${project}_cluster`,
     subnetPrefix,
     env,
-    publishedPort: (defaultPort) => (portPrefix === '' ? defaultPort : Number(portPrefix) * 10_000 + (defaultPort % 10_000)),
+    publishedPort: (defaultPort) =>
+      portPrefix === '' ? defaultPort : Number(portPrefix) * 10_000 + (defaultPort % 10_000),
     compose,
-    containerIdOf: async (service) => (await docker('ps', '--all', '--quiet', ...labelFiltersFor(service))).trim(),
+    containerIdOf: async (service) =>
+      (await docker('ps', '--all', '--quiet', ...labelFiltersFor(service))).trim(),
     kubelab,
     runWrapper: (args, input) =>
       retryOnTimeout(args, () =>
@@ -127,7 +129,10 @@ interface ComposeProgram {
 }
 
 /** Uses this machine's Compose if it has this version, and otherwise installs Compose from conda-forge. */
-async function locateCompose(version: ComposeOptions['version'], tempFolder: string): Promise<ComposeProgram> {
+async function locateCompose(
+  version: ComposeOptions['version'],
+  tempFolder: string,
+): Promise<ComposeProgram> {
   if (version === '1.29') {
     const versionResult = await run('sh', ['-c', 'docker-compose version --short']);
     if (!versionResult.stdout.startsWith('1.29')) {
@@ -158,6 +163,8 @@ export async function findFreeSubnet(): Promise<string> {
   const candidateSubnets = Array.from({ length: 20 }, (_, index) => `172.31.${77 + index}`);
   const freeSubnet = candidateSubnets.find((net) => !addresses.includes(` ${net}.`));
   if (freeSubnet === undefined)
-    throw new Error(`${candidateSubnets[0]}.0/24 and the ${candidateSubnets.length - 1} after it are taken:\n${addresses}`);
+    throw new Error(
+      `${candidateSubnets[0]}.0/24 and the ${candidateSubnets.length - 1} after it are taken:\n${addresses}`,
+    );
   return freeSubnet;
 }

@@ -5,8 +5,7 @@ import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { installLeakCounter } from '../src/leak-counter.js';
-import { startHttpLoad, listNames } from '../src/load.js';
-import { checkSecretIsRedacted } from '../src/secret-redaction.js';
+import { listNames, startHttpLoad } from '../src/load.js';
 import {
   listIncidents,
   mainStepKindsOf,
@@ -16,17 +15,24 @@ import {
 } from '../src/recorded-history.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { runSteps } from '../src/run-steps.js';
-import { afterComposeUp, composeUp, tourSteps, toDockerStep } from '../src/tours.js';
+import { checkSecretIsRedacted } from '../src/secret-redaction.js';
+import { afterComposeUp, composeUp, toDockerStep, tourSteps } from '../src/tours.js';
 import { chaosFaultTests, faultContractTests } from './chaos-faults.js';
-import { type ClusterTest, createComposeCluster, docker, findFreeSubnet, waitTimeoutMs } from './compose-cluster.js';
+import {
+  type ClusterTest,
+  createComposeCluster,
+  docker,
+  findFreeSubnet,
+  waitTimeoutMs,
+} from './compose-cluster.js';
 import { courseTests } from './course.js';
 import { dockerFaultTests } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
-import { untilEchoRuns } from './recovery-checks.js';
 import { failoverTests } from './failover.js';
 import { nodeTests } from './nodes.js';
 import { blockUpstreamDns, takeTourWithDashboard } from './offline-tour.js';
 import { reconfigureTests, replaceMemberTest } from './reconfigure.js';
+import { untilEchoRuns } from './recovery-checks.js';
 import { restartTests } from './restarts.js';
 import { serviceTests } from './services.js';
 import { createWindowsCheckout } from './windows-checkout.js';
@@ -50,12 +56,15 @@ const cleanUps: (() => unknown)[] = [checkout.remove, cluster.remove];
 // Counts packets for pod or Service IPs that leak out of Docker's networks, which the host would forward
 // along its default route.
 const leakCounter =
-  process.getuid?.() === 0 ? await installLeakCounter('forward', `iifname "br-*" oifname != "br-*"`) : undefined;
+  process.getuid?.() === 0
+    ? await installLeakCounter('forward', `iifname "br-*" oifname != "br-*"`)
+    : undefined;
 if (leakCounter !== undefined) cleanUps.unshift(leakCounter.remove);
 /** The test during which each leaked flow first appeared. */
 const leakedFlows = new Map<string, string>();
 t.afterEach(async ({ name }) => {
-  for (const flow of (await leakCounter?.flows()) ?? []) if (!leakedFlows.has(flow)) leakedFlows.set(flow, name);
+  for (const flow of (await leakCounter?.flows()) ?? [])
+    if (!leakedFlows.has(flow)) leakedFlows.set(flow, name);
 });
 let readUpOutput = () => '';
 
@@ -107,16 +116,22 @@ t.test("README's tour with Docker works word for word", async (t) => {
   await cluster.kubectl('delete', 'deployment,service', 'nginx');
 });
 
-let nodeLoss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof readNodeLossRecords>> } | undefined;
+let nodeLoss:
+  | { readonly id: number; readonly traces: Awaited<ReturnType<typeof readNodeLossRecords>> }
+  | undefined;
 
 t.test('containers killed in the tour appear as incidents, with pod logs and resource usage', async (t) => {
   const incident = await waitForIncident(cluster, 'node-1');
   t.strictSame(mainStepKindsOf(incident), nodeFailureSteps);
   // Kills that follow each other within half a second share an incident.
   t.match((await listIncidents(cluster)).map(({ title }) => title).join('\n'), /etcd-raft-\d \(the leader\)/);
-  await until("`docker compose up` prints the incident", async () => readUpOutput().includes(`Incident ${incident.id}: `), {
-    timeoutMs: waitTimeoutMs,
-  });
+  await until(
+    '`docker compose up` prints the incident',
+    async () => readUpOutput().includes(`Incident ${incident.id}: `),
+    {
+      timeoutMs: waitTimeoutMs,
+    },
+  );
   nodeLoss = { id: incident.id, traces: await readNodeLossRecords(cluster, incident.id) };
   t.match(nodeLoss.traces.lines.map(({ text }) => text).join('\n'), 'start worker process');
   t.match(nodeLoss.traces.nodes, [{ name: 'node-1', curves: { memory: Array } }]);
@@ -154,7 +169,14 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
   await t.resolves(cluster.untilReady());
 });
 
-runTests([...wrapperTests, ...failoverTests, ...serviceTests, ...nodeTests, ...faultContractTests, ...courseTests]);
+runTests([
+  ...wrapperTests,
+  ...failoverTests,
+  ...serviceTests,
+  ...nodeTests,
+  ...faultContractTests,
+  ...courseTests,
+]);
 
 t.test('the tour in docs/start/tour.md works from the tools container', async (t) => {
   await runSteps(t, tourSteps.map(toDockerStep), dockerOnlyShell);
@@ -189,9 +211,11 @@ t.test('the state is the same after all containers have exited and started', asy
     t.strictSame(await listNames(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${stopCommand}`);
     await untilEchoRuns(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
-    await until("the NodePort responds", responds, { timeoutMs: waitTimeoutMs });
+    await until('the NodePort responds', responds, { timeoutMs: waitTimeoutMs });
     const readLossRecords = () => readNodeLossRecords(cluster, nodeLoss?.id ?? 0);
-    const traces = await until('history-0 has read its archive', readLossRecords, { timeoutMs: waitTimeoutMs });
+    const traces = await until('history-0 has read its archive', readLossRecords, {
+      timeoutMs: waitTimeoutMs,
+    });
     t.has(traces, nodeLoss?.traces, 'the history of the lost node is kept');
     const incidentAfter = await readLastIncident();
     t.equal(
@@ -244,7 +268,11 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
         .replace('npx --no kubelab', 'node "$MAIN" --data "$DATA"')
         .replace('30080', '20080'),
     }));
-    const env = { MAIN: `${root}/dist/kubelab.mjs`, DATA: secondCluster.dataFolder, KUBECONFIG: secondCluster.kubeconfig };
+    const env = {
+      MAIN: `${root}/dist/kubelab.mjs`,
+      DATA: secondCluster.dataFolder,
+      KUBECONFIG: secondCluster.kubeconfig,
+    };
     await runSteps(t, checkoutSteps, { cwd: checkout.path, env });
   });
 

@@ -30,7 +30,7 @@ export const courseTests: readonly ClusterTest[] = [
     }),
   ),
   {
-    title: "`./kubelab site` writes the static site into the checkout",
+    title: '`./kubelab site` writes the static site into the checkout',
     run: async (t, { runWrapper, checkout }) => {
       t.match(await runWrapper(['site', 'new/public']), { code: 0 });
       t.ok(readdirSync(join(checkout, 'new/public')).includes('index.html'));

@@ -3,12 +3,12 @@
 
 import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
-import { isBrief } from '../src/brief.js';
 import { readCredentials, sendRequest } from '../src/api-request.js';
-import { startHttpLoad, type Load, listNames, measureOutageMs, startWriteLoad } from '../src/load.js';
+import { isBrief } from '../src/brief.js';
+import { type Load, listNames, measureOutageMs, startHttpLoad, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
-import { untilVerdictIsClean, untilEchoRuns } from './recovery-checks.js';
+import { untilEchoRuns, untilVerdictIsClean } from './recovery-checks.js';
 
 /** The pause between two client requests. It is long, so that the containers get enough CPU time. */
 const loadPauseMs = 150;
@@ -55,7 +55,9 @@ async function buildDockerFaults(
   if (services.some((service) => (isBrief ? /^machine-/ : /^(etcd-raft|machine|node)-/).test(service)))
     faults.push({ title: 'restart', inject: composeAction('restart'), heal: async () => undefined });
   const networkEndpoints = await Promise.all(
-    victims.filter(({ hasOwnNetwork }) => hasOwnNetwork).map(({ service }) => inspectAddress(cluster, service)),
+    victims
+      .filter(({ hasOwnNetwork }) => hasOwnNetwork)
+      .map(({ service }) => inspectAddress(cluster, service)),
   );
   if (networkEndpoints.length === 0) return faults;
   const { network } = cluster;
@@ -63,7 +65,9 @@ async function buildDockerFaults(
     title: 'disconnect',
     inject: () => Promise.all(networkEndpoints.map(({ id }) => docker('network', 'disconnect', network, id))),
     heal: () =>
-      Promise.all(networkEndpoints.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id))),
+      Promise.all(
+        networkEndpoints.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id)),
+      ),
   };
   return [...faults, disconnectFault];
 }
@@ -115,12 +119,16 @@ const victims: readonly Victim[] = [
 
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
 const nonCriticalKinds = [/^active /, /^(dns|chaos|history|dashboard)-/];
-const groupedKinds = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : nonCriticalKinds;
+const groupedKinds = isBrief
+  ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/]
+  : nonCriticalKinds;
 /** services.ts and nodes.ts also pause and kill these components, so a brief run skips them here. */
 const skippedKinds = isBrief ? [/^(node|kube-proxy)-/] : [];
 const victimGroups: readonly (readonly Victim[])[] = [
   ...victims
-    .filter(({ target }) => ![...groupedKinds, ...skippedKinds].some((kindPattern) => kindPattern.test(target)))
+    .filter(
+      ({ target }) => ![...groupedKinds, ...skippedKinds].some((kindPattern) => kindPattern.test(target)),
+    )
     .map((victim) => [victim]),
   ...groupedKinds.map((kindPattern) => victims.filter(({ target }) => kindPattern.test(target))),
 ];
@@ -150,7 +158,8 @@ function untilResumed(description: string, load: Load, sinceMs: number): Promise
   });
 }
 
-const findRoleHolder = async ({ kubelab }: ComposeCluster, role: string) => (await kubelab('which', role)).trim();
+const findRoleHolder = async ({ kubelab }: ComposeCluster, role: string) =>
+  (await kubelab('which', role)).trim();
 
 function untilTakenOver(cluster: ComposeCluster, role: string, formerHolder: string): Promise<unknown> {
   const hasNewHolder = async () => (await findRoleHolder(cluster, role)) !== formerHolder;
@@ -177,7 +186,8 @@ const perKindTests = victimGroups.map(
         // endpoint-0 and load-balancer-0 hold the published ports and have no standby, so an outage is
         // expected.
         if (!isTargeted('endpoint-0')) await untilResumed(`after ${title}, writes`, writes, injectedAtMs);
-        if (!isTargeted('load-balancer-0')) await untilResumed(`after ${title}, requests`, requests, injectedAtMs);
+        if (!isTargeted('load-balancer-0'))
+          await untilResumed(`after ${title}, requests`, requests, injectedAtMs);
         // Lease takeover is checked only after a kill: a hung holder takes 15 s, and sim/test covers that.
         for (const { target, service } of resolvedVictims.filter(isRole))
           if ((title === 'kill' || target === 'leader') && title !== 'restart')
@@ -194,7 +204,11 @@ const perKindTests = victimGroups.map(
       await writes.stop();
       const storedNames = await listNames(cluster.kubectl, 'configmaps');
       const lostWrites = writes.attempts.filter(({ ok, what }) => ok && !storedNames.has(what));
-      t.strictSame(lostWrites, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
+      t.strictSame(
+        lostWrites,
+        [],
+        `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`,
+      );
       await untilEchoRuns(cluster);
       // The verdict runs in chaos-0, so it must be restarted if chaos-0 was hit.
       if (isTargeted('chaos-0')) await cluster.kubelab('verdict', 'start');
@@ -231,4 +245,6 @@ const longPartitionTest: ClusterTest = {
 /**
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  */
-export const dockerFaultTests: readonly ClusterTest[] = isBrief ? perKindTests : [...perKindTests, longPartitionTest];
+export const dockerFaultTests: readonly ClusterTest[] = isBrief
+  ? perKindTests
+  : [...perKindTests, longPartitionTest];

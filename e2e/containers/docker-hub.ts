@@ -12,7 +12,10 @@ import type { ComposeCluster } from './compose-cluster.js';
  * binaries. The mock listens on the host's address in the cluster network. Returns a function that stops the
  * mock.
  */
-export async function mockDockerHub({ subnetPrefix, dataFolder }: ComposeCluster): Promise<() => Promise<void>> {
+export async function mockDockerHub({
+  subnetPrefix,
+  dataFolder,
+}: ComposeCluster): Promise<() => Promise<void>> {
   const layoutFolder = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
   writeLayout(layoutFolder, { 'library/nginx': nginxImage });
   const registry = await serveLayout(layoutFolder);
@@ -27,7 +30,10 @@ export async function mockDockerHub({ subnetPrefix, dataFolder }: ComposeCluster
   const address = tcpProxy.address();
   const port = typeof address === 'object' ? address?.port : undefined;
   mkdirSync(join(dataFolder, 'certs.d/docker.io'), { recursive: true });
-  writeFileSync(join(dataFolder, 'certs.d/docker.io/hosts.toml'), `server = "http://${subnetPrefix}.1:${port}"\n`);
+  writeFileSync(
+    join(dataFolder, 'certs.d/docker.io/hosts.toml'),
+    `server = "http://${subnetPrefix}.1:${port}"\n`,
+  );
   return async () => {
     tcpProxy.close();
     for (const socket of sockets) socket.destroy();

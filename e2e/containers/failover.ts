@@ -17,7 +17,7 @@ const killCount = 20;
 const podReplacementMsMax = 20_000;
 
 const reportedOutageTest: ClusterTest = {
-  title: "the incident report of a paused etcd leader shows the outage that a client measures",
+  title: 'the incident report of a paused etcd leader shows the outage that a client measures',
   run: async (t, cluster) => {
     const leader = (await cluster.kubelab('which', 'leader')).trim();
     const createConfigMap = configMapWriter(cluster);
@@ -45,13 +45,16 @@ const reportedOutageTest: ClusterTest = {
     try {
       await until('writes succeed again', haveWritesResumed, waitOptions);
       clearInterval(writeTimer);
-      await until("an incident names the leader", findIncident, { ...waitOptions, everyMs: 500 });
+      await until('an incident names the leader', findIncident, { ...waitOptions, everyMs: 500 });
     } finally {
       await cluster.compose('unpause', leader);
     }
-    const observedOutageMs = Math.max(...successTimesMs.map((atMs, index) => atMs - (successTimesMs[index - 1] ?? atMs)));
-    const readReportedEffect = () => findIncident().then((found) => found?.state !== 'ongoing' && found?.effect);
-    const { noWrites } = await until("the incident reports its effect", readReportedEffect, waitOptions);
+    const observedOutageMs = Math.max(
+      ...successTimesMs.map((atMs, index) => atMs - (successTimesMs[index - 1] ?? atMs)),
+    );
+    const readReportedEffect = () =>
+      findIncident().then((found) => found?.state !== 'ongoing' && found?.effect);
+    const { noWrites } = await until('the incident reports its effect', readReportedEffect, waitOptions);
     const reportedOutageMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
     t.ok(
       Math.abs(reportedOutageMs - observedOutageMs) <= Math.max(1_000, observedOutageMs / 10),
@@ -78,7 +81,11 @@ const killedMachineTest: ClusterTest = {
       await docker('kill', containerId);
       const killedAtMs = performance.now();
       await sleep(9_000);
-      await until('there is a new pod', async () => (await listNames(kubectl, ...podListArgs)).size > 1, waitOptions);
+      await until(
+        'there is a new pod',
+        async () => (await listNames(kubectl, ...podListArgs)).size > 1,
+        waitOptions,
+      );
       const tookMs = Math.round(performance.now() - killedAtMs);
       t.ok(tookMs < podReplacementMsMax, `kill ${killNumber}, of ${node}: ${tookMs} ms`);
       await docker('start', containerId);

@@ -62,7 +62,9 @@ const limitsTest: ClusterTest = {
   run: async (t, cluster) => {
     const resources = { limits: { cpu: '900m', memory: '256Mi' } };
     const securityContext = { capabilities: { add: ['IPC_LOCK'] } };
-    await startPods(t, cluster, { limited: { containers: [{ ...echoContainer, resources, securityContext }] } });
+    await startPods(t, cluster, {
+      limited: { containers: [{ ...echoContainer, resources, securityContext }] },
+    });
     const script =
       'node -p "process.constrainedMemory()"; cd /sys/fs/cgroup; cat cpu.max || cat cpu/cpu.cfs_quota_us';
     t.match(await cluster.kubectl('exec', 'limited', '--', 'sh', '-c', script), /^268435456\n90000\s/);
@@ -72,9 +74,11 @@ const limitsTest: ClusterTest = {
 };
 
 const networkTest: ClusterTest = {
-  title: "pod-to-pod traffic keeps its source IP, and outbound traffic is masqueraded as the node",
+  title: 'pod-to-pod traffic keeps its source IP, and outbound traffic is masqueraded as the node',
   run: async (t, cluster) => {
-    const externalServer = createServer((request, response) => void response.end(request.socket.remoteAddress));
+    const externalServer = createServer(
+      (request, response) => void response.end(request.socket.remoteAddress),
+    );
     await new Promise<void>((resolve) => externalServer.listen(0, `${cluster.subnetPrefix}.1`, resolve));
     t.teardown(() => externalServer.close());
     await startPods(t, cluster, {
@@ -82,10 +86,17 @@ const networkTest: ClusterTest = {
       server: { nodeName: 'node-2', containers: [{ name: 'main', image: 'nginx' }] },
     });
     const { port } = propertiesOf(externalServer.address());
-    t.equal(await fetchFromPod(cluster, 'client', `http://${cluster.subnetPrefix}.1:${port}`), `${cluster.subnetPrefix}.101\n`);
+    t.equal(
+      await fetchFromPod(cluster, 'client', `http://${cluster.subnetPrefix}.1:${port}`),
+      `${cluster.subnetPrefix}.101\n`,
+    );
     const lookupScript = "dns.promises.resolve4('machine-2').then(console.log)";
     const resolvedIps = await cluster.kubectl('exec', 'client', '--', 'node', '-e', lookupScript);
-    t.match(resolvedIps, `${cluster.subnetPrefix}.102`, "with dnsPolicy Default, a pod resolves its node's names");
+    t.match(
+      resolvedIps,
+      `${cluster.subnetPrefix}.102`,
+      "with dnsPolicy Default, a pod resolves its node's names",
+    );
     const url = `http://${await readPodField(cluster, 'server', 'status.podIP')}`;
     t.match(await fetchFromPod(cluster, 'client', url), 'Welcome to nginx');
     const clientIp = await readPodField(cluster, 'client', 'status.podIP');
@@ -108,9 +119,12 @@ const podFaultsTest: ClusterTest = {
       far: { nodeName: 'node-2', containers: [echoContainer] },
     });
     const url = `http://${await readPodField(cluster, 'far', 'status.podIP')}:8080`;
-    const untilResponds = () => until("the pod `far` responds", () => fetchFromPod(cluster, 'near', url), waitOptions);
+    const untilResponds = () =>
+      until('the pod `far` responds', () => fetchFromPod(cluster, 'near', url), waitOptions);
     const withFault = async (faultArgs: readonly string[], check: () => Promise<unknown>) => {
-      const { id, warnings } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...faultArgs, '-o', 'json'));
+      const { id, warnings } = JSON.parse(
+        await cluster.kubelab('chaos', 'inject', ...faultArgs, '-o', 'json'),
+      );
       t.comment(`${faultArgs.join(' ')}: ${warnings.join('; ') || 'no warnings'}`);
       await check().finally(() => cluster.kubelab('chaos', 'heal', id));
     };
@@ -129,13 +143,18 @@ const podFaultsTest: ClusterTest = {
 };
 
 const imagesTest: ClusterTest = {
-  title: "loaded and pulled images reach all nodes, whether the CLI runs on the host or in a container",
+  title: 'loaded and pulled images reach all nodes, whether the CLI runs on the host or in a container',
   run: async (t, cluster) => {
     const layoutFolder = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
     t.teardown(() => rmSync(layoutFolder, { recursive: true }));
     writeLayout(layoutFolder, { 'greeter:1': greeterImage });
     t.equal(await cluster.kubelab('image', 'load', layoutFolder), 'Loaded image: greeter:1\n');
-    const pipelineArgs = ['-c', 'tar -cC "$1" . | ./kubelab image load - --name greeter:2', 'sh', layoutFolder];
+    const pipelineArgs = [
+      '-c',
+      'tar -cC "$1" . | ./kubelab image load - --name greeter:2',
+      'sh',
+      layoutFolder,
+    ];
     const shellOptions = { cwd: cluster.checkout, env: cluster.env };
     t.equal(await mustRun('sh', pipelineArgs, shellOptions), 'Loaded image: greeter:2\n');
     const greeterSpec = (nodeName: string, image: string) => ({
@@ -156,7 +175,7 @@ const imagesTest: ClusterTest = {
 };
 
 const registryConfigTest: ClusterTest = {
-  title: "certs.d is owned by the user, and errors show its host path",
+  title: 'certs.d is owned by the user, and errors show its host path',
   run: async (t, cluster) => {
     const folder = join(cluster.dataFolder, 'certs.d');
     t.equal(statSync(folder).uid, statSync(join(cluster.checkout, 'docker-compose.yml')).uid);
@@ -167,13 +186,19 @@ const registryConfigTest: ClusterTest = {
     await t.rejects(pull(), { message: `${shownPath}: server = "http://host.docker.internal:1"` });
     writeFileSync(join(folder, 'localhost_1_/hosts.toml'), 'server =', { mode: 0o600 });
     await t.rejects(pull(), { message: ` ${shownPath}, line 1` });
-    const lookupArgs = ['exec', await cluster.containerIdOf('node-1'), 'getent', 'hosts', 'host.docker.internal'];
+    const lookupArgs = [
+      'exec',
+      await cluster.containerIdOf('node-1'),
+      'getent',
+      'hosts',
+      'host.docker.internal',
+    ];
     t.match(await run('docker', lookupArgs), { code: 0 });
   },
 };
 
 const nodeFailureTest: ClusterTest = {
-  title: "pods survive a kubelet crash, but restart after the node or machine container goes down",
+  title: 'pods survive a kubelet crash, but restart after the node or machine container goes down',
   run: async (t, cluster) => {
     await startPods(t, cluster, {
       victim: { nodeName: 'node-2', containers: [echoContainer] },
@@ -184,7 +209,7 @@ const nodeFailureTest: ClusterTest = {
       const hasRestartCount = async () =>
         (await readPodField(cluster, 'victim', 'status.containerStatuses.0.restartCount')) === restarts;
       await until(`the pod has ${restarts} restarts`, hasRestartCount, waitOptions);
-      await until("the pod responds", () => fetchFromPod(cluster, 'witness', url), waitOptions);
+      await until('the pod responds', () => fetchFromPod(cluster, 'witness', url), waitOptions);
       await cluster.untilReady();
     };
     const listProcesses = async (service: string) =>

@@ -40,7 +40,8 @@ export async function takeTourWithDashboard(
   cluster: ComposeCluster,
   shellOptions: RunOptions,
 ): Promise<void> {
-  const afterKillsIndex = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose kill')) + 1;
+  const afterKillsIndex =
+    dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose kill')) + 1;
   const restartIndex = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose start'));
   await runSteps(t, dockerTour.slice(0, afterKillsIndex), shellOptions);
   const lookupDelay = sleep(afterKillsMs);

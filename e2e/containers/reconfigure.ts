@@ -6,10 +6,15 @@ import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { startLoad } from './docker-faults.js';
-import { untilVerdictIsClean, untilEchoRuns } from './recovery-checks.js';
+import { untilEchoRuns, untilVerdictIsClean } from './recovery-checks.js';
 
 /** Runs `./kubelab`, and checks that it succeeds and prints `expectedLine`. */
-async function expectChange(t: Test, cluster: ComposeCluster, command: string, expectedLine: string): Promise<void> {
+async function expectChange(
+  t: Test,
+  cluster: ComposeCluster,
+  command: string,
+  expectedLine: string,
+): Promise<void> {
   t.match(await cluster.runWrapper(command.split(' ')), { code: 0, stdout: `${expectedLine}\n` }, command);
 }
 
@@ -46,9 +51,18 @@ const resizeTest: ClusterTest = {
     );
     const startTimesAfterAdd = await readStartTimes(cluster);
     t.has(startTimesAfterAdd, initialStartTimes, 'no container was started again');
-    t.hasProps(startTimesAfterAdd, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
+    t.hasProps(startTimesAfterAdd, [
+      isBrief ? 'etcd-raft-3' : 'etcd-raft-4',
+      'machine-4',
+      'node-4',
+      'kube-proxy-4',
+    ]);
     await compose('up', '--detach');
-    t.strictSame(await readStartTimes(cluster), startTimesAfterAdd, '`docker compose up` restarts no container');
+    t.strictSame(
+      await readStartTimes(cluster),
+      startTimesAfterAdd,
+      '`docker compose up` restarts no container',
+    );
 
     await expectChange(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
     await expectChange(t, cluster, 'remove node-1', 'node-1 removed');
@@ -67,7 +81,8 @@ const resizeTest: ClusterTest = {
     t.strictSame(parseRunningMembers(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
     t.strictSame([...(await listNames(kubectl, 'nodes'))], ['node-2', 'node-3']);
     t.notMatch(status, 'finish');
-    const { 'cloud-controller-manager-2': movedStartTime, ...otherStartTimes } = await readStartTimes(cluster);
+    const { 'cloud-controller-manager-2': movedStartTime, ...otherStartTimes } =
+      await readStartTimes(cluster);
     t.ok(movedStartTime, 'node-3 has taken the cloud-controller-manager of node-1');
     t.has(startTimesAfterAdd, otherStartTimes, 'the other containers kept running');
     t.notMatch(Object.keys(otherStartTimes).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);

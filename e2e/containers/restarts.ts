@@ -15,7 +15,8 @@ const runShell = ({ checkout, env }: ComposeCluster, command: string): Promise<s
 
 async function untilRecovered(cluster: ComposeCluster): Promise<void> {
   await cluster.untilReady();
-  const responds = async () => (await curl(`http://127.0.0.1:${cluster.publishedPort(30_080)}/`)).code === 200;
+  const responds = async () =>
+    (await curl(`http://127.0.0.1:${cluster.publishedPort(30_080)}/`)).code === 200;
   await until('the NodePort responds', responds, { timeoutMs: waitTimeoutMs });
   await untilEchoRuns(cluster);
 }
@@ -42,7 +43,10 @@ const repairHintTest = (command: string): ClusterTest => ({
       if (suggestion === undefined || otherSuggestions.length > 0) throw new Error(stdout);
       return suggestion;
     };
-    await runShell(cluster, await until('status prints one command', findSuggestedCommand, { timeoutMs: waitTimeoutMs }));
+    await runShell(
+      cluster,
+      await until('status prints one command', findSuggestedCommand, { timeoutMs: waitTimeoutMs }),
+    );
     await t.resolves(untilRecovered(cluster));
   },
 });

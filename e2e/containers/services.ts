@@ -16,7 +16,12 @@ const recoveryMsMax = 15_000;
 
 /** Returns the status of a request on a new connection, or the code of its error. */
 function sendRequest(cluster: ComposeCluster, defaultPort: number): Promise<number | string> {
-  const options = { host: '127.0.0.1', port: cluster.publishedPort(defaultPort), agent: false, timeout: 1_000 };
+  const options = {
+    host: '127.0.0.1',
+    port: cluster.publishedPort(defaultPort),
+    agent: false,
+    timeout: 1_000,
+  };
   return new Promise((resolve) => {
     const request =
       defaultPort === secureIngressPort ? getSecure({ ...options, rejectUnauthorized: false }) : get(options);
@@ -61,7 +66,7 @@ async function findIngressNode({ kubectl }: ComposeCluster): Promise<number> {
 /** The first test creates the objects, and the last deletes them. 30080 and 30081 must be free. */
 export const serviceTests: readonly ClusterTest[] = [
   {
-    title: "NodePorts, load balancers and the Ingress respond at 127.0.0.1",
+    title: 'NodePorts, load balancers and the Ingress respond at 127.0.0.1',
     run: async (t, cluster) => {
       await cluster.kubectl('create', 'namespace', namespace);
       await kubectl(cluster, 'apply', '-f', join(cluster.checkout, 'examples/echo.yaml'));
@@ -79,9 +84,9 @@ export const serviceTests: readonly ClusterTest[] = [
       await kubectl(cluster, 'create', 'service', 'nodeport', 'far', '--tcp=80', '--node-port=32000');
       await kubectl(cluster, 'create', 'ingress', 'web', '--rule=/*=echo:80');
       await kubectl(cluster, 'rollout', 'status', 'deployment/echo');
-      await untilServed(cluster, "initially", waitTimeoutMs);
+      await untilServed(cluster, 'initially', waitTimeoutMs);
       await until(
-        "the trace shows every hop of a connection and of a request",
+        'the trace shows every hop of a connection and of a request',
         async () => {
           for (const port of [echoPort, ingressPort]) await sendRequest(cluster, port);
           const traceOutput = await cluster.kubelab(
@@ -125,7 +130,7 @@ export const serviceTests: readonly ClusterTest[] = [
     }),
   ),
   {
-    title: "Services respond while the node that serves the Ingress is disconnected",
+    title: 'Services respond while the node that serves the Ingress is disconnected',
     run: async (t, cluster) => {
       const nodeNumber = await findIngressNode(cluster);
       const container = await cluster.containerIdOf(`machine-${nodeNumber}`);
@@ -133,14 +138,20 @@ export const serviceTests: readonly ClusterTest[] = [
       try {
         t.pass(`after ${await untilServed(cluster, `without machine-${nodeNumber}`, recoveryMsMax)} ms`);
       } finally {
-        await docker('network', 'connect', `--ip=${cluster.subnetPrefix}.${100 + nodeNumber}`, cluster.network, container);
+        await docker(
+          'network',
+          'connect',
+          `--ip=${cluster.subnetPrefix}.${100 + nodeNumber}`,
+          cluster.network,
+          container,
+        );
         await cluster.untilReady();
       }
       await untilServed(cluster, 'after the machine is back', waitTimeoutMs);
     },
   },
   {
-    title: "Services respond while the node that serves the Ingress is down",
+    title: 'Services respond while the node that serves the Ingress is down',
     run: async (t, cluster) => {
       t.teardown(async () => {
         await kubectl(cluster, 'delete', 'services,ingresses', '--all');

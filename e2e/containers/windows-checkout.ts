@@ -50,7 +50,8 @@ function linkProgramsExcept(excludedPattern: RegExp, binFolder: string): string 
   const programs = new Map<string, string>();
   const folders = (process.env.PATH ?? '').split(':').filter((folder) => existsSync(folder));
   for (const folder of folders.reverse())
-    for (const name of readdirSync(folder)) if (!excludedPattern.test(name)) programs.set(name, join(folder, name));
+    for (const name of readdirSync(folder))
+      if (!excludedPattern.test(name)) programs.set(name, join(folder, name));
   mkdirSync(binFolder);
   for (const [name, target] of programs) symlinkSync(target, join(binFolder, name));
   return binFolder;

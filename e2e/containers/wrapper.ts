@@ -22,9 +22,12 @@ const idleContainerTest: ClusterTest = {
     wrapper.kill('SIGTERM');
     t.strictSame(await once(wrapper, 'exit'), [143, null]);
     await untilWatchExits();
-    t.match(await run('sh', ['-c', `./kubelab ${watchCommand} | head -n 1`], { ...options, env: cluster.env }), {
-      stdout: /^NAMESPACE/,
-    });
+    t.match(
+      await run('sh', ['-c', `./kubelab ${watchCommand} | head -n 1`], { ...options, env: cluster.env }),
+      {
+        stdout: /^NAMESPACE/,
+      },
+    );
     await untilWatchExits();
     await cluster.compose('kill', 'cli');
     t.match(await cluster.runWrapper(['which', 'leader']), { code: 0, stdout: /^etcd-raft-\d\n$/ });

@@ -24,7 +24,8 @@ if (exampleNames.some((name) => !name.startsWith('web/')) && !existsSync(imageAr
   await mustRun('bash', [script, join(failoverExamples, 'Dockerfile'), imageArchive], { timeoutMs: timeout });
 }
 for (let round = 1; round <= repetitions; round += 1) {
-  for (const name of exampleNames) await t.test(`${name}, run ${round}`, { timeout }, (t) => checkExample(t, name));
+  for (const name of exampleNames)
+    await t.test(`${name}, run ${round}`, { timeout }, (t) => checkExample(t, name));
   if (selectedMistakes.length > 0)
     await t.test(`corpus, run ${round}`, { timeout: 2 * timeout }, (t) =>
       checkCorpus(t, selectedMistakes, reportsFolder && join(reportsFolder, String(round))),

@@ -5,7 +5,7 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { failoverExamples, kubelabEntry, createScratchFolder } from '../src/failover.js';
+import { createScratchFolder, failoverExamples, kubelabEntry } from '../src/failover.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 
 const reportOkScript = "setInterval(() => console.log('kubelab ok'), 100);";
@@ -16,10 +16,14 @@ const makeClientJob = (code: string) => ({
   kind: 'Job',
   metadata: { name: 'client' },
   spec: {
-    template: { spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', ...scriptContainer(code) }] } },
+    template: {
+      spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', ...scriptContainer(code) }] },
+    },
   },
 });
-const harmlessStep = { patch: { object: 'service/web', merge: { metadata: { labels: { touched: 'yes' } } } } };
+const harmlessStep = {
+  patch: { object: 'service/web', merge: { metadata: { labels: { touched: 'yes' } } } },
+};
 const baseScenario = {
   workload: 'deployment/web',
   client: { http: 'http://web/healthz' },
@@ -37,17 +41,32 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
     0,
     /1 passed/,
   ],
-  ["a client that never becomes healthy", { client: { http: 'http://web/missing' } }, 1, /not healthy before.*status 404/s],
-  ["a client that reports nothing", { client: scriptContainer(`setInterval(() => {}, 100); ${exitOnSigterm(0)}`) }, 1, /reported nothing/],
-  ["a client that exits early", { client: scriptContainer("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
   [
-    "a client that ignores SIGTERM",
+    'a client that never becomes healthy',
+    { client: { http: 'http://web/missing' } },
+    1,
+    /not healthy before.*status 404/s,
+  ],
+  [
+    'a client that reports nothing',
+    { client: scriptContainer(`setInterval(() => {}, 100); ${exitOnSigterm(0)}`) },
+    1,
+    /reported nothing/,
+  ],
+  [
+    'a client that exits early',
+    { client: scriptContainer("console.log('goodbye')") },
+    1,
+    /exited with code 0 before.*goodbye/s,
+  ],
+  [
+    'a client that ignores SIGTERM',
     { client: { job: makeClientJob(`${reportOkScript} process.on('SIGTERM', () => {})`) } },
     1,
     /hung or ignored/,
   ],
   [
-    "a client that prints a password and exits with an error",
+    'a client that prints a password and exits with an error',
     {
       client: {
         ...scriptContainer(`console.log('tried', process.env.PASSWORD); setTimeout(process.exit, 15000, 7)`),
@@ -59,14 +78,24 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
     1,
     /exited with code 7\n.*tried (?!hunter2)/s,
   ],
-  ["a step that deletes a missing pod", { steps: [{ delete: 'pod/missing' }] }, 1, /Pod missing does not exist/],
   [
-    "a partition that affects no traffic",
+    'a step that deletes a missing pod',
+    { steps: [{ delete: 'pod/missing' }] },
+    1,
+    /Pod missing does not exist/,
+  ],
+  [
+    'a partition that affects no traffic',
     { steps: [{ fault: { kind: 'podPartition', from: 'app=web', to: 'app=web', duration: '1s' } }] },
     1,
     /hit nothing/,
   ],
-  ["a client on a nonexistent node", { client: { ...baseScenario.client, node: 'node-9' } }, 3, /setup failed.*node-9/],
+  [
+    'a client on a nonexistent node',
+    { client: { ...baseScenario.client, node: 'node-9' } },
+    3,
+    /setup failed.*node-9/,
+  ],
 ];
 
 export async function checkGuards(t: Test): Promise<void> {

@@ -41,7 +41,11 @@ export function startClients(cluster: ComposeCluster): Client[] {
       startClient({ target: 'api', connections }, new https.Agent({ keepAlive, ...tls }), (agent) =>
         writeConfigMap(agent, connections),
       ),
-      startClient({ target: 'service/default/echo', connections }, new http.Agent({ keepAlive }), requestEcho),
+      startClient(
+        { target: 'service/default/echo', connections },
+        new http.Agent({ keepAlive }),
+        requestEcho,
+      ),
     ];
   });
 }

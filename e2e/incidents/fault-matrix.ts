@@ -51,8 +51,12 @@ const dockerActions: Readonly<Record<string, DockerAction>> = {
   },
   pause: async (cluster, services) => {
     // A machine container only provides the network namespace, so also pause the containers that use it.
-    const hostedInstances = instances.filter((instance) => services.includes(`machine-${machineOf(instance)}`));
-    const ids = await Promise.all([...services, ...hostedInstances.map(({ name }) => name)].map(cluster.containerIdOf));
+    const hostedInstances = instances.filter((instance) =>
+      services.includes(`machine-${machineOf(instance)}`),
+    );
+    const ids = await Promise.all(
+      [...services, ...hostedInstances.map(({ name }) => name)].map(cluster.containerIdOf),
+    );
     await Promise.all(ids.map(untilPausable));
     await docker('pause', ...ids);
     return () => docker('unpause', ...ids);
@@ -67,7 +71,9 @@ const dockerActions: Readonly<Record<string, DockerAction>> = {
 };
 
 function buildDockerRows({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
-  const usableActions = Object.entries(dockerActions).filter(([verb]) => hasOwnNetwork || verb !== 'disconnect');
+  const usableActions = Object.entries(dockerActions).filter(
+    ([verb]) => hasOwnNetwork || verb !== 'disconnect',
+  );
   return usableActions.flatMap(([verb, runAction]) =>
     ['one', 'all'].slice(0, services.length).map((extent) => ({
       name: `${verb}-${kind}-${extent}`,

@@ -26,7 +26,9 @@ if (unmatchedFilter !== undefined)
   throw new Error(
     `no row matches ${unmatchedFilter}; the rows are:\n${matrixRows.map(({ name }) => name).join('\n')}`,
   );
-const selectedRows = matrixRows.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
+const selectedRows = matrixRows.filter(
+  ({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)),
+);
 const cluster = await createComposeCluster({
   project: 'kubelab-incidents',
   checkout: root,
@@ -100,6 +102,8 @@ async function fetchIncidentsSince(sinceMs: number): Promise<Incident[]> {
   const allIncidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
   const recentIncidents = allIncidents.filter(({ lastMs }) => lastMs >= sinceMs);
   return Promise.all(
-    recentIncidents.map(async ({ id }) => JSON.parse(await cluster.kubelab('incidents', `${id}`, '-o', 'json'))),
+    recentIncidents.map(async ({ id }) =>
+      JSON.parse(await cluster.kubelab('incidents', `${id}`, '-o', 'json')),
+    ),
   );
 }

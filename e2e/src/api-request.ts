@@ -34,6 +34,14 @@ export function sendRequest(
 ): Promise<HttpResponse> {
   const { json, ...requestOptions } = options;
   const headers = { 'content-type': 'application/json' };
-  const clientRequest = request(url, { ca, cert, key, agent: false, timeout: 5_000, headers, ...requestOptions });
+  const clientRequest = request(url, {
+    ca,
+    cert,
+    key,
+    agent: false,
+    timeout: 5_000,
+    headers,
+    ...requestOptions,
+  });
   return readResponse(clientRequest.end(json === undefined ? undefined : JSON.stringify(json)), url);
 }

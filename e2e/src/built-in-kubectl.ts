@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
-import { builtInKubectl, createHttpsLink, type Server, createFileReader } from '@kubelab/kubectl';
+import { builtInKubectl, createFileReader, createHttpsLink, type Server } from '@kubelab/kubectl';
 import { createRealWorld } from '@kubelab/world';
 
 const world = createRealWorld({ host: 'test' });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { root } from './cluster.js';
 import type { GuideShell } from './guide-shell.js';
 import { until } from './run.js';
-import { describeMismatch, parseTranscript, toTranscriptLines, type Step } from './transcript.js';
+import { describeMismatch, parseTranscript, type Step, toTranscriptLines } from './transcript.js';
 
 const retryMsMax = 90_000;
 /** The guide tells readers to repeat read-only commands until the output appears. */
@@ -29,6 +29,6 @@ export async function runGuideStep(shell: GuideShell, step: Step, command = step
     throw new Error(`'${command}' ended with ${code}; ${difference ?? 'its output is right'}:\n${output}`);
   };
   if (readOnlyCommand.test(step.command))
-    await until("the output matches the guide", attempt, { timeoutMs: retryMsMax });
+    await until('the output matches the guide', attempt, { timeoutMs: retryMsMax });
   else await attempt();
 }

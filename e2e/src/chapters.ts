@@ -4,7 +4,7 @@
  */
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
-import { readCourseFile, type RunLine } from './course.js';
+import { type RunLine, readCourseFile } from './course.js';
 import { fetchHelmAndKubectl } from './foreign-clients.js';
 import { startLearnerShell } from './learner-shell.js';
 

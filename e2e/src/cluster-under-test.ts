@@ -59,7 +59,9 @@ export class ClusterUnderTest {
   async components(): Promise<readonly Component[]> {
     // The supervisor listens at a fixed offset from the cluster's base port.
     const supervisorAddress = `127.0.0.1:${this.#cluster.port + 52}`;
-    const status = (await this.#request(supervisorAddress, 'supervisor.status')) as { components: Component[] };
+    const status = (await this.#request(supervisorAddress, 'supervisor.status')) as {
+      components: Component[];
+    };
     return status.components;
   }
 
@@ -68,7 +70,10 @@ export class ClusterUnderTest {
   }
 
   findByRole(kind: string, role: string): Promise<Component> {
-    return this.#findComponent(`${role} ${kind}`, (component) => component.kind === kind && component.role === role);
+    return this.#findComponent(
+      `${role} ${kind}`,
+      (component) => component.kind === kind && component.role === role,
+    );
   }
 
   /** Returns the faults that are active on a component. */
@@ -143,7 +148,11 @@ export class ClusterUnderTest {
 
   async #connect(address: string): Promise<WireClient> {
     const pkiPath = (file: string) => join(this.#cluster.dataDirectory, 'pki', file);
-    const files = { caFile: pkiPath('ca.crt'), certFile: pkiPath('admin.crt'), keyFile: pkiPath('admin.key') };
+    const files = {
+      caFile: pkiPath('ca.crt'),
+      certFile: pkiPath('admin.crt'),
+      keyFile: pkiPath('admin.key'),
+    };
     const tls = await loadTls(this.#world, files);
     const [host = '', port] = address.split(':');
     const world = this.#world;

@@ -4,9 +4,17 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { blockDockerHub } from '@kubelab/registry/mock';
 import { createKubectl, defaultKubectl, type Kubectl } from './kubectl.js';
-import { retryOnTimeout } from './retry-on-timeout.js';
-import { type BackgroundCommand, type Result, requireSuccess, run, runInBackground, sleep, until } from './run.js';
 import { untilSubnetIsFree } from './port-locks.js';
+import { retryOnTimeout } from './retry-on-timeout.js';
+import {
+  type BackgroundCommand,
+  type Result,
+  requireSuccess,
+  run,
+  runInBackground,
+  sleep,
+  until,
+} from './run.js';
 
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 /** When a test is killed, its cluster needs up to this long to notice, stop its pods and free its ports. */

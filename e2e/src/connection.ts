@@ -137,7 +137,9 @@ export class Connection {
     };
   }
 
-  /** Returns the body, or undefined for the `toleratedCodes` codes. Throws a RequestError for other failures. */
+  /**
+   * Returns the body, or undefined for the `toleratedCodes` codes. Throws a RequestError for other failures.
+   */
   async callOrThrow(
     method: string,
     path: string,
@@ -159,12 +161,17 @@ export class Connection {
   #send(method: string, path: string, callOptions: CallOptions, agent: Agent): Promise<IncomingMessage> {
     const url = this.url(path, callOptions.query);
     const body =
-      typeof callOptions.body === 'string' || callOptions.body === undefined ? callOptions.body : JSON.stringify(callOptions.body);
+      typeof callOptions.body === 'string' || callOptions.body === undefined
+        ? callOptions.body
+        : JSON.stringify(callOptions.body);
     const headers = {
       ...this.headers,
       ...(body === undefined
         ? {}
-        : { 'Content-Type': callOptions.type ?? 'application/json', 'Content-Length': Buffer.byteLength(body) }),
+        : {
+            'Content-Type': callOptions.type ?? 'application/json',
+            'Content-Length': Buffer.byteLength(body),
+          }),
       ...callOptions.headers,
     };
     const isHttps = url.protocol === 'https:';

@@ -59,7 +59,9 @@ export function embeddedCluster({ nodes }: { readonly nodes: number }): Embedded
       child = clusterProcess;
       access = await new Promise<ClusterAccess>((resolve, reject) => {
         clusterProcess.once('message', (message: ClusterAccess) => resolve(message));
-        clusterProcess.once('exit', (code) => reject(new Error(`the cluster ended with ${code} while starting`)));
+        clusterProcess.once('exit', (code) =>
+          reject(new Error(`the cluster ended with ${code} while starting`)),
+        );
       });
     },
     remove: async () => {

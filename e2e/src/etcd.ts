@@ -260,6 +260,8 @@ export async function findFreePorts(): Promise<{ readonly peer: number; readonly
     return address.port;
   };
   const ports = { peer: await listenOnFreePort(peerServer), client: await listenOnFreePort(clientServer) };
-  await Promise.all([peerServer, clientServer].map((server) => new Promise((resolve) => server.close(resolve))));
+  await Promise.all(
+    [peerServer, clientServer].map((server) => new Promise((resolve) => server.close(resolve))),
+  );
   return ports;
 }

@@ -71,9 +71,13 @@ export async function checkExample(
 function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): void {
   const faultAtMs = faults[0]?.fromMs ?? 0;
   const captureAll = (pattern: RegExp) => Array.from(log.matchAll(pattern), ([, text = '']) => text);
-  const errorTimes = captureAll(/^(\S+) kubelab (?:fail|unknown)/gm).filter((time) => Date.parse(time) >= faultAtMs);
+  const errorTimes = captureAll(/^(\S+) kubelab (?:fail|unknown)/gm).filter(
+    (time) => Date.parse(time) >= faultAtMs,
+  );
   const successTimesMs = captureAll(/^(\S+) kubelab ok/gm).map(Date.parse);
-  const gapsMs = successTimesMs.map((ms, index) => (ms < faultAtMs ? 0 : ms - (successTimesMs[index - 1] ?? ms)));
+  const gapsMs = successTimesMs.map((ms, index) =>
+    ms < faultAtMs ? 0 : ms - (successTimesMs[index - 1] ?? ms),
+  );
   const valuesRead = new Set(captureAll(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
   const lostWrites = captureAll(/kubelab ok write=(\S+)/g).filter((value) => !valuesRead.has(value));
   t.strictSame(

@@ -44,7 +44,12 @@ export async function serveHttps(
 }
 
 /** Sends a string body unchanged, and any other body as JSON. */
-export function sendResponse(response: ServerResponse, body: unknown, code = 200, contentType = 'application/json'): void {
+export function sendResponse(
+  response: ServerResponse,
+  body: unknown,
+  code = 200,
+  contentType = 'application/json',
+): void {
   response.writeHead(code, contentType === '' ? {} : { 'content-type': contentType });
   response.end(typeof body === 'string' ? body : JSON.stringify(body));
 }

@@ -61,7 +61,10 @@ function findOutages(
   const lagMs = connections === 'new' ? periodMs / 2 : timeoutMs;
   return boundariesMs
     .slice(1)
-    .map((timeMs, index) => ({ fromMs: (boundariesMs[index] ?? timeMs) + periodMs / 2, toMs: timeMs - lagMs }))
+    .map((timeMs, index) => ({
+      fromMs: (boundariesMs[index] ?? timeMs) + periodMs / 2,
+      toMs: timeMs - lagMs,
+    }))
     .filter(({ fromMs, toMs }) => toMs - fromMs >= outageMsMin);
 }
 

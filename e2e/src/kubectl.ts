@@ -21,7 +21,8 @@ export function kubectlMinor(path: string): number {
     const { stdout } = spawnSync(path, ['version', '--client', '-o', 'json'], { timeout: 30_000 });
     return /"gitVersion": "v1\.(\d+)/.exec(String(stdout));
   };
-  const minor = minorByPath.get(path) ?? Number((versionedNamePattern.exec(basename(path)) ?? queryVersion())?.[1]);
+  const minor =
+    minorByPath.get(path) ?? Number((versionedNamePattern.exec(basename(path)) ?? queryVersion())?.[1]);
   minorByPath.set(path, minor);
   return minor;
 }
@@ -45,7 +46,9 @@ function findKubectlsIn(folder: string): string[] {
   const plainPath = join(folder, 'kubectl');
   const installFolder = isExecutable(plainPath) ? dirname(realpathSync(plainPath)) : folder;
   const versionedNames = readdirSync(installFolder).filter((name) => versionedNamePattern.test(name));
-  return (versionedNames.length > 0 ? versionedNames.map((name) => join(installFolder, name)) : [plainPath]).filter(isExecutable);
+  return (
+    versionedNames.length > 0 ? versionedNames.map((name) => join(installFolder, name)) : [plainPath]
+  ).filter(isExecutable);
 }
 
 /** Returns the path of the newest stock kubectl, or of kubelab's built-in kubectl if none is installed. */
@@ -65,7 +68,10 @@ export function missingKubectl(): string | undefined {
  */
 export function kubectlsToTest(): string[] {
   const olderKubectls = findKubectls().slice(0, -1);
-  return [...(process.env.KUBELAB_KUBECTLS === 'all' ? olderKubectls : olderKubectls.slice(0, 1)), defaultKubectl()];
+  return [
+    ...(process.env.KUBELAB_KUBECTLS === 'all' ? olderKubectls : olderKubectls.slice(0, 1)),
+    defaultKubectl(),
+  ];
 }
 
 function isExecutable(path: string): boolean {

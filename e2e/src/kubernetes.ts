@@ -71,7 +71,12 @@ export async function startRealControlPlane(
   const etcdPorts = await findFreePorts();
   // etcd before 3.4.31 must send periodic progress notifications, or the apiserver's idle watches time out.
   const progressFlag = '--experimental-watch-progress-notify-interval=1s';
-  const etcd = await startEtcd({ name: 'etcd', dataDirectory: pathTo('etcd'), ports: etcdPorts, flags: [progressFlag] });
+  const etcd = await startEtcd({
+    name: 'etcd',
+    dataDirectory: pathTo('etcd'),
+    ports: etcdPorts,
+    flags: [progressFlag],
+  });
   const { client: port } = await findFreePorts();
   const client = await writeCredentials(directory, `https://127.0.0.1:${port}`, hosts);
   const { run, killAll } = createProcessRunner(directory);
@@ -150,12 +155,18 @@ async function writeCredentials(
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   writeFileSync(join(directory, 'tokens.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
   for (const userName of users) {
-    const pems = { caPem: readPem('ca.crt'), certPem: readPem(`${userName}.crt`), keyPem: readPem(`${userName}.key`) };
+    const pems = {
+      caPem: readPem('ca.crt'),
+      certPem: readPem(`${userName}.crt`),
+      keyPem: readPem(`${userName}.key`),
+    };
     const text = kubeconfig({ ...pems, server, clusterName: 'kubernetes', userName });
     writeFileSync(join(directory, `${userName}.conf`), text);
   }
   const tls = { ca: readPem('ca.crt'), cert: readPem('admin.crt'), key: readPem('admin.key') };
-  return new Client(httpsTransport({ url: server, tls, userAgent: 'e2e', toConnectionError: (error) => error }));
+  return new Client(
+    httpsTransport({ url: server, tls, userAgent: 'e2e', toConnectionError: (error) => error }),
+  );
 }
 
 function createProcessRunner(directory: string) {

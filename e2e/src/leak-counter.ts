@@ -3,7 +3,11 @@ import { mustRun } from './run.js';
 
 const tableName = 'ip kubelab-e2e-leaks';
 const sinkDevice = 'kubelab-leaks';
-const clusterRanges = [containerRanges.clusterCidr, containerRanges.serviceCidr, containerRanges.loadBalancerCidr];
+const clusterRanges = [
+  containerRanges.clusterCidr,
+  containerRanges.serviceCidr,
+  containerRanges.loadBalancerCidr,
+];
 const flowsMax = 100;
 
 /**

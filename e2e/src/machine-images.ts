@@ -79,7 +79,8 @@ export function writeLayout(folder: string, images: Readonly<Record<string, Mach
     const mediaType = `application/vnd.oci.image.${mediaSubtype}`;
     return { mediaType, digest: `sha256:${digest}`, size: bytes.length };
   };
-  const addJson = (mediaSubtype: string, value: object) => addBlob(mediaSubtype, Buffer.from(JSON.stringify(value)));
+  const addJson = (mediaSubtype: string, value: object) =>
+    addBlob(mediaSubtype, Buffer.from(JSON.stringify(value)));
   const manifests = Object.entries(images).map(([name, image]) => {
     const layers = [buildProgramLayer(...image.programs), buildFileLayer(image)];
     if (image.folders !== undefined) layers.push(buildPathLayer(image.folders));

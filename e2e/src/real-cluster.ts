@@ -82,7 +82,9 @@ export async function startRealCluster(
     await writeImages(join(controlPlane.directory, 'images'));
     for (let index = 1; index <= nodeCount; index += 1)
       nodes.push(await startRealNode(`real-${index}`, [programFolder]));
-    const joinedNodes = await Promise.all(nodes.map((node, index) => joinNode(node, index + 1, controlPlane, kubelet)));
+    const joinedNodes = await Promise.all(
+      nodes.map((node, index) => joinNode(node, index + 1, controlPlane, kubelet)),
+    );
     return { kubeconfig: controlPlane.kubeconfig('admin'), controlPlane, nodes: joinedNodes, stop };
   } catch (error) {
     await stop();
@@ -132,7 +134,10 @@ async function joinNode(
   );
   await node.shell(`tar -cC ${plane.directory}/images . | ctr -n k8s.io images import -`);
   const kubeconfig = join(plane.directory, `${name}.conf`);
-  writeFileSync(kubeconfig, readFileSync(plane.kubeconfig('admin'), 'utf8').replace('127.0.0.1', controlPlaneIp));
+  writeFileSync(
+    kubeconfig,
+    readFileSync(plane.kubeconfig('admin'), 'utf8').replace('127.0.0.1', controlPlaneIp),
+  );
   const nodeClient = plane.client.for<Node>(nodeKind);
   await nodeClient.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { podCIDR } });
   const boot = () => {

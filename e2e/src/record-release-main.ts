@@ -32,7 +32,8 @@ await withSession(checkout, async ({ observe }) => {
   for (const call of compatibilityCalls) {
     const facts = await observe(call);
     // Facts that differ from an earlier recording of the same release depend on timing, so they are dropped.
-    const isStable = (fact: string) => facts.includes(fact) && (earlierFacts[call.line]?.includes(fact) ?? true);
+    const isStable = (fact: string) =>
+      facts.includes(fact) && (earlierFacts[call.line]?.includes(fact) ?? true);
     observedFacts[call.line] = facts.filter(isStable);
     const unstableFacts = [...facts, ...(earlierFacts[call.line] ?? [])].filter((fact) => !isStable(fact));
     if (unstableFacts.length > 0) process.stdout.write(`${call.line}: dropped ${unstableFacts.join(', ')}\n`);

@@ -27,7 +27,8 @@ export async function retryOnTimeout(
   args: readonly string[],
   runCommand: () => Promise<Result>,
 ): Promise<Result> {
-  if (!readOnlyCommand.test(args.join(' ')) || args.some((arg) => liveFlags.includes(arg))) return runCommand();
+  if (!readOnlyCommand.test(args.join(' ')) || args.some((arg) => liveFlags.includes(arg)))
+    return runCommand();
   const deadlineMs = performance.now() + retryTimeoutMs;
   for (;;) {
     const result = await runCommand();

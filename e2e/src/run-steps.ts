@@ -16,7 +16,10 @@ export async function runSteps(t: Test, steps: readonly Step[], options: RunOpti
     const startedAtMs = performance.now();
     for (;;) {
       const script = [...envCommands, command].join('\n');
-      const { code, stdout, stderr } = await run('sh', ['-c', script], { ...options, timeoutMs: stepTimeoutMs });
+      const { code, stdout, stderr } = await run('sh', ['-c', script], {
+        ...options,
+        timeoutMs: stepTimeoutMs,
+      });
       if (code === exitCode && outputPattern.test(stdout + stderr)) break;
       const mayRepeat = mayRetry || (code !== 0 && reportsTimeout(stdout + stderr));
       if (!mayRepeat || performance.now() - startedAtMs > retryTimeoutMs)

@@ -9,7 +9,16 @@ export async function checkSecretIsRedacted(
   kubectl: Kubectl,
 ): Promise<void> {
   const requestKind = 'POST /api/v1/namespaces/default/secrets';
-  const pendingTrace = kubelab('trace', '--bodies', '--from=client', '--kind', requestKind, '--limit=1', '-o', 'json');
+  const pendingTrace = kubelab(
+    'trace',
+    '--bodies',
+    '--from=client',
+    '--kind',
+    requestKind,
+    '--limit=1',
+    '-o',
+    'json',
+  );
   let hasTraceExited = false;
   void Promise.allSettled([pendingTrace]).then(() => {
     hasTraceExited = true;

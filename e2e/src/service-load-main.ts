@@ -62,7 +62,9 @@ function sendRequest(url: string, agent: Agent): Promise<void> {
         else reject(new Error(`answered ${response.statusCode}: ${Buffer.concat(chunks)}`));
       });
     });
-    httpRequest.on('timeout', () => httpRequest.destroy(new Error(`no answer within ${responseTimeoutMs} ms`)));
+    httpRequest.on('timeout', () =>
+      httpRequest.destroy(new Error(`no answer within ${responseTimeoutMs} ms`)),
+    );
     httpRequest.on('error', (error: NodeJS.ErrnoException) => {
       // A server may close a keep-alive connection just as the next request is sent. Clients then retry
       // (RFC 9112, 9.3.1), as browsers and Go do.

@@ -1,7 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 
-const textFaultsScript = await readFile(new URL('../../src/text-faults.browser.mjs', import.meta.url), 'utf8');
+const textFaultsScript = await readFile(
+  new URL('../../src/text-faults.browser.mjs', import.meta.url),
+  'utf8',
+);
 
 /**
  * Waits for three animation frames, because a resize reaches a diagram in three steps: the layout, its

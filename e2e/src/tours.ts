@@ -27,7 +27,9 @@ export const composeUp: Step = {
   outputPattern: /http:\/\/127\.0\.0\.1:6499\/login\?token=[\s\S]*\.\/kubelab /,
 };
 
-export const afterComposeUp: readonly Step[] = [{ command: './kubelab kubectl get nodes', outputPattern: twoReadyNodes }];
+export const afterComposeUp: readonly Step[] = [
+  { command: './kubelab kubectl get nodes', outputPattern: twoReadyNodes },
+];
 
 const leaderKillSteps: readonly Step[] = [
   { command: 'docker compose kill "$(./kubelab which leader)"', outputPattern: /etcd-raft-\d/ },
@@ -90,8 +92,14 @@ export const tourSteps: readonly Step[] = [
   },
   { command: 'npx --no kubelab pause apiserver-0', outputPattern: /^apiserver-0 paused\n/ },
   { command: 'npx --no kubelab resume apiserver-0', outputPattern: /^apiserver-0 resumed\n/ },
-  { command: 'npx --no kubelab kill node-1 --whole-node', outputPattern: /^node-1 and kube-proxy-1.* killed\n/ },
-  { command: 'npx --no kubelab start node-1 --whole-node', outputPattern: /^node-1 and kube-proxy-1.* started\n/ },
+  {
+    command: 'npx --no kubelab kill node-1 --whole-node',
+    outputPattern: /^node-1 and kube-proxy-1.* killed\n/,
+  },
+  {
+    command: 'npx --no kubelab start node-1 --whole-node',
+    outputPattern: /^node-1 and kube-proxy-1.* started\n/,
+  },
   { command: 'npx --no kubelab chaos inject partition leader / etcd-raft', outputPattern: /partition/ },
   { command: 'npx --no kubelab chaos heal', outputPattern: /healed/ },
   {
@@ -106,7 +114,10 @@ export const tourSteps: readonly Step[] = [
     mayRetry: true,
   },
   { command: 'npx --no kubelab trace deployment/echo', outputPattern: /controller-manager/ },
-  { command: 'npx --no kubelab trace apply -f examples/web.yaml', outputPattern: /scheduler-\d[\s\S]*node-\d/ },
+  {
+    command: 'npx --no kubelab trace apply -f examples/web.yaml',
+    outputPattern: /scheduler-\d[\s\S]*node-\d/,
+  },
   { command: 'npx --no kubelab why web', outputPattern: /node-1[\s\S]*node-2|node-2[\s\S]*node-1/ },
   { command: 'npx --no kubelab why web --to service/echo:80', outputPattern: /echo/ },
   { command: 'npx --no kubelab trace --limit 20', outputPattern: / > / },

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { root } from './cluster.js';
 import { kubectlMinor } from './kubectl.js';
 import { run, until } from './run.js';
-import { describeMismatch, parseTranscript, toTranscriptLines, type Step } from './transcript.js';
+import { describeMismatch, parseTranscript, type Step, toTranscriptLines } from './transcript.js';
 
 const retryTimeoutMs = 40_000;
 /** A step's timeout. It is generous, because on a busy machine, one step may start kubectl sixty times. */

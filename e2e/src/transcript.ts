@@ -86,10 +86,14 @@ export function describeMismatch(
   actualLines: readonly string[],
   namespace: string,
 ): string | undefined {
-  const pattern = expected.map((line) => (line.trim() === '...' ? '...' : compileLinePattern(line, namespace)));
+  const pattern = expected.map((line) =>
+    line.trim() === '...' ? '...' : compileLinePattern(line, namespace),
+  );
   if (matchesFrom(pattern, actualLines, 0, 0)) return undefined;
   // The message names the first line that differs, or the first `...` if all lines before it match.
-  const mismatchIndex = pattern.findIndex((line, index) => line === '...' || !lineMatches(line, actualLines[index]));
+  const mismatchIndex = pattern.findIndex(
+    (line, index) => line === '...' || !lineMatches(line, actualLines[index]),
+  );
   return `line ${mismatchIndex + 1}: expected ${expected[mismatchIndex] ?? 'no more'}, printed ${actualLines[mismatchIndex] ?? 'no more'}`;
 }
 
@@ -108,7 +112,10 @@ function matchesFrom(
   const expected = pattern[patternIndex];
   if (expected === undefined) return lineIndex === actualLines.length;
   if (expected !== '...')
-    return lineMatches(expected, actualLines[lineIndex]) && matchesFrom(pattern, actualLines, patternIndex + 1, lineIndex + 1);
+    return (
+      lineMatches(expected, actualLines[lineIndex]) &&
+      matchesFrom(pattern, actualLines, patternIndex + 1, lineIndex + 1)
+    );
   for (let nextIndex = lineIndex; nextIndex <= actualLines.length; nextIndex += 1)
     if (matchesFrom(pattern, actualLines, patternIndex + 1, nextIndex)) return true;
   return false;

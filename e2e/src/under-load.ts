@@ -1,6 +1,6 @@
 import type { TestCluster } from './cluster.js';
 import { echoUrl, waitTimeoutMs } from './echo.js';
-import { startHttpLoad, listNames, measureOutageMs, startWriteLoad } from './load.js';
+import { listNames, measureOutageMs, startHttpLoad, startWriteLoad } from './load.js';
 import { sleep, until } from './run.js';
 
 /**
@@ -8,7 +8,11 @@ import { sleep, until } from './run.js';
  * succeed again, and lists acknowledged writes that were lost. `injectFault` returns the time from which the
  * outage is measured.
  */
-export async function measureFaultUnderLoad(cluster: TestCluster, namePrefix: string, injectFault: () => Promise<number>) {
+export async function measureFaultUnderLoad(
+  cluster: TestCluster,
+  namePrefix: string,
+  injectFault: () => Promise<number>,
+) {
   const kubectl = cluster.kubectl();
   const createConfigMap = async (name: string) => {
     const manifest = JSON.stringify({
@@ -25,21 +29,25 @@ export async function measureFaultUnderLoad(cluster: TestCluster, namePrefix: st
   const requests = startHttpLoad(echoUrl);
   await sleep(500);
   const faultAtMs = await injectFault();
-  await until("writes succeed again", async () => measureOutageMs(writes, faultAtMs) < waitTimeoutMs, {
+  await until('writes succeed again', async () => measureOutageMs(writes, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
-  await until("requests succeed again", async () => measureOutageMs(requests, faultAtMs) < waitTimeoutMs, {
+  await until('requests succeed again', async () => measureOutageMs(requests, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
   await sleep(500);
   await Promise.all([writes.stop(), requests.stop()]);
-  const storedNames = await until("the ConfigMaps can be listed", () => listNames(kubectl, 'configmaps'), {
+  const storedNames = await until('the ConfigMaps can be listed', () => listNames(kubectl, 'configmaps'), {
     timeoutMs: waitTimeoutMs,
   });
   const lostWrites = writes.attempts
     .filter((attempt) => attempt.ok && !storedNames.has(attempt.what))
     .map((attempt) => attempt.what);
-  return { writeOutageMs: measureOutageMs(writes, faultAtMs), requestOutageMs: measureOutageMs(requests, faultAtMs), lostWrites };
+  return {
+    writeOutageMs: measureOutageMs(writes, faultAtMs),
+    requestOutageMs: measureOutageMs(requests, faultAtMs),
+    lostWrites,
+  };
 }
 
 /** Kills a component, and returns a time by which it was certainly dead. */

@@ -24,7 +24,9 @@ export async function verifyTranscripts(options: {
 }): Promise<void> {
   const { transcripts, kubectls } = options;
   const supportedKubectls = findKubectls().filter((path) => kubectlMinor(path) <= newestMinor);
-  const olderKubectls = supportedKubectls.slice(0, -1).filter((_, index) => index % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
+  const olderKubectls = supportedKubectls
+    .slice(0, -1)
+    .filter((_, index) => index % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
   const selectedKubectls = kubectls === 'newest' ? supportedKubectls.slice(-1) : olderKubectls;
   const requirement = kubectls === 'newest' ? `kubectl 1.${newestMinor} or older` : 'two versions of kubectl';
   skipFileIf(missingKubectl());

@@ -84,8 +84,15 @@ export class Machine {
       `--pid=${namespaceFolder}/pid_for_children`,
     ];
     const envAssignments = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    const cleanEnvCommand = ['env', '--ignore-environment', `--chdir=${this.#workDirectory}`, ...envAssignments];
-    return mustRun('nsenter', [...nsenterFlags, ...cleanEnvCommand, ...command], { timeoutMs: commandTimeoutMs });
+    const cleanEnvCommand = [
+      'env',
+      '--ignore-environment',
+      `--chdir=${this.#workDirectory}`,
+      ...envAssignments,
+    ];
+    return mustRun('nsenter', [...nsenterFlags, ...cleanEnvCommand, ...command], {
+      timeoutMs: commandTimeoutMs,
+    });
   }
 
   /** Runs shell commands on the machine, and stops at the first failure. */

@@ -3,8 +3,8 @@
 
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../src/cluster.js';
 import { readCredentials, sendRequest } from '../src/api-request.js';
+import { root } from '../src/cluster.js';
 import { type KubeJson, kubeJson } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
 import { findGuideCommands } from './guide.js';

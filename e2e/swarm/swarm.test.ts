@@ -3,9 +3,9 @@
 
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
+import { readCredentials, sendRequest } from '../src/api-request.js';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
-import { readCredentials, sendRequest } from '../src/api-request.js';
 import { installLeakCounter } from '../src/leak-counter.js';
 import { type Load, measureOutageMs, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
@@ -115,7 +115,8 @@ async function untilClusterReady(): Promise<void> {
   for (const machine of machines) {
     const checkReadiness = () => machine.run('bash', join(root, 'e2e/swarm/ready.sh'));
     await until(`the components of machine ${machine.number} are ready`, checkReadiness, waitOptions);
-    const isReady = async () => (await kubectl(machine, 'get', 'node', nodeNameOf(machine))).includes(' Ready ');
+    const isReady = async () =>
+      (await kubectl(machine, 'get', 'node', nodeNameOf(machine))).includes(' Ready ');
     await until(`${nodeNameOf(machine)} is Ready`, isReady, waitOptions);
   }
 }
@@ -123,13 +124,17 @@ async function untilClusterReady(): Promise<void> {
 /** One writer for each machine, which uses only that machine's port. */
 function startWriters(prefix: string): Map<Machine, Load> {
   const startWriter = (machine: Machine) => {
-    const createConfigMap = async (name: string) => void (await callApi(machine, configMapsPath, { metadata: { name } }));
+    const createConfigMap = async (name: string) =>
+      void (await callApi(machine, configMapsPath, { metadata: { name } }));
     return startWriteLoad(createConfigMap, `${prefix}-through-${machine.number}`, loadPauseMs);
   };
   return new Map(machines.map((machine) => [machine, startWriter(machine)]));
 }
 
-async function untilWritesSucceed(writers: ReadonlyMap<Machine, Load>, runningMachines: readonly Machine[]): Promise<void> {
+async function untilWritesSucceed(
+  writers: ReadonlyMap<Machine, Load>,
+  runningMachines: readonly Machine[],
+): Promise<void> {
   const sinceMs = performance.now();
   for (const [machine, load] of writers) {
     if (!runningMachines.includes(machine)) continue;
@@ -143,7 +148,11 @@ async function untilWritesSucceed(writers: ReadonlyMap<Machine, Load>, runningMa
 
 async function findLostWrites(writers: ReadonlyMap<Machine, Load>, machine: Machine): Promise<string[]> {
   const acknowledgedWrites = [...writers.values()].flatMap(({ attempts }) => attempts.filter(({ ok }) => ok));
-  const list = await until("the ConfigMaps can be listed", () => callApi(machine, configMapsPath), waitOptions);
+  const list = await until(
+    'the ConfigMaps can be listed',
+    () => callApi(machine, configMapsPath),
+    waitOptions,
+  );
   const storedNames = new Set(list.items().map((item) => item.at('metadata.name')));
   return acknowledgedWrites.map(({ what }) => what).filter((name) => !storedNames.has(name));
 }
@@ -172,20 +181,35 @@ testStep('the commands of docs/tasks/swarm.md start a cluster on three machines'
   await kubectl(firstMachine, 'apply', '--filename', 'examples/echo.yaml');
   await kubectl(firstMachine, 'create', 'ingress', 'echo', '--default-backend=echo:80');
   await untilServiceReachesAllPods(machines);
-  t.strictSame([...(await listReadyPods(firstMachine)).values()].sort(), machines.map(nodeNameOf), 'each node has a pod');
+  t.strictSame(
+    [...(await listReadyPods(firstMachine)).values()].sort(),
+    machines.map(nodeNameOf),
+    'each node has a pod',
+  );
 });
 
-testStep('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
-  const loginLink = (await firstMachine.runScript(findGuideCommands('kubelab.mjs dashboard'))).trim();
-  t.match(loginLink, /^https:\/\/127.0.0.1:6498\/login\?token=/);
-  const dashboardUrl = `https://${firstMachine.address}:6498/`;
-  const requestDashboard = () => sendRequest(readCredentials(kubeconfig), dashboardUrl, { servername: 'localhost' });
-  await t.resolves(requestDashboard(), 'the dashboard responds');
-  await firstMachine.runScript(findGuideCommands('DOCKER-USER'));
-  await Promise.all([t.rejects(requestDashboard(), /no answer/), t.rejects(callApi(firstMachine, '/version'), /no answer/)]);
-  t.match(await firstMachine.runScript(findGuideCommands('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
-  await firstMachine.run('iptables', '--flush', 'DOCKER-USER');
-});
+testStep(
+  'the web page has a link, and the rules of "Access" close the ports to other machines',
+  async (t) => {
+    const loginLink = (await firstMachine.runScript(findGuideCommands('kubelab.mjs dashboard'))).trim();
+    t.match(loginLink, /^https:\/\/127.0.0.1:6498\/login\?token=/);
+    const dashboardUrl = `https://${firstMachine.address}:6498/`;
+    const requestDashboard = () =>
+      sendRequest(readCredentials(kubeconfig), dashboardUrl, { servername: 'localhost' });
+    await t.resolves(requestDashboard(), 'the dashboard responds');
+    await firstMachine.runScript(findGuideCommands('DOCKER-USER'));
+    await Promise.all([
+      t.rejects(requestDashboard(), /no answer/),
+      t.rejects(callApi(firstMachine, '/version'), /no answer/),
+    ]);
+    t.match(
+      await firstMachine.runScript(findGuideCommands('kubectl get nodes')),
+      /node-3 +Ready/,
+      'local access still works',
+    );
+    await firstMachine.run('iptables', '--flush', 'DOCKER-USER');
+  },
+);
 
 for (const victim of machines.toReversed().filter(({ number }) => !isBrief || number !== 2)) {
   testStep(`machine ${victim.number} fails and returns, under writes`, async (t) => {
@@ -204,10 +228,14 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     t.comment(`the pods have moved after ${secondsSince(killedAtMs)}`);
     await untilServiceReachesAllPods(survivors);
     t.comment(`the pods answer after ${secondsSince(killedAtMs)}`);
-    t.strictSame(await findLostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
+    t.strictSame(
+      await findLostWrites(writers, survivor),
+      [],
+      'the other machines have every acknowledged write',
+    );
     // Swarm's own election can outlast kubelab's whole recovery: each round takes 10 to 20 s.
     const listNodes = () => survivor.run('docker', 'node', 'ls');
-    t.match(await until("Swarm responds", listNodes, waitOptions), /Leader/, 'Swarm has a leader');
+    t.match(await until('Swarm responds', listNodes, waitOptions), /Leader/, 'Swarm has a leader');
 
     const bootedAtMs = performance.now();
     await victim.boot();
@@ -217,7 +245,9 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     await untilServiceReachesAllPods(machines);
     t.comment(`the cluster is ready ${secondsSince(bootedAtMs)} after the boot`);
     t.strictSame(await findLostWrites(writers, victim), [], 'no acknowledged write is lost');
-    const pausesMs = [...writers].filter(([machine]) => machine !== victim).map(([, load]) => longestPauseMs(load));
+    const pausesMs = [...writers]
+      .filter(([machine]) => machine !== victim)
+      .map(([, load]) => longestPauseMs(load));
     t.comment(`the longest pause between writes on the survivors: ${Math.round(Math.max(...pausesMs))} ms`);
   });
 }

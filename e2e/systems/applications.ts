@@ -28,7 +28,10 @@ const databases = [
   { name: 'from-root', securityContext: { fsGroup: 999 }, keyMode: 0o640 },
 ];
 
-const postgresManifest = (registry: string, { name, securityContext, keyMode }: (typeof databases)[number]) => `
+const postgresManifest = (
+  registry: string,
+  { name, securityContext, keyMode }: (typeof databases)[number],
+) => `
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: ${name} }
@@ -103,7 +106,11 @@ spec:
 `;
 
 async function buildTlsSecret(): Promise<string> {
-  const certificateOptions = (serial: number) => ({ nowMs: Date.now(), days: 1, serialNumber: Uint8Array.of(serial) });
+  const certificateOptions = (serial: number) => ({
+    nowMs: Date.now(),
+    days: 1,
+    serialNumber: Uint8Array.of(serial),
+  });
   const authority = await createAuthority('databases', certificateOptions(1));
   const subject = { commonName: 'postgres', organizations: [], hosts: databases.map(({ name }) => name) };
   const { certPem, keyPem } = await issueCertificate(authority, subject, certificateOptions(2));
@@ -127,7 +134,7 @@ async function query(session: Session, name: string, statement: string): Promise
 
 async function assertNginx(t: Test, session: Session): Promise<void> {
   await session.kubectlWait('rollout', 'status', 'deployment/nginx');
-  const response = await until("nginx responds", () => curl('http://127.0.0.1:30081/'), { timeoutMs });
+  const response = await until('nginx responds', () => curl('http://127.0.0.1:30081/'), { timeoutMs });
   t.strictSame(response, { code: 200, body: 'Welcome to nginx!\n' }, 'nginx behind its Service');
 }
 
@@ -135,7 +142,7 @@ async function assertPodLister(t: Test, { kubectl }: Session): Promise<void> {
   const podArgs = ['--namespace=restricted', 'pod/lister'];
   const terminalPhase = async () =>
     /Succeeded|Failed/.exec(await kubectl('get', ...podArgs, '-o=jsonpath={.status.phase}'))?.[0];
-  t.equal(await until("the restricted pod terminates", terminalPhase, { timeoutMs }), 'Succeeded');
+  t.equal(await until('the restricted pod terminates', terminalPhase, { timeoutMs }), 'Succeeded');
   const logs = await kubectl('logs', ...podArgs);
   t.match(logs, /^100\n.*CapBnd:\s+0+\n.*NoNewPrivs:\s+1\nSeccomp:\s+2\n/s, 'the pod is restricted');
   t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'the pod can list pods');
@@ -146,7 +153,9 @@ export async function runApplications(t: Test, session: Session): Promise<void> 
   const { registry } = session;
   const statefulSets = databases.map((database) => postgresManifest(registry, database));
   await session.apply(
-    [nginxManifest(registry), await buildTlsSecret(), ...statefulSets, podListerManifest(registry)].join('\n---\n'),
+    [nginxManifest(registry), await buildTlsSecret(), ...statefulSets, podListerManifest(registry)].join(
+      '\n---\n',
+    ),
   );
   await assertNginx(t, session);
   for (const { name } of databases) {

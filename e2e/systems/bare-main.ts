@@ -47,7 +47,15 @@ try {
   mkdirSync(suppliesFolder);
   await installDebian(bareSystem, root);
   await installNodeAndCheckout(root);
-  const enterCommand = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, suppliesFolder, String(id), home, ''];
+  const enterCommand = [
+    join(checkout, 'e2e/systems/enter.sh'),
+    root,
+    checkout,
+    suppliesFolder,
+    String(id),
+    home,
+    '',
+  ];
   const envCommand = [
     'env',
     '-i',
@@ -56,7 +64,9 @@ try {
     `USER=${name}`,
     'PATH=/usr/local/bin:/usr/bin',
   ];
-  const child = spawn('bash', [...enterCommand, ...envCommand, ...process.argv.slice(2)], { stdio: 'inherit' });
+  const child = spawn('bash', [...enterCommand, ...envCommand, ...process.argv.slice(2)], {
+    stdio: 'inherit',
+  });
   // The pid namespace and all its processes exit with this child.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill('SIGKILL'));
   const [code] = await once(child, 'exit');

@@ -20,7 +20,13 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
     mkdirSync(dpkgConfigFolder, { recursive: true });
     // Turns off dpkg's fsync, which would take longer than the rest of the installation.
     writeFileSync(join(dpkgConfigFolder, 'kubelab'), 'force-unsafe-io\n');
-    const debootstrapCommand = ['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root];
+    const debootstrapCommand = [
+      'debootstrap',
+      '--variant=minbase',
+      `--include=${packages.join(',')}`,
+      suite,
+      root,
+    ];
     // debootstrap runs in a new mount namespace, so that it leaves no mounts behind if it is killed.
     await mustRun('unshare', ['--mount', ...debootstrapCommand], { timeoutMs: debootstrapTimeoutMs });
     // Keep the downloaded packages, because scripts/build-base.sh needs almost the same set.

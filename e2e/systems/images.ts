@@ -74,7 +74,11 @@ function buildPostgresImage(): MachineImage {
   const binaries = ['bin/postgres', 'bin/initdb', 'bin/psql', 'lib/plpgsql.so', 'lib/dict_snowball.so'];
   const dataFolder = '/var/lib/postgresql/data';
   return {
-    programs: [busybox, '/usr/bin/setpriv', ...binaries.map((file) => `${versionsFolder}/${version}/${file}`)],
+    programs: [
+      busybox,
+      '/usr/bin/setpriv',
+      ...binaries.map((file) => `${versionsFolder}/${version}/${file}`),
+    ],
     folders: [`/usr/share/postgresql/${version}`, '/usr/share/zoneinfo/Etc'],
     files: { ...accountFiles('postgres', 999), 'entrypoint.sh': postgresEntrypoint },
     links: busyboxLinks,
@@ -87,4 +91,8 @@ function buildPostgresImage(): MachineImage {
   };
 }
 
-export const applicationImages = () => ({ nginx: nginxImage, curl: curlImage, postgres: buildPostgresImage() });
+export const applicationImages = () => ({
+  nginx: nginxImage,
+  curl: curlImage,
+  postgres: buildPostgresImage(),
+});

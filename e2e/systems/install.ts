@@ -34,7 +34,10 @@ export async function installDebian(system: RootFileSystem, root: string): Promi
   // below.
   mkdirSync(join(root, programsFolder), { recursive: true });
   copyFileSync(join(root, 'usr/bin/script'), join(root, programsFolder, 'script'));
-  const removedPrograms = [...system.missingPrograms, ...(system.user === 'without ids' ? ['newuidmap', 'newgidmap'] : [])];
+  const removedPrograms = [
+    ...system.missingPrograms,
+    ...(system.user === 'without ids' ? ['newuidmap', 'newgidmap'] : []),
+  ];
   for (const name of removedPrograms)
     for (const folder of ['usr/bin', 'usr/sbin']) rmSync(join(root, folder, name), { force: true });
 
@@ -52,7 +55,12 @@ export async function installSystem(system: System, root: string): Promise<void>
   const nodeFolder = await fetchNode(system.node);
   const prefix = join(root, system.nodePrefix);
   mkdirSync(prefix, { recursive: true });
-  await mustRun('cp', ['--archive', '--link', ...readdirSync(nodeFolder).map((name) => join(nodeFolder, name)), prefix]);
+  await mustRun('cp', [
+    '--archive',
+    '--link',
+    ...readdirSync(nodeFolder).map((name) => join(nodeFolder, name)),
+    prefix,
+  ]);
 }
 
 function addUser({ user }: RootFileSystem, root: string): void {

@@ -8,7 +8,7 @@ import { runApplications } from './applications.js';
 import { suppliesFolder } from './paths.js';
 import { Session } from './session.js';
 import { systems } from './table.js';
-import { assertNothingIsLeft, assertSystem, assertBasicWorkflow } from './tour.js';
+import { assertBasicWorkflow, assertNothingIsLeft, assertSystem } from './tour.js';
 
 const system = systems.find(({ name }) => name === process.argv[2]);
 assert.ok(system, `no system is called ${process.argv[2]}`);

@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { writeConfigFlags, unreplicatedConfig } from '../src/cluster.js';
+import { unreplicatedConfig, writeConfigFlags } from '../src/cluster.js';
 import { createKubectl } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
 import { checkoutFolder, suppliesFolder } from './paths.js';

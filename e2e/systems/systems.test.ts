@@ -18,7 +18,9 @@ import { briefSystemNames, describeSystem, type System, systems } from './table.
 const sessionTimeoutSeconds = 600;
 const requestedNames = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
 const selectedNames = requestedNames.length === 0 && isBrief ? briefSystemNames : requestedNames;
-const selectedSystems = systems.filter(({ name }) => selectedNames.length === 0 || selectedNames.includes(name));
+const selectedSystems = systems.filter(
+  ({ name }) => selectedNames.length === 0 || selectedNames.includes(name),
+);
 const unknownNames = selectedNames.filter((name) => !systems.some((system) => system.name === name));
 if (unknownNames.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknownNames.join(', ')}`);
 
@@ -36,14 +38,23 @@ t.before(async () => {
   mkdirSync(suppliesFolder);
   copyFileSync(kubectlPath, join(suppliesFolder, 'kubectl'));
   await packKubelab(join(suppliesFolder, 'kubelab.tgz'));
-  const extraImages = selectedSystems.some(({ runsApplications }) => runsApplications) ? applicationImages() : {};
+  const extraImages = selectedSystems.some(({ runsApplications }) => runsApplications)
+    ? applicationImages()
+    : {};
   writeLayout(join(suppliesFolder, 'images'), { greeter: greeterImage, ...extraImages });
 });
 
 /** Returns the arguments of bash that run session-main.ts in the system. */
 function sessionArguments(system: System, root: string): string[] {
   const { name, id, home } = accountOf(system);
-  const enterCommand = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, suppliesFolder, String(id), home];
+  const enterCommand = [
+    join(checkout, 'e2e/systems/enter.sh'),
+    root,
+    checkout,
+    suppliesFolder,
+    String(id),
+    home,
+  ];
   const path = `${system.nodePrefix}/bin:/usr/bin${system.user === 'root' ? ':/usr/sbin' : ''}`;
   const env = [`HOME=${home}`, `USER=${name}`, `PATH=${path}`, `TAP_TIMEOUT=${sessionTimeoutSeconds}`];
   const sessionCommand = ['node', `${checkoutFolder}/e2e/dist/systems/session-main.js`, system.name];
@@ -55,5 +66,10 @@ for (const system of selectedSystems)
     const root = join(directory, system.name);
     t.teardown(() => rmSync(root, { recursive: true, force: true }));
     await installSystem(system, root);
-    await t.spawn('bash', sessionArguments(system, root), { timeout: sessionTimeoutSeconds * 1_000 }, 'session');
+    await t.spawn(
+      'bash',
+      sessionArguments(system, root),
+      { timeout: sessionTimeoutSeconds * 1_000 },
+      'session',
+    );
   });

@@ -150,7 +150,15 @@ export const bareSystem: RootFileSystem = {
  */
 export const briefSystemNames: readonly string[] = ['applications', 'like-wsl', 'without-cgroups'];
 
-export function describeSystem({ name, debian, node, user, traits, missingPrograms, runtime }: System): string {
+export function describeSystem({
+  name,
+  debian,
+  node,
+  user,
+  traits,
+  missingPrograms,
+  runtime,
+}: System): string {
   const facts = [`Debian ${debian}`, `Node.js ${node}`, user === 'root' ? user : `a user ${user}`, runtime];
   return `${name}: ${[...facts, ...traits, ...missingPrograms.map((program) => `no ${program}`)].join(', ')}`;
 }

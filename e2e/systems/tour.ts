@@ -40,7 +40,7 @@ export async function assertBasicWorkflow(t: Test, session: Session): Promise<vo
   await kubectl('run', 'greeter', `--image=${session.registry}/greeter`, '--labels=app=greeter');
   await session.kubectlWait('rollout', 'status', 'deployment/echo');
   const allRespond = async () => (await findRespondingPods('http://127.0.0.1:30080/', 6)).size === 3;
-  t.ok(await until("three pods respond", allRespond, { timeoutMs }), 'each pod responds through the Service');
+  t.ok(await until('three pods respond', allRespond, { timeoutMs }), 'each pod responds through the Service');
 
   await session.kubectlWait('wait', '--for=condition=Ready', 'pod/greeter');
   const logs = await until('the pod logs', async () => (await kubectl('logs', 'greeter')) || undefined, {
@@ -74,7 +74,11 @@ async function assertRuntime(t: Test, { kubectl, kubeconfig, system }: Session):
   // it.
   const expectedContainerCount = system.user === 'without ids' ? 3 : 4;
   for (const [runtime, name] of Object.entries(stateFiles))
-    t.equal(countFiles(name), runtime === system.runtime ? expectedContainerCount : 0, `containers that ${runtime} runs`);
+    t.equal(
+      countFiles(name),
+      runtime === system.runtime ? expectedContainerCount : 0,
+      `containers that ${runtime} runs`,
+    );
 }
 
 function execWithTty({ kubectl, kubeconfig }: Session): Promise<string> {
@@ -97,10 +101,12 @@ export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Pro
     const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
     const otherPids = pids.filter((pid) => ![1, process.ppid, process.pid].includes(Number(pid)));
     if (otherPids.length === 0) return true;
-    throw new Error(otherPids.map((pid) => readText(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
+    throw new Error(
+      otherPids.map((pid) => readText(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'),
+    );
   };
   t.ok(
-    await until("all processes have exited", hasNoOtherProcess, { timeoutMs: 30_000 }),
+    await until('all processes have exited', hasNoOtherProcess, { timeoutMs: 30_000 }),
     'down leaves no process',
   );
   t.notOk(existsSync(dirname(kubeconfig)), 'down leaves no file');

@@ -49,7 +49,8 @@ function stubCrd(kind: string) {
   };
 }
 
-const gatewayKinds = 'GatewayClass Gateway HTTPRoute GRPCRoute TLSRoute ReferenceGrant BackendTLSPolicy'.split(' ');
+const gatewayKinds =
+  'GatewayClass Gateway HTTPRoute GRPCRoute TLSRoute ReferenceGrant BackendTLSPolicy'.split(' ');
 const route = {
   apiVersion: `${group}/v1`,
   kind: 'HTTPRoute',
@@ -84,7 +85,11 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   await kubectl('create', 'deployment', 'web', '--image=kubelab/echo');
   await kubectl('expose', 'deployment', 'web', '--port=8080');
   await kubectl('apply', '-f', join(root, 'deploy/addons/prometheus.yaml'));
-  const gatewayUrl = await enableAddon('traefik', '--definitions', writeListFile('gateway.json', gatewayKinds.map(stubCrd)));
+  const gatewayUrl = await enableAddon(
+    'traefik',
+    '--definitions',
+    writeListFile('gateway.json', gatewayKinds.map(stubCrd)),
+  );
   const prometheusUrl = await enableAddon('prometheus');
   await kubectl('apply', '-f', writeListFile('route.json', [route]));
   await until(
@@ -95,13 +100,20 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   t.equal((await curl(`${gatewayUrl}/other`)).code, 404);
 
   const query = async (expression: string): Promise<unknown[]> =>
-    JSON.parse((await curl(`${prometheusUrl}/api/v1/query?query=${encodeURIComponent(expression)}`)).body).data.result;
+    JSON.parse((await curl(`${prometheusUrl}/api/v1/query?query=${encodeURIComponent(expression)}`)).body)
+      .data.result;
   const dashboards = ['apiserver', 'nodes'].map((name) =>
     readFileSync(join(root, `deploy/monitoring/grafana/boards/kubelab-${name}.json`), 'utf8'),
   );
-  const panelQueries = [...dashboards.join().matchAll(/"expr": (".*")/g)].map(([, expression = '']) => JSON.parse(expression));
+  const panelQueries = [...dashboards.join().matchAll(/"expr": (".*")/g)].map(([, expression = '']) =>
+    JSON.parse(expression),
+  );
   t.ok(panelQueries.length > 10);
-  for (const expression of [...panelQueries, 'traefik_config_reloads_total{job="pods"}', 'up{job="kubelet-cadvisor"}'])
+  for (const expression of [
+    ...panelQueries,
+    'traefik_config_reloads_total{job="pods"}',
+    'up{job="kubelet-cadvisor"}',
+  ])
     await until(`${expression} has a result`, async () => (await query(expression)).length > 0, waitOptions);
   await until('no target is down', async () => (await query('up == 0')).length === 0, waitOptions);
 });
@@ -130,6 +142,7 @@ t.test("`addons disable` removes the add-ons, and a user's routes only on reques
   t.match(traefikOutput, 'CRDs were kept for HTTPRoute default/shop');
   t.equal(await objectNames('httproutes,gateways,gatewayclasses', '-A'), `httproute.${group}/shop`);
   await cluster.kubelab('addons', 'disable', 'traefik', '--delete-routes');
-  const resourceTypes = 'all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crds';
+  const resourceTypes =
+    'all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crds';
   t.equal(await objectNames(resourceTypes, '-A', '-l', 'kubelab.dev/addon'), '');
 });

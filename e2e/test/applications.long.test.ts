@@ -64,7 +64,8 @@ t.before(async () => {
   const missingPrerequisites = await findNamespaceRuntimeProblems(createRealWorld({ host: 'test' }));
   for (const [program, name] of requiredPrograms)
     if (!existsSync(program)) missingPrerequisites.push(`apt-get install ${name}`);
-  if (missingPrerequisites.length > 0) throw new Error(`this machine cannot run the applications: ${missingPrerequisites.join(', ')}`);
+  if (missingPrerequisites.length > 0)
+    throw new Error(`this machine cannot run the applications: ${missingPrerequisites.join(', ')}`);
   await cluster.up('--runtime', 'namespace');
   const layout = join(cluster.dataDirectory, 'layout');
   writeLayout(layout, images);
@@ -94,7 +95,13 @@ require('http').createServer((request, answer) => {
     (text) => answer.end(text), (error) => answer.writeHead(500).end(String(error)));
 }).listen(80);`;
 
-const serviceAndDeployment = (name: string, port: number, replicas: number, container: object, serviceOverrides: object = {}) => [
+const serviceAndDeployment = (
+  name: string,
+  port: number,
+  replicas: number,
+  container: object,
+  serviceOverrides: object = {},
+) => [
   {
     apiVersion: 'v1',
     kind: 'Service',
@@ -125,10 +132,13 @@ t.test('the guestbook finds the Redis leader and followers by Service name', asy
   const items = [
     ...serviceAndDeployment('redis-leader', 6_379, 1, { image: 'redis' }),
     ...serviceAndDeployment('redis-follower', 6_379, 2, { image: 'redis', args: followerArgs }),
-    ...serviceAndDeployment(...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEndScript] }] as const), {
-      type: 'NodePort',
-      ports: [{ port: 80, nodePort }],
-    }),
+    ...serviceAndDeployment(
+      ...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEndScript] }] as const),
+      {
+        type: 'NodePort',
+        ports: [{ port: 80, nodePort }],
+      },
+    ),
   ];
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
   t.equal((await kubectl.result(['apply', '-f', '-'], list)).code, 0);

@@ -74,12 +74,15 @@ t.test('the cluster starts', async (t) => {
     await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--serviceaccount=default:robot');
     await apply(podManifest);
     await kubectl('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
-    const requestFromPod = async () => (await kubectl('exec', 'in-cluster', '--', 'node', '-e', apiClientScript)).trim();
+    const requestFromPod = async () =>
+      (await kubectl('exec', 'in-cluster', '--', 'node', '-e', apiClientScript)).trim();
     await until('the binding grants access', async () => (await requestFromPod()) === '200', {
       timeoutMs: waitTimeoutMs,
     });
     await kubectl('delete', 'rolebinding', 'reader');
-    await until('access is revoked', async () => (await requestFromPod()) === '403', { timeoutMs: waitTimeoutMs });
+    await until('access is revoked', async () => (await requestFromPod()) === '403', {
+      timeoutMs: waitTimeoutMs,
+    });
     await kubectl('delete', 'pod', 'in-cluster');
     await kubectl('delete', 'role', 'reader');
   });
@@ -97,9 +100,13 @@ type: kubernetes.io/service-account-token
     const token = Buffer.from(String(encodedToken), 'base64').toString();
     t.match(await listPodsWith(token), { code: 403, body: 'system:serviceaccount:default:robot' });
     const listSecretNames = async () => kubectl('get', 'secrets', '-o', 'name');
-    await until('the Secret without an account is deleted', async () => !(await listSecretNames()).includes('orphan'), {
-      timeoutMs: waitTimeoutMs,
-    });
+    await until(
+      'the Secret without an account is deleted',
+      async () => !(await listSecretNames()).includes('orphan'),
+      {
+        timeoutMs: waitTimeoutMs,
+      },
+    );
     await kubectl('delete', 'secret', 'kept');
     const isTokenRejected = async () => (await listPodsWith(token)).code === 401;
     await until('the token of the deleted Secret is rejected', isTokenRejected, { timeoutMs: waitTimeoutMs });
@@ -117,7 +124,9 @@ stringData:
   usage-bootstrap-authentication: "true"
   expiration: "${expiration}"
 ---`;
-    await apply(`${bootstrapTokenManifest('aaaaaa', '2020-01-01T00:00:00Z')}${bootstrapTokenManifest('bbbbbb', '2099-01-01T00:00:00Z')}`);
+    await apply(
+      `${bootstrapTokenManifest('aaaaaa', '2020-01-01T00:00:00Z')}${bootstrapTokenManifest('bbbbbb', '2099-01-01T00:00:00Z')}`,
+    );
     const listSecretNames = () => kubectl('get', 'secrets', '-n', 'kube-system', '-o', 'name');
     const isExpiredTokenGone = async () => !(await listSecretNames()).includes('aaaaaa');
     await until('the expired token is deleted', isExpiredTokenGone, { timeoutMs: waitTimeoutMs });

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { root, type TestCluster, testCluster } from '../src/cluster.js';
-import { writeClusterIpEcho, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
+import { untilPodsReady, waitTimeoutMs, writeClusterIpEcho } from '../src/echo.js';
 import { requireEtcd } from '../src/etcd.js';
 import { mustRun, run, until } from '../src/run.js';
 
@@ -47,7 +47,11 @@ spec:
 
 function testFilePath({ dataDirectory }: TestCluster, folder = 'volumes'): string {
   const volumesFolder = join(dataDirectory, folder);
-  return join(volumesFolder, readdirSync(volumesFolder).find((name) => name.startsWith('pvc-')) ?? 'none', 'note');
+  return join(
+    volumesFolder,
+    readdirSync(volumesFolder).find((name) => name.startsWith('pvc-')) ?? 'none',
+    'note',
+  );
 }
 
 const untilPodReady = (target: TestCluster, pod: string) =>
@@ -56,7 +60,8 @@ const untilPodReady = (target: TestCluster, pod: string) =>
 /**
  * Whether a pod's process is running. Each pod sleeps for a different duration, which identifies its process.
  */
-const isSleepRunning = async (sleepSeconds: string) => (await run('pgrep', ['-f', `^sleep ${sleepSeconds}$`])).code === 0;
+const isSleepRunning = async (sleepSeconds: string) =>
+  (await run('pgrep', ['-f', `^sleep ${sleepSeconds}$`])).code === 0;
 
 async function getResourceVersion(configMap: string): Promise<number> {
   return Number((await kubectl.json('get', 'configmap', configMap)).at('metadata.resourceVersion'));
@@ -89,7 +94,11 @@ t.test(
     t.equal((await kubectl.result(['apply', '-f', '-'], podWithPvcs)).code, 0);
     await kubectl('run', 'early', '--image=busybox', '--', 'sleep', '36001');
     await kubectl('create', 'configmap', 'kept');
-    await Promise.all([untilPodsReady(kubectl, 3), untilPodReady(cluster, 'notes'), untilPodReady(cluster, 'early')]);
+    await Promise.all([
+      untilPodsReady(kubectl, 3),
+      untilPodReady(cluster, 'notes'),
+      untilPodReady(cluster, 'early'),
+    ]);
     writeFileSync(testFilePath(cluster), 'saved', { mode: 0o640 });
     writeFileSync(testFilePath(cluster, 'volumes/disks'), 'on a disk');
     t.match(await cluster.kubelab('backup', '--volumes', backupPath), /^saved revision \d+ and 2 volumes/);
@@ -125,14 +134,17 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
 
   await cluster.kubelab('restore', backupPath, '--no-volumes', '--yes');
   t.notOk(await hasConfigMap('lost'));
-  t.ok((await getResourceVersion('kept')) > versionBeforeRestore, 'resourceVersions grow, even for restored objects');
+  t.ok(
+    (await getResourceVersion('kept')) > versionBeforeRestore,
+    'resourceVersions grow, even for restored objects',
+  );
   await until(
-    "the watch expires",
+    'the watch expires',
     async () => /Expired|too old/.test(JSON.stringify(watch.output())),
     waitOptions,
   );
   await until(
-    "the kubelets run only the restored pods",
+    'the kubelets run only the restored pods',
     async () => (await isSleepRunning('36001')) && !(await isSleepRunning('36002')),
     waitOptions,
   );
@@ -148,10 +160,14 @@ t.test('concurrent restores are rejected, and a killed restore can be run again'
   const versionBeforeRestore = await getResourceVersion('kept');
   const firstRestore = cluster.kubelabInBackground('restore', backupPath, '--yes');
   t.teardown(() => firstRestore.stop());
-  await until("the old etcd members have stopped", async () => firstRestore.output().stderr.includes('replace the data'), {
-    ...waitOptions,
-    everyMs: 5,
-  });
+  await until(
+    'the old etcd members have stopped',
+    async () => firstRestore.output().stderr.includes('replace the data'),
+    {
+      ...waitOptions,
+      everyMs: 5,
+    },
+  );
   firstRestore.signal('SIGSTOP');
   t.match(await cluster.kubelabResult('restore', backupPath, '--yes'), { code: 1, stderr: /is in use by/ });
   await firstRestore.stop();
@@ -179,7 +195,10 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
   });
   t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
   await cluster.kubelab('remove', node, '--force');
-  t.strictSame([testFilePath(cluster), testFilePath(cluster, 'volumes/disks')].map(existsSync), [false, true]);
+  t.strictSame([testFilePath(cluster), testFilePath(cluster, 'volumes/disks')].map(existsSync), [
+    false,
+    true,
+  ]);
 });
 
 t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { timeout }, async (t) => {
@@ -197,7 +216,10 @@ t.test(
   { timeout },
   async (t) => {
     await newCluster.kubelab('restore', backupPath, '--yes');
-    writeFileSync(dataPathOf('small.yaml'), '{members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1}');
+    writeFileSync(
+      dataPathOf('small.yaml'),
+      '{members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1}',
+    );
     await newCluster.up('--config', dataPathOf('small.yaml'), '--without', 'dashboard,chaos,dns,history');
     const kubectl = newCluster.kubectl();
     await Promise.all([untilPodsReady(kubectl, 3), untilPodReady(newCluster, 'notes')]);
@@ -207,7 +229,7 @@ t.test(
     t.equal(statSync(testFilePath(newCluster)).mode & 0o777, 0o640);
     const { clusterIP, ports } = propertiesOf((await kubectl.json('get', 'service', 'echo')).at('spec'));
     await until(
-      "the Service responds",
+      'the Service responds',
       async () => (await fetch(`http://${clusterIP}:${valueAt(ports, 0, 'port')}/`)).ok,
       waitOptions,
     );

@@ -63,7 +63,10 @@ t.test('invalid manifests get the same errors as in Kubernetes, and are not stor
     ['{"apiVersion":"v1","kind":"Unicorn","metadata":{"name":"bad"}}', /no matches for kind "Unicorn"/],
     [configMapJson('"data":{"a":1}'), /cannot be handled as a ConfigMap|unmarshal number/],
     [configMapJson('"dota":{"a":"b"}'), /unknown field "dota"/],
-    [configMapJson(`"data":{"a":"${'x'.repeat(1_100_000)}"}`), /Too long: may not be more than 1048576 bytes/],
+    [
+      configMapJson(`"data":{"a":"${'x'.repeat(1_100_000)}"}`),
+      /Too long: may not be more than 1048576 bytes/,
+    ],
     [configMapJson(`"data":{"a":"${'x'.repeat(3_300_000)}"}`), /Request entity too large|too large/],
     [
       '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"Not A Name"}}',
@@ -122,7 +125,12 @@ t.test('`up` rejects the data directory of a running cluster, and changes nothin
   await cluster.untilReady();
   const [filesBefore, pidsBefore] = [readClusterFiles(), await listPids()];
   for (const detachFlags of [[], ['--detach']]) {
-    const { code, stderr } = await cluster.kubelabResult('up', '--port', String(port + 1_000), ...detachFlags);
+    const { code, stderr } = await cluster.kubelabResult(
+      'up',
+      '--port',
+      String(port + 1_000),
+      ...detachFlags,
+    );
     t.equal(code, 1);
     t.match(
       stderr,

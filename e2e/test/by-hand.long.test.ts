@@ -21,8 +21,8 @@ import { readGuideSteps, runGuideStep } from '../src/by-hand-guide.js';
 import { root } from '../src/cluster.js';
 import { startGuideShell } from '../src/guide-shell.js';
 import { findKubectls } from '../src/kubectl.js';
-import { mustRun, run } from '../src/run.js';
 import { untilSubnetIsFree } from '../src/port-locks.js';
+import { mustRun, run } from '../src/run.js';
 
 /** The port that the guide uses. */
 const port = 10_443;
@@ -35,7 +35,9 @@ const userIds = process.getuid?.() === 0 ? { uid: nobodyUid, gid: nobodyUid } : 
  */
 const packageCopy = mkdtempSync(join(tmpdir(), 'kubelab-by-hand-'));
 const { files }: { files: string[] } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-const packageEntries = files.filter((name) => !name.startsWith('!')).map((name) => name.replace(/\/\*.*/, ''));
+const packageEntries = files
+  .filter((name) => !name.startsWith('!'))
+  .map((name) => name.replace(/\/\*.*/, ''));
 for (const name of new Set(['package.json', ...packageEntries]))
   cpSync(join(root, name), join(packageCopy, name), {
     recursive: true,
@@ -55,9 +57,14 @@ const programPaths = new Map(
     .reverse()
     .flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
 );
-for (const [name, path] of programPaths) if (name !== 'kubectl') symlinkSync(path, join(programsFolder, name));
+for (const [name, path] of programPaths)
+  if (name !== 'kubectl') symlinkSync(path, join(programsFolder, name));
 
-const shell = startGuideShell('/bin/sh', [], { cwd: packageCopy, env: { PATH: programsFolder, HOME: packageCopy }, ...userIds });
+const shell = startGuideShell('/bin/sh', [], {
+  cwd: packageCopy,
+  env: { PATH: programsFolder, HOME: packageCopy },
+  ...userIds,
+});
 const servers: Server[] = [];
 const listen = (address: { host: string; port: number }) =>
   new Promise<Server>((resolve, reject) => {
@@ -117,6 +124,18 @@ t.test('docs/start/by-hand.md works as written, for an ordinary user with either
     mistakesByCommand.delete(step.command);
   }
   t.strictSame([...mistakesByCommand.keys()], [], 'each mistake follows a command of the guide');
-  const remainingProcesses = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${packageCopy}*`]);
-  t.equal(remainingProcesses.stdout.trim().split('\n').length, 1, `only the shell is left:\n${remainingProcesses.stdout}`);
+  const remainingProcesses = await run('find', [
+    '/proc',
+    '-maxdepth',
+    '2',
+    '-name',
+    'cwd',
+    '-lname',
+    `${packageCopy}*`,
+  ]);
+  t.equal(
+    remainingProcesses.stdout.trim().split('\n').length,
+    1,
+    `only the shell is left:\n${remainingProcesses.stdout}`,
+  );
 });

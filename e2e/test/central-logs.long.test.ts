@@ -13,8 +13,8 @@ import { createLinks, dialWire, noBytes, type WireClient } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
-import { testCluster, unreplicatedConfig } from '../src/cluster.js';
 import { readCredentials, sendRequest } from '../src/api-request.js';
+import { testCluster, unreplicatedConfig } from '../src/cluster.js';
 import { until } from '../src/run.js';
 
 const port = 24_043;
@@ -77,7 +77,11 @@ function untilLine(query: LogQuery, expectedLine: string): Promise<string[]> {
   );
 }
 
-const shellContainer = (name: string, script: string) => ({ name, image: 'busybox', command: ['sh', '-c', script] });
+const shellContainer = (name: string, script: string) => ({
+  name,
+  image: 'busybox',
+  command: ['sh', '-c', script],
+});
 
 async function createPod(name: string, spec: object): Promise<void> {
   const json = { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
@@ -91,7 +95,9 @@ async function createPod(name: string, spec: object): Promise<void> {
 t.test('lines of init containers, containers and deleted pods are stored', async (t) => {
   await createPod('short', {
     initContainers: [shellContainer('init', 'echo prepared')],
-    containers: [shellContainer('main', "trap 'printf bye; exit' TERM; echo hello >&2; while :; do sleep 0.1; done")],
+    containers: [
+      shellContainer('main', "trap 'printf bye; exit' TERM; echo hello >&2; while :; do sleep 0.1; done"),
+    ],
   });
   t.strictSame(await untilLine({ selector: 'app=short' }, 'hello'), ['prepared', 'hello']);
   await sendRequest(credentials, `${podsUrl}/short`, { method: 'DELETE' });
@@ -163,7 +169,7 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
   process.kill(pid ?? Number.NaN, 'SIGKILL');
   await cluster.kubelab('start', 'history-0');
   await until(
-    "the node has delivered the logs of deleted pods",
+    'the node has delivered the logs of deleted pods',
     async () => listNodeFolder('logs/removed').length === 0,
     waitOptions,
   );

@@ -57,7 +57,10 @@ t.test('a certificate request that kubectl approves results in a working certifi
   t.match(certificateText, /TLS Web Client Authentication/);
   t.notMatch(certificateText, /Server Authentication/);
 
-  const credentialFlags = [`--client-certificate=${pathTo('jane.crt')}`, `--client-key=${pathTo('jane.key')}`];
+  const credentialFlags = [
+    `--client-certificate=${pathTo('jane.crt')}`,
+    `--client-key=${pathTo('jane.key')}`,
+  ];
   await kubectl('config', 'set-credentials', 'jane', '--embed-certs', ...credentialFlags);
   const forbiddenResult = await kubectl.result(['--user=jane', 'get', 'pods']);
   t.match(forbiddenResult.stderr, /User "jane" cannot list resource "pods"/);
@@ -135,7 +138,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
   await kubectl('delete', 'pod', 'reader');
   await kubectl('delete', 'pvc', 'data');
   await until(
-    "the PVC and the PV are deleted",
+    'the PVC and the PV are deleted',
     async () => (await kubectl('get', 'pvc,pv', '-o', 'name')) === '',
     { timeoutMs: 60_000 },
   );

@@ -22,7 +22,8 @@ t.teardown(async () => {
 const effectChecks: Readonly<Record<string, () => Promise<boolean>>> = {
   stop: () => inspector.isInState('scheduler-1', 'stopped'),
   pause: () => inspector.isInState('node-2', 'paused'),
-  partition: async () => (await inspector.activeFaultsOf('etcd-raft-1')).links['etcd-raft-0']?.[0]?.blocked === true,
+  partition: async () =>
+    (await inspector.activeFaultsOf('etcd-raft-1')).links['etcd-raft-0']?.[0]?.blocked === true,
   link: async () => (await inspector.activeFaultsOf('apiserver-0')).links['node-1']?.[0]?.delayMs === 100,
   disk: async () => (await inspector.activeFaultsOf('etcd-raft-0')).disk?.fsyncDelayMs === 300,
   clock: async () => (await inspector.activeFaultsOf('scheduler-0')).skewMs === -10_000,
@@ -62,7 +63,10 @@ t.test('all kinds of faults can be active at once, and deleting their objects he
   await eventually('the fault with a schedule is injected again', async () => {
     return (await getStatusField('pods', 'injections')) === '2';
   });
-  await eventually("the status counts the affected requests", async () => Number(await getStatusField('api', 'hits')) > 0);
+  await eventually(
+    'the status counts the affected requests',
+    async () => Number(await getStatusField('api', 'hits')) > 0,
+  );
   t.match(await kubectl('get', 'faults'), /NAME\s+KIND\s+TARGET\s+PHASE\s+INJECTIONS\s+HITS\s+AGE/);
   t.match(await kubectl('get', 'events', '--field-selector', 'reason=Injected'), /fault\/partition/);
   t.match(await cluster.kubelab('trace', 'fault/partition'), /status\.phase .*Injected/, 'fault is traced');
@@ -91,7 +95,7 @@ t.test('a restarted chaos engine still heals faults, and reapplies them to a res
   await eventually('node-2 is resumed', () => inspector.isInState('node-2', 'running'));
   // The command may get no response, because it kills the engine that should respond.
   await cluster.kubelabResult('chaos', 'inject', 'kill', 'chaos-0');
-  await eventually("`chaos heal` succeeds", async () => {
+  await eventually('`chaos heal` succeeds', async () => {
     return (await cluster.kubelabResult('chaos', 'heal')).code === 0;
   });
   t.strictSame(await inspector.faultyComponents(), []);

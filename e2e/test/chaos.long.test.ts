@@ -47,12 +47,15 @@ t.test('process faults kill, restart, pause and stop components', async () => {
   await injectAndHeal(['restart', 'apiserver-1'], ([name]) => hasRestarted(name));
   await injectAndHeal(['pause', 'node-2'], () => inspector.isInState('node-2', 'paused'));
   await injectAndHeal(['stop', 'active', 'scheduler'], ([name = '']) => inspector.isInState(name, 'stopped'));
-  await injectAndHeal(['kill', 'node-2', '--whole-node'], () => inspector.isInState('kube-proxy-2', 'stopped'));
+  await injectAndHeal(['kill', 'node-2', '--whole-node'], () =>
+    inspector.isInState('kube-proxy-2', 'stopped'),
+  );
   await cluster.untilReady();
 });
 
 t.test('a new leader is elected when a partition isolates the leader', async () => {
-  const isIsolated = async (name: string) => Object.keys((await inspector.activeFaultsOf(name)).links).length === 2;
+  const isIsolated = async (name: string) =>
+    Object.keys((await inspector.activeFaultsOf(name)).links).length === 2;
   for (const flags of [[], ['--one-way']])
     await injectAndHeal(['partition', 'leader', '/', 'etcd-raft', ...flags], async () => {
       const leaders = (await inspector.components()).filter(({ role }) => role === 'leader');
@@ -123,9 +126,17 @@ t.test('pods', async (t) => {
 });
 
 t.test('both apiservers share the --count of an API fault, and `chaos list` shows its hits', async (t) => {
-  const conflictFaultArgs = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=2'];
+  const conflictFaultArgs = [
+    'api',
+    'fail',
+    '--code=409',
+    '--verbs=create',
+    '--object-name=unlucky',
+    '--count=2',
+  ];
   const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflictFaultArgs, '-o', 'json'));
-  const createConfigMap = async () => (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
+  const createConfigMap = async () =>
+    (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
   t.strictSame([await createConfigMap(), await createConfigMap(), await createConfigMap()], [1, 1, 0]);
   await cluster.kubelab('chaos', 'heal', id);
   t.match(await cluster.kubelab('chaos', 'list'), /command +2 +API for all clients .* fail with 409/);

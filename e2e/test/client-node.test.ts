@@ -91,7 +91,10 @@ t.test('create, read, list, replace, delete', async (t) => {
     data: { a: '1' },
   });
   t.ok(createdConfigMap.metadata?.creationTimestamp instanceof Date);
-  const { items, metadata } = await coreApi().listNamespacedConfigMap({ namespace, labelSelector: 'set=one' });
+  const { items, metadata } = await coreApi().listNamespacedConfigMap({
+    namespace,
+    labelSelector: 'set=one',
+  });
   t.strictSame(
     items.map((item) => item.metadata?.name),
     ['cm'],
@@ -104,7 +107,10 @@ t.test('create, read, list, replace, delete', async (t) => {
   });
   t.strictSame(replacedConfigMap.data, { a: '2' });
   const firstPage = await coreApi().listNamespacedConfigMap({ namespace, limit: 1 });
-  const secondPage = await coreApi().listNamespacedConfigMap({ namespace, _continue: firstPage.metadata?._continue });
+  const secondPage = await coreApi().listNamespacedConfigMap({
+    namespace,
+    _continue: firstPage.metadata?._continue,
+  });
   t.equal(firstPage.items.length, 1);
   t.equal(firstPage.metadata?.remainingItemCount, secondPage.items.length);
   const deleteStatus = await coreApi().deleteNamespacedConfigMap({ namespace, name: 'cm' });
@@ -130,7 +136,9 @@ t.test('all four kinds of patch', async (t) => {
     spec: { template: { spec: { containers } } },
   });
   t.strictSame(imagesOf(afterStrategicPatch)?.sort(), ['a x', 'b y'], 'containers merge by name');
-  const afterMergePatch = await patch(PatchStrategy.MergePatch, { spec: { template: { spec: { containers } } } });
+  const afterMergePatch = await patch(PatchStrategy.MergePatch, {
+    spec: { template: { spec: { containers } } },
+  });
   t.strictSame(imagesOf(afterMergePatch), ['b y'], 'a list is replaced');
   const afterApply = await patch(PatchStrategy.ServerSideApply, {
     apiVersion: 'apps/v1',
@@ -171,10 +179,19 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
     body: { ...createdConfigMap, data: { a: '1' } },
   });
   const conflictError = await errorResponseOf(
-    coreApi().replaceNamespacedConfigMap({ namespace, name: 'twice', body: { ...createdConfigMap, data: { a: '2' } } }),
+    coreApi().replaceNamespacedConfigMap({
+      namespace,
+      name: 'twice',
+      body: { ...createdConfigMap, data: { a: '2' } },
+    }),
   );
-  t.match(conflictError, { code: 409, status: { reason: 'Conflict', message: /the object has been modified/ } });
-  const notFoundError = await errorResponseOf(coreApi().readNamespacedConfigMap({ namespace, name: 'nothing' }));
+  t.match(conflictError, {
+    code: 409,
+    status: { reason: 'Conflict', message: /the object has been modified/ },
+  });
+  const notFoundError = await errorResponseOf(
+    coreApi().readNamespacedConfigMap({ namespace, name: 'nothing' }),
+  );
   t.match(notFoundError, {
     code: 404,
     status: { reason: 'NotFound', message: 'configmaps "nothing" not found', details: { name: 'nothing' } },
@@ -209,7 +226,11 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
  * Creates ConfigMaps `PREFIX-0`, `PREFIX-1` and so on while `kill` kills components, and
  * repeats each write until it succeeds.
  */
-async function writeDuringKills(prefix: string, count: number, killInRound: (round: number) => Promise<void>) {
+async function writeDuringKills(
+  prefix: string,
+  count: number,
+  killInRound: (round: number) => Promise<void>,
+) {
   for (let round = 0; round < count; round += 1) {
     await killInRound(round);
     const name = `${prefix}-${round}`;
@@ -310,7 +331,8 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
     const { items, metadata } = await listConfigMaps();
     const versionOf = (item: V1ConfigMap) => Number(item.metadata?.resourceVersion);
     const missedItems = items.filter((item) => versionOf(item) > Number(lastVersion));
-    for (const item of missedItems.sort((a, b) => versionOf(a) - versionOf(b))) seenNames.push(item.metadata?.name ?? '');
+    for (const item of missedItems.sort((a, b) => versionOf(a) - versionOf(b)))
+      seenNames.push(item.metadata?.name ?? '');
     lastVersion = metadata?.resourceVersion ?? '';
   };
   const watchLoop = async () => {
@@ -334,12 +356,12 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   };
   const watchLoopDone = watchLoop();
   await writeDuringKills('resumed', 30, killApiserverInRound);
-  await until('all events are seen', async () => seenNames.length >= 30, { timeoutMs: waitTimeoutMs }).finally(
-    () => {
-      isStopped = true;
-      watchController?.abort();
-    },
-  );
+  await until('all events are seen', async () => seenNames.length >= 30, {
+    timeoutMs: waitTimeoutMs,
+  }).finally(() => {
+    isStopped = true;
+    watchController?.abort();
+  });
   await watchLoopDone;
   const expectedNames = Array.from({ length: 30 }, (_, index) => `resumed-${index}`);
   t.strictSame(seenNames, expectedNames, 'in order, without gap and without repetition');
@@ -355,13 +377,22 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
     spec: { holderIdentity, leaseDurationSeconds: 1, renewTime: new V1MicroTime(Date.now()) },
   });
   const createResults = await Promise.allSettled(
-    ['a', 'b', 'c'].map((candidate) => leaseApi.createNamespacedLease({ namespace, body: buildLease(candidate) })),
+    ['a', 'b', 'c'].map((candidate) =>
+      leaseApi.createNamespacedLease({ namespace, body: buildLease(candidate) }),
+    ),
   );
-  t.equal(createResults.filter(({ status }) => status === 'fulfilled').length, 1, 'one of three candidates wins');
+  t.equal(
+    createResults.filter(({ status }) => status === 'fulfilled').length,
+    1,
+    'one of three candidates wins',
+  );
   const initialLease = await leaseApi.readNamespacedLease({ namespace, name });
   const leader = initialLease.spec?.holderIdentity;
   await sleep(1_100);
-  t.ok(new Date(String(initialLease.spec?.renewTime)).getTime() + 1_000 < Date.now(), 'the Lease has expired');
+  t.ok(
+    new Date(String(initialLease.spec?.renewTime)).getTime() + 1_000 < Date.now(),
+    'the Lease has expired',
+  );
   const takeOver = (candidate: string) =>
     leaseApi.replaceNamespacedLease({
       namespace,
@@ -370,9 +401,17 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
     });
   const otherCandidates = ['a', 'b', 'c'].filter((candidate) => candidate !== leader);
   const takeovers = await Promise.allSettled(otherCandidates.map(takeOver));
-  t.equal(takeovers.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
+  t.equal(
+    takeovers.filter(({ status }) => status === 'fulfilled').length,
+    1,
+    'only one candidate takes over',
+  );
   const renewalError = await errorResponseOf(
-    leaseApi.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: buildLease(String(leader)).spec } }),
+    leaseApi.replaceNamespacedLease({
+      namespace,
+      name,
+      body: { ...initialLease, spec: buildLease(String(leader)).spec },
+    }),
   );
   t.equal(renewalError.code, 409, 'the former leader cannot renew the Lease');
   const finalLease = await leaseApi.readNamespacedLease({ namespace, name });
@@ -411,7 +450,9 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   const [stdoutText, stderrText] = [collectText(stdout), collectText(stderr)];
   const status = await new Promise<V1Status>((resolve, reject) => {
     const command = ['sh', '-c', 'read line; echo "out $line"; echo err >&2; exit 7'];
-    new Exec(config).exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, resolve).catch(reject);
+    new Exec(config)
+      .exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, resolve)
+      .catch(reject);
     stdin.write('in\n');
   });
   t.match(status, { status: 'Failure', reason: 'NonZeroExitCode', details: { causes: [{ message: '7' }] } });
@@ -434,7 +475,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
     false,
   );
   attachInput.write('hello\n');
-  await until("the container responds", async () => attachText().includes('got hello'), {
+  await until('the container responds', async () => attachText().includes('got hello'), {
     timeoutMs: waitTimeoutMs,
   });
   await until('the line is logged', async () => logText().includes('got hello'), {

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
-import { writeClusterIpEcho, waitTimeoutMs } from '../src/echo.js';
+import { waitTimeoutMs, writeClusterIpEcho } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { fetchHelmAndKubectl, fetchPrometheus, requirePythonClient } from '../src/foreign-clients.js';
 import { curl } from '../src/http.js';

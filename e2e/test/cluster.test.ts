@@ -49,7 +49,7 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
     timeoutMs: waitTimeoutMs,
   });
   t.strictSame(await findRespondingPods(clusterIpUrl, 12), podNames, 'ClusterIP');
-  await until("the NodePort responds", async () => (await curl(echoUrl)).code === 200, {
+  await until('the NodePort responds', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
   t.strictSame(await findRespondingPods(echoUrl, 12), podNames, 'NodePort');
@@ -112,7 +112,8 @@ t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) 
 });
 
 t.test('logs contain no keys or tokens', async (t) => {
-  const adminKeyLine = readFileSync(join(cluster.dataDirectory, 'pki/admin.key'), 'utf8').split('\n')[1] ?? '';
+  const adminKeyLine =
+    readFileSync(join(cluster.dataDirectory, 'pki/admin.key'), 'utf8').split('\n')[1] ?? '';
   for (const component of await cluster.components()) {
     const text = readFileSync(join(cluster.dataDirectory, `logs/${component.name}.log`), 'utf8');
     t.notMatch(text, /PRIVATE KEY/, component.name);

@@ -8,7 +8,13 @@ import t from 'tap';
 import { root } from '../src/cluster.js';
 import { compatibilityCalls } from '../src/compatibility/calls.js';
 import { collectDeclaredFacts } from '../src/compatibility/declared.js';
-import { fixturesFolder, jsonFacts, findLostFacts, readRecordedFacts, listReleaseFolders } from '../src/compatibility/facts.js';
+import {
+  findLostFacts,
+  fixturesFolder,
+  jsonFacts,
+  listReleaseFolders,
+  readRecordedFacts,
+} from '../src/compatibility/facts.js';
 import { run } from '../src/run.js';
 
 const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-compatibility-'));
@@ -65,7 +71,11 @@ t.test('a renamed or narrowed option is detected, and a new one passes', async (
     ['more?: 1; port?: number', true],
   ] as const) {
     writeFileSync(join(modifiedTypes, 'options.d.ts'), originalSource.replace('port?: number', replacement));
-    t.equal((await compareTypes({ released: currentTypes, current: modifiedTypes })).code === 0, shouldCompile, replacement);
+    t.equal(
+      (await compareTypes({ released: currentTypes, current: modifiedTypes })).code === 0,
+      shouldCompile,
+      replacement,
+    );
   }
 });
 
@@ -86,13 +96,20 @@ t.test('a changed duration unit and an array item of the wrong type are detected
   const factsOf = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { scales: { '.tookMs[]': 100 } });
   const lost = (...tookMs: unknown[]) => findLostFacts(factsOf([1_500, 0]), factsOf(tookMs));
   t.strictSame(lost(9_000), []);
-  for (const rescaledDuration of [1.5, 2, 1_500_000]) t.strictSame(lost(rescaledDuration), ['.tookMs[] is between 100 and 100000']);
+  for (const rescaledDuration of [1.5, 2, 1_500_000])
+    t.strictSame(lost(rescaledDuration), ['.tookMs[] is between 100 and 100000']);
   t.strictSame(lost(1_500, '0'), ['.tookMs[] has one type']);
 });
 
 t.test('each release since 0.14.1 is recorded before the changelog gets another section', async (t) => {
   const sections: string[] = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').match(/(?<=^## )\S+/gm) ?? [];
   const requiredVersions = ['0.13.0', '0.14.1', ...sections.slice(1, sections.indexOf('0.14.1'))];
-  const recordedVersions = listReleaseFolders().map((folder) => readFileSync(join(folder, 'version'), 'utf8').trim());
-  t.strictSame(findLostFacts(requiredVersions, recordedVersions), [], 'see e2e/fixtures/compatibility/README.md');
+  const recordedVersions = listReleaseFolders().map((folder) =>
+    readFileSync(join(folder, 'version'), 'utf8').trim(),
+  );
+  t.strictSame(
+    findLostFacts(requiredVersions, recordedVersions),
+    [],
+    'see e2e/fixtures/compatibility/README.md',
+  );
 });

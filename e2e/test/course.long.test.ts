@@ -2,7 +2,7 @@ import { runShell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { runChapterInTab } from '../src/chapters.js';
-import { chapterFiles, readCourseFile, mustRunLine, type RunLine, testExercises } from '../src/course.js';
+import { chapterFiles, mustRunLine, type RunLine, readCourseFile, testExercises } from '../src/course.js';
 
 /** Runs the course's exercises and chapters against the simulated browser cluster, in virtual time. */
 const simulation = await startRun();

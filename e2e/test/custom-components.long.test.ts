@@ -27,7 +27,8 @@ const untilRole = (name: string, role: string) =>
   until(`${name} is ${role}`, async () => (await cluster.component(name)).role === role, waitOptions);
 const pidOf = (name: string) =>
   until(`${name} runs`, async () => (await cluster.component(name)).pid ?? false, waitOptions);
-const survivingPodUids = () => kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonpath={.items[*].metadata.uid}');
+const survivingPodUids = () =>
+  kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonpath={.items[*].metadata.uid}');
 const untilActive = (kind: string, namePattern: RegExp) =>
   until(
     `${namePattern} is active`,
@@ -81,7 +82,9 @@ t.test("upstream components join as standbys, and take over when kubelab's compo
     ['apply', '-f', '-'],
     ['Deployment', 'StatefulSet', 'DaemonSet'].map(survivingWorkload).join('---\n'),
   );
-  await Promise.all(componentKinds.map((kind, index) => cluster.kubelab('add', kind, '--program', programs[index] ?? '')));
+  await Promise.all(
+    componentKinds.map((kind, index) => cluster.kubelab('add', kind, '--program', programs[index] ?? '')),
+  );
   for (const kind of componentKinds) await untilRole(`${kind}-2`, 'standby');
   await until('four pods exist', async () => (await survivingPodUids()).split(' ').length === 4, waitOptions);
   podUidsBefore = await survivingPodUids();
@@ -89,7 +92,11 @@ t.test("upstream components join as standbys, and take over when kubelab's compo
   await runOnEach(builtInInstances, 'pause');
   await Promise.all(componentKinds.map((kind) => untilActive(kind, /-2$/)));
   t.equal(
-    await until("`kubelab which` succeeds", () => cluster.kubelab('which', 'active', 'scheduler'), waitOptions),
+    await until(
+      '`kubelab which` succeeds',
+      () => cluster.kubelab('which', 'active', 'scheduler'),
+      waitOptions,
+    ),
     'scheduler-2\n',
   );
   await runOnEach(builtInInstances, 'kill', '--no-wait');
@@ -118,7 +125,11 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
   const nodes = (await kubectl.json('get', 'pods')).items().map((pod) => pod.at('spec.nodeName'));
   t.strictSame(nodes.sort(), ['node-1', 'node-1', 'node-1', 'node-2', 'node-2', 'node-2']);
   const readSchedulerLog = () => cluster.kubelab('logs', 'scheduler-3');
-  await until('the decision is logged', async () => / goes to node-\d/.test(await readSchedulerLog()), waitOptions);
+  await until(
+    'the decision is logged',
+    async () => / goes to node-\d/.test(await readSchedulerLog()),
+    waitOptions,
+  );
   await kubectl('create', 'configmap', 'counted', '--from-literal=a=1', '--from-literal=b=2');
   await kubectl('label', 'configmap', 'counted', 'count-keys=');
   const getKeyCount = async () =>
@@ -161,7 +172,11 @@ t.test('`pause` stops a custom program, which exits when its wrapper process is 
   await cluster.kubelab('pause', 'scheduler-3');
   t.match(childPids.map(processStateOf).sort(), ['S', 'T'], 'the program is stopped, the watchdog is not');
   process.kill(await pidOf('scheduler-3'), 'SIGKILL');
-  await until('the children exit', async () => childPids.every((pid) => processStateOf(pid) === 'Z'), waitOptions);
+  await until(
+    'the children exit',
+    async () => childPids.every((pid) => processStateOf(pid) === 'Z'),
+    waitOptions,
+  );
 });
 
 t.test('kubelab components take over again', async (t) => {

@@ -275,30 +275,38 @@ t.test('custom resources with kubectl', async (t) => {
     });
 
     if (path !== kubectlsToTest().at(-1)) continue;
-    await t.test(`garbage collection and namespace deletion handle custom resources, ${kubectlName}`, async (t) => {
-      const uid = (await kubectl.json('get', 'pgc', 'small')).at('metadata.uid');
-      const ownerReferences = `[{"apiVersion":"postgres.example.com/v1","kind":"Cluster","name":"small","uid":"${String(uid)}"}]`;
-      await kubectl('create', 'configmap', 'owned');
-      await kubectl(
-        'patch',
-        'configmap',
-        'owned',
-        '--type=merge',
-        '-p',
-        `{"metadata":{"ownerReferences":${ownerReferences}}}`,
-      );
-      await kubectl('delete', 'pgc', 'small');
-      const isGone = async (...getArgs: string[]) =>
-        (await kubectl.result(['get', ...getArgs])).stderr.includes('NotFound');
-      await until('the owned object is collected', () => isGone('configmap', 'owned'), { timeoutMs: 30_000 });
-      await kubectl('create', 'namespace', 'full');
-      const manifestPath = writeManifest('inside.yaml', databaseYaml('inside', '{ storage: { size: 1Gi } }'));
-      await kubectl('apply', '-n', 'full', '-f', manifestPath);
-      await kubectl('delete', 'namespace', 'full', '--timeout=30s');
-      t.ok(await isGone('namespace', 'full'), 'a namespace with custom resources can be deleted');
-      await kubectl('apply', '-f', manifestPath);
-      await kubectl('delete', 'crd', 'clusters.postgres.example.com', '--timeout=20s');
-      t.ok(await isGone('crd', 'clusters.postgres.example.com'));
-    });
+    await t.test(
+      `garbage collection and namespace deletion handle custom resources, ${kubectlName}`,
+      async (t) => {
+        const uid = (await kubectl.json('get', 'pgc', 'small')).at('metadata.uid');
+        const ownerReferences = `[{"apiVersion":"postgres.example.com/v1","kind":"Cluster","name":"small","uid":"${String(uid)}"}]`;
+        await kubectl('create', 'configmap', 'owned');
+        await kubectl(
+          'patch',
+          'configmap',
+          'owned',
+          '--type=merge',
+          '-p',
+          `{"metadata":{"ownerReferences":${ownerReferences}}}`,
+        );
+        await kubectl('delete', 'pgc', 'small');
+        const isGone = async (...getArgs: string[]) =>
+          (await kubectl.result(['get', ...getArgs])).stderr.includes('NotFound');
+        await until('the owned object is collected', () => isGone('configmap', 'owned'), {
+          timeoutMs: 30_000,
+        });
+        await kubectl('create', 'namespace', 'full');
+        const manifestPath = writeManifest(
+          'inside.yaml',
+          databaseYaml('inside', '{ storage: { size: 1Gi } }'),
+        );
+        await kubectl('apply', '-n', 'full', '-f', manifestPath);
+        await kubectl('delete', 'namespace', 'full', '--timeout=30s');
+        t.ok(await isGone('namespace', 'full'), 'a namespace with custom resources can be deleted');
+        await kubectl('apply', '-f', manifestPath);
+        await kubectl('delete', 'crd', 'clusters.postgres.example.com', '--timeout=20s');
+        t.ok(await isGone('crd', 'clusters.postgres.example.com'));
+      },
+    );
   }
 });

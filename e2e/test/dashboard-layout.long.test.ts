@@ -74,10 +74,14 @@ t.test('the topology keeps a failure visible while a client repeats a change', w
   const deployCommand = (name: string, image: string) =>
     `kubectl create deployment ${name} --image=${image} --replicas=3; kubectl expose deployment ${name} --port=80`;
   await runInTerminal(`${deployCommand('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
-  await runInTerminal(`${deployCommand('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`);
+  await runInTerminal(
+    `${deployCommand('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`,
+  );
   await clickButton('Kill the leader');
   await page.locator('.happenings li', { hasText: 'is back after' }).waitFor();
-  await runInTerminal('for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway');
+  await runInTerminal(
+    'for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway',
+  );
   await page.locator('.happenings li', { hasText: 'changed ConfigMap default/tick4 times' }).waitFor();
   t.notMatch(await page.locator('.happenings li').first().textContent(), 'ConfigMap');
   await waitForVisible('.connections-strip');
@@ -148,7 +152,8 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   await openView('/start/10', '.elector-leader');
   await clickButton('Kill the leader, and stop time');
   const stepDescription = page.locator('.stepper[aria-busy=false] .stepper-words');
-  while (!(await stepDescription.textContent())?.includes('RequestVoteReply')) await clickButton('Deliver it');
+  while (!(await stepDescription.textContent())?.includes('RequestVoteReply'))
+    await clickButton('Deliver it');
   await page.locator('.elector-candidate .vote-granted').nth(1).waitFor();
   await waitForVisible('.elector-down');
   t.match(await page.locator('.elector:not(.elector-down) .elector-timer').allTextContents(), [

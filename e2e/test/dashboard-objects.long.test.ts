@@ -51,7 +51,12 @@ const crashingPod = {
 };
 const manifests: readonly object[] = [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'crowd' } },
-  buildWorkload('Deployment', 'crowd', { replicas: podCount }, { ...hollowNodePlacement, containers: [shellContainer('')] }),
+  buildWorkload(
+    'Deployment',
+    'crowd',
+    { replicas: podCount },
+    { ...hollowNodePlacement, containers: [shellContainer('')] },
+  ),
   buildWorkload('Deployment', 'web', { replicas: 3 }, { containers: [shellContainer('sleep 10000')] }),
   buildWorkload(
     'StatefulSet',
@@ -60,7 +65,12 @@ const manifests: readonly object[] = [
     { containers: [shellContainer(countingScript)] },
   ),
   buildWorkload('DaemonSet', 'agent', {}, { containers: [shellContainer('sleep 10000')] }),
-  buildWorkload('Job', 'sum', { completions: 2 }, { restartPolicy: 'Never', containers: [shellContainer('true')] }),
+  buildWorkload(
+    'Job',
+    'sum',
+    { completions: 2 },
+    { restartPolicy: 'Never', containers: [shellContainer('true')] },
+  ),
   {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -107,7 +117,11 @@ t.test('the cluster starts, and the dashboard opens', { timeout: 360_000 }, asyn
   await cluster.up('--hollow-nodes', '12');
   await apply(...manifests);
   dashboard = await openDashboard(cluster);
-  await until('pods run', async () => (await readField('sts', 'db', 'status.readyReplicas')) === 1, waitOptions);
+  await until(
+    'pods run',
+    async () => (await readField('sts', 'db', 'status.readyReplicas')) === 1,
+    waitOptions,
+  );
   await until(
     `${podCount} pods exist`,
     async () => {
@@ -292,7 +306,7 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
 
   await apply(crashingPod);
   await navigate('#/objects/pods/default/restless?tab=logs');
-  await until("lines from the restarted container appear", async () => (await countLines()) > 1, waitOptions);
+  await until('lines from the restarted container appear', async () => (await countLines()) > 1, waitOptions);
   await navigate('#/objects/pods/default/db-0');
 
   await page.getByRole('tab', { name: 'Terminal' }).click();

@@ -94,7 +94,8 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
   t.equal(await tab.title(), 'other');
   t.equal(await tab.evaluate('localStorage.length'), 0);
   t.ok(receivedHeaders.length > 0);
-  for (const headers of receivedHeaders) t.strictSame([headers.cookie, headers.authorization], [undefined, undefined]);
+  for (const headers of receivedHeaders)
+    t.strictSame([headers.cookie, headers.authorization], [undefined, undefined]);
   await tab.goto(`${origin}/#/objects/pods`);
   await tab.waitForSelector('.nav-user');
   t.equal(await tab.textContent('.nav-user'), 'kubernetes-admin');
@@ -189,7 +190,9 @@ t.test('the topology shows components, traffic, and the messages of a link', asy
       .evaluate((canvas) => Number('framesDrawn' in canvas ? canvas.framesDrawn : undefined));
   const framesBefore = await countFrames();
   await t.resolves(
-    until('a new frame is drawn', async () => (await countFrames()) > framesBefore, { timeoutMs: waitTimeoutMs }),
+    until('a new frame is drawn', async () => (await countFrames()) > framesBefore, {
+      timeoutMs: waitTimeoutMs,
+    }),
   );
 });
 
@@ -307,7 +310,9 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
     await kindButtons.filter({ hasText: new RegExp(`^${title}$`) }).click();
     for (const [label, text] of Object.entries(inputs)) await page.getByLabel(label).fill(text);
     const submitButton = page.locator('.fault-submit');
-    const confirmation = page.locator('.chaos-message', { hasText: `${await submitButton.textContent()}: done` });
+    const confirmation = page.locator('.chaos-message', {
+      hasText: `${await submitButton.textContent()}: done`,
+    });
     await submitButton.click();
     const [id = ''] = /f\d+/.exec((await confirmation.textContent()) ?? '') ?? [];
     const hasText = `${id} ·`;
@@ -342,7 +347,13 @@ t.test('while an apiserver is paused, lists are updated through the other apiser
   for (const [name, otherPort] of Object.entries(otherApiserverPorts)) {
     const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', 'pause', name, '-o', 'json'));
     const configMapName = `while-${name}-is-paused`;
-    await cluster.kubectl()('create', 'configmap', configMapName, '--server', `https://127.0.0.1:${otherPort}`);
+    await cluster.kubectl()(
+      'create',
+      'configmap',
+      configMapName,
+      '--server',
+      `https://127.0.0.1:${otherPort}`,
+    );
     await page.getByRole('gridcell', { name: configMapName }).waitFor();
     await cluster.kubelab('chaos', 'heal', id);
   }

@@ -40,7 +40,11 @@ async function createResolver(): Promise<Resolver> {
   const serverAddress = await until(
     'the server is an endpoint of kube-dns',
     async () => {
-      const { stdout } = await kubectl.result([...getSlicesArgs, '-l', 'kubernetes.io/service-name=kube-dns']);
+      const { stdout } = await kubectl.result([
+        ...getSlicesArgs,
+        '-l',
+        'kubernetes.io/service-name=kube-dns',
+      ]);
       return /^[\d.]+:\d+$/.test(stdout) && stdout;
     },
     waitOptions,
@@ -60,7 +64,11 @@ t.test('Services have A, SRV and PTR records', async (t) => {
   const podIp = await kubectl('get', 'pod', 'echo-0', '-o=jsonpath={.status.podIP}');
   t.strictSame(await resolver.resolve4(fqdnOf('echo')), [clusterIp]);
   t.strictSame(await resolver.resolve4(fqdnOf('other')), [clusterIp]);
-  const headlessIps = await until("the headless Service resolves", () => resolver.resolve4(fqdnOf('each')), waitOptions);
+  const headlessIps = await until(
+    'the headless Service resolves',
+    () => resolver.resolve4(fqdnOf('each')),
+    waitOptions,
+  );
   t.strictSame(headlessIps, [podIp]);
   t.match(await resolver.resolveSrv(`_http._tcp.${fqdnOf('echo')}`), [{ name: fqdnOf('echo'), port: 8080 }]);
   t.strictSame(await resolver.reverse(clusterIp), [fqdnOf('echo')]);
@@ -69,9 +77,10 @@ t.test('Services have A, SRV and PTR records', async (t) => {
 });
 
 t.test('a Node.js program in a pod reaches port 80 of a Service by its short name', async (t) => {
-  const script = "fetch('http://echo').then(async (answer) => console.log(answer.status, await answer.text()))";
+  const script =
+    "fetch('http://echo').then(async (answer) => console.log(answer.status, await answer.text()))";
   const response = await until(
-    "the Service responds",
+    'the Service responds',
     async () => {
       const { code: exitCode, stdout } = await cluster
         .kubectl()
@@ -87,7 +96,7 @@ t.test('deleted Services are not found by name', async (t) => {
   const resolver = await createResolver();
   await cluster.kubectl()('delete', 'service', 'echo');
   await until(
-    "the name no longer resolves",
+    'the name no longer resolves',
     () =>
       resolver.resolve4(fqdnOf('echo')).then(
         () => false,

@@ -2,7 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { findFreePorts, createMemberPki, requireEtcd, type StoreProcess, startEtcd, startMember } from '../src/etcd.js';
+import {
+  createMemberPki,
+  findFreePorts,
+  requireEtcd,
+  type StoreProcess,
+  startEtcd,
+  startMember,
+} from '../src/etcd.js';
 import { run } from '../src/run.js';
 
 /**
@@ -53,7 +60,8 @@ async function runCommand(store: StoreProcess, { args, input = '' }: Command): P
     input,
   });
   const [, grantedLeaseId] = /^lease ([0-9a-f]{16}) granted with/.exec(stdout) ?? [];
-  if (args.includes('grant') && grantedLeaseId !== undefined) leaseIdsByStore.set(store, [...leaseIds, grantedLeaseId]);
+  if (args.includes('grant') && grantedLeaseId !== undefined)
+    leaseIdsByStore.set(store, [...leaseIds, grantedLeaseId]);
   const normalize = (output: string) =>
     (leaseIdsByStore.get(store) ?? [])
       .reduce(
@@ -158,7 +166,8 @@ t.test('keys', async (t) => {
 
 t.test('transactions', async (t) => {
   const txn = (input: string): Command => ({ args: ['txn'], input });
-  const putLines = (count: number) => Array.from({ length: count }, (_, index) => `put t/${index} v`).join('\n');
+  const putLines = (count: number) =>
+    Array.from({ length: count }, (_, index) => `put t/${index} v`).join('\n');
   await assertSameResults(t, [
     commandLine('put t x'),
     txn('value("t") = "x"\n\nput t y\nget t\n\nget t\n\n'),

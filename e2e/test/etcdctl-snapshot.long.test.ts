@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import {
   createEtcdctl,
+  createMemberPki,
   etcdPeerUrl,
   findFreePorts,
   type MemberOptions,
-  createMemberPki,
   pkiFiles,
   requireEtcd,
   restoreMember,
@@ -129,7 +129,9 @@ async function verifyTestData(
   );
   t.match(await etcdctl('role', 'get', 'reads'), /KV Write:\s+\[open\/, open0\)/);
   t.match(await etcdctl('user', 'get', 'reader'), /Roles: reads/);
-  const putResponse: { header: { revision: number } } = JSON.parse(await etcdctl('put', 'new', '1', '-w', 'json'));
+  const putResponse: { header: { revision: number } } = JSON.parse(
+    await etcdctl('put', 'new', '1', '-w', 'json'),
+  );
   t.equal(putResponse.header.revision, revision + 1);
   t.match(await etcdctl('lease', 'revoke', lease), /revoked/);
   t.equal(await etcdctl('get', 'leased'), '');
@@ -170,15 +172,24 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   const { stdout, stderr } = await restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') });
   t.match(stdout, /^restored revision \d+ for again/);
   t.equal(stderr, '');
-  await t.rejects(restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') }), /has a member in it already/);
+  await t.rejects(
+    restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') }),
+    /has a member in it already/,
+  );
   const restoredMember = await stopAtTeardown(startMember(restoreOptions));
   await restoredMember.etcdctl('snapshot', 'save', tempPath('again.db'));
-  t.match(await readSnapshotStatus(tempPath('again.db')), { revision: status.revision, totalKey: status.totalKey });
+  t.match(await readSnapshotStatus(tempPath('again.db')), {
+    revision: status.revision,
+    totalKey: status.totalKey,
+  });
   await verifyTestData(t, restoredMember, testData);
   await enableAuth(restoredMember);
   const readerFlags = ['--user', 'reader:word'];
   t.equal(await restoredMember.etcdctl(...readerFlags, 'put', 'open/a', '1'), 'OK\n', 'passwords are kept');
-  t.match((await restoredMember.etcdctl.result(...readerFlags, 'put', 'closed', '1')).stderr, /permission denied/);
+  t.match(
+    (await restoredMember.etcdctl.result(...readerFlags, 'put', 'closed', '1')).stderr,
+    /permission denied/,
+  );
 });
 
 t.test('kubelab can use a snapshot that etcd saved', async (t) => {
@@ -237,7 +248,11 @@ t.test('a bumped revision is compacted, and survives another snapshot', async (t
 t.test('a snapshot of an empty store is valid', async (t) => {
   const kubelabMember = await stopAtTeardown(startMember(await memberOptions('empty')));
   await kubelabMember.etcdctl('snapshot', 'save', tempPath('empty.db'));
-  t.equal((await readSnapshotStatus(tempPath('empty.db'))).revision, 0, 'as in etcd, the revision is 0 without keys');
+  t.equal(
+    (await readSnapshotStatus(tempPath('empty.db'))).revision,
+    0,
+    'as in etcd, the revision is 0 without keys',
+  );
   const restoreOptions = await memberOptions('empty-again');
   const { stdout } = await restoreMember({ ...restoreOptions, snapshot: tempPath('empty.db') });
   t.match(stdout, /^restored revision 1 /);

@@ -105,9 +105,13 @@ t.test('watch: from a revision, by prefix, with previous values', async (t) => {
     env: etcdctl.environment,
   });
   const expectedOutput = 'PUT\nw/a\n1\nPUT\nw/a\n1\nw/a\n2\nDELETE\nw/a\n2\nw/a\n\n';
-  await until('all three events are seen', async () => watch.output().stdout.length >= expectedOutput.length, {
-    timeoutMs: 10_000,
-  });
+  await until(
+    'all three events are seen',
+    async () => watch.output().stdout.length >= expectedOutput.length,
+    {
+      timeoutMs: 10_000,
+    },
+  );
   t.equal(watch.output().stdout, expectedOutput);
   await etcdctl('put', 'w/b', 'live');
   await until('a later event is seen', async () => watch.output().stdout.includes('live'), {
@@ -154,9 +158,13 @@ t.test('leases: grant, time-to-live, keep-alive, list, revoke', async (t) => {
   );
   t.match(await etcdctl('lease', 'timetolive', renewedLease), /granted with TTL\(2s\), remaining\([012]s\)/);
   await etcdctl('lease', 'revoke', renewedLease);
-  await until('the revocation is seen', async () => keepAlive.output().stdout.includes('expired or revoked'), {
-    timeoutMs: 10_000,
-  });
+  await until(
+    'the revocation is seen',
+    async () => keepAlive.output().stdout.includes('expired or revoked'),
+    {
+      timeoutMs: 10_000,
+    },
+  );
   await keepAlive.stop();
   const expiringLease = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
   await etcdctl('put', 'short', 'v', `--lease=${expiringLease}`);
@@ -209,8 +217,17 @@ t.test('member list, transfer of leadership, add and remove of a member that nev
     .split('\n')
     .find((text) => text.includes(follower?.Endpoint ?? 'nobody'));
   const followerId = followerLine?.split(',')[0] ?? '';
-  t.match(await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', followerId), /Leadership transferred from/);
-  const addOutput = await etcdctl('member', 'add', 'newcomer', '--learner', '--peer-urls=https://127.0.0.1:9');
+  t.match(
+    await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', followerId),
+    /Leadership transferred from/,
+  );
+  const addOutput = await etcdctl(
+    'member',
+    'add',
+    'newcomer',
+    '--learner',
+    '--peer-urls=https://127.0.0.1:9',
+  );
   const memberId = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
   t.match(
     (await etcdctl.result('member', 'promote', memberId)).stderr,
@@ -220,7 +237,10 @@ t.test('member list, transfer of leadership, add and remove of a member that nev
     await etcdctl('member', 'list'),
     new RegExp(`^${memberId}, unstarted, , https://127.0.0.1:9, , true$`, 'm'),
   );
-  t.match(await etcdctl('member', 'update', memberId, '--peer-urls=https://127.0.0.1:10'), /updated in cluster/);
+  t.match(
+    await etcdctl('member', 'update', memberId, '--peer-urls=https://127.0.0.1:10'),
+    /updated in cluster/,
+  );
   t.match(await etcdctl('member', 'remove', memberId), /removed from cluster/);
 });
 
@@ -261,7 +281,10 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
       async () => (await etcdctl('member', 'promote', memberId)).includes('promoted in cluster'),
       { timeoutMs: 10_000 },
     );
-    t.match((await etcdctl.result('member', 'promote', memberId)).stderr, /can only promote a learner member/);
+    t.match(
+      (await etcdctl.result('member', 'promote', memberId)).stderr,
+      /can only promote a learner member/,
+    );
     t.equal(await learner.etcdctl('put', 'from/voter', '1'), 'OK\n');
     t.equal(await learner.etcdctl('get', 'from/voter', '--print-value-only'), '1\n');
   } finally {

@@ -1,7 +1,7 @@
 import type { ExerciseList } from '@kubelab/chaos';
 import { runShell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
-import { readCourseFile, mustRunLine, type RunLine, testRepairs } from '../src/course.js';
+import { mustRunLine, type RunLine, readCourseFile, testRepairs } from '../src/course.js';
 
 /**
  * Tests exercises in the simulated browser cluster: alternative solutions, cleanup, permissions and custom
@@ -64,7 +64,10 @@ t.test('a set-up that fails is undone', options, async (t) => {
     output: /could not be set up: line 17/,
   });
   const repairStep = 'patch: { object: deployment/web, merge: { spec: { replicas: 2 } } }';
-  t.match(await startCustomExercise(repairStep, 'wait: deployment web runs 2'), { code: 1, output: /already passes/ });
+  t.match(await startCustomExercise(repairStep, 'wait: deployment web runs 2'), {
+    code: 1,
+    output: /already passes/,
+  });
   t.match(await runCommand('kubelab exercise start wrong-terminal'), { code: 1, output: /your own machine/ });
   t.notMatch(await mustSucceed('kubectl get namespaces'), /exercise/);
 });

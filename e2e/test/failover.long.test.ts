@@ -10,7 +10,7 @@ import t from 'tap';
 import { parse, stringify } from 'yaml';
 import { checkCorpus } from '../failover/corpus/check.js';
 import { mistakes } from '../failover/corpus/corpus.js';
-import { checkExample, failoverExamples, kubelabEntry, createScratchFolder } from '../src/failover.js';
+import { checkExample, createScratchFolder, failoverExamples, kubelabEntry } from '../src/failover.js';
 import { mustRun } from '../src/run.js';
 
 const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), [

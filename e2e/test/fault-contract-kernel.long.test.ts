@@ -9,7 +9,9 @@ import { faultContract } from '../src/fault-contract/table.js';
 
 t.test('faults on plain Linux hosts have the documented effect on connections', async (t) => {
   if (process.getuid?.() !== 0) return void t.pass(t.name, { skip: 'needs root' });
-  await Promise.all(faultContract.map(async (row) => t.strictSame(await observeOnHosts(row), row.peer, row.name)));
+  await Promise.all(
+    faultContract.map(async (row) => t.strictSame(await observeOnHosts(row), row.peer, row.name)),
+  );
 });
 
 t.test('faults have the documented effect in the nftables proxy mode', (t) =>

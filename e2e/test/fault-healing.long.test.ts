@@ -12,7 +12,9 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   const nodeByPod = { frozen: 'node-1', cut: 'node-1', lost: 'node-2' };
   await Promise.all(Object.entries(nodeByPod).map(([name, node]) => startServer(cluster, name, node)));
   const pidOf = async (name: string) => String((await cluster.component(name)).pid);
-  const bridges = ['node-1', 'node-2'].map((node) => nodeResourceNames(join(cluster.dataDirectory, node)).bridge);
+  const bridges = ['node-1', 'node-2'].map(
+    (node) => nodeResourceNames(join(cluster.dataDirectory, node)).bridge,
+  );
   /** Counts what the faults change on the host: nftables tables, routes and stopped processes. */
   const countFaultEffects = async (...commandPrefix: string[]) => {
     const networkState = await mustRun('env', [...commandPrefix, 'sh', '-c', 'nft list tables; ip route']);
@@ -45,7 +47,11 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   let healAll = await injectAll();
   for (const name of ['chaos-0', 'node-1']) process.kill(Number(await pidOf(name)), 'SIGKILL');
   await until('the kubelet is back', () => kubectl('logs', 'cut'), waitOptions);
-  t.strictSame(await countFaultEffectsInCluster(), effectsOfAllFaults, 'the faults outlive the kubelet and chaos-0');
+  t.strictSame(
+    await countFaultEffectsInCluster(),
+    effectsOfAllFaults,
+    'the faults outlive the kubelet and chaos-0',
+  );
   await healAll();
   t.strictSame(await countFaultEffectsInCluster(), noEffects);
 

@@ -102,7 +102,11 @@ t.test('long output is shown from its top', waitOptions, async (t) => {
   await outputOf('-o yaml');
   const commandLineBox = await page.locator('.transcript-line').last().boundingBox();
   const terminalBox = await page.locator('.transcript').boundingBox();
-  t.ok(commandLineBox !== null && terminalBox !== null && Math.abs(commandLineBox.y - terminalBox.y) < commandLineBox.height);
+  t.ok(
+    commandLineBox !== null &&
+      terminalBox !== null &&
+      Math.abs(commandLineBox.y - terminalBox.y) < commandLineBox.height,
+  );
 });
 
 t.test(

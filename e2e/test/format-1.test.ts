@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { root } from '../src/cluster.js';
-import { findFreePorts, createMemberPki, startMember } from '../src/etcd.js';
+import { createMemberPki, findFreePorts, startMember } from '../src/etcd.js';
 
 skipFileIf(missingPrograms('etcdctl'));
 

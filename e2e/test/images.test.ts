@@ -35,7 +35,8 @@ spec:
 
 t.test('images from a registry', async (t) => {
   const missingRequirements = await findNamespaceRuntimeProblems(createRealWorld({ host: 'test' }));
-  if (missingRequirements.length > 0) return void t.pass(t.name, { skip: `needs ${missingRequirements.join('; ')}` });
+  if (missingRequirements.length > 0)
+    return void t.pass(t.name, { skip: `needs ${missingRequirements.join('; ')}` });
   const registry = await MockRegistry.start();
   t.teardown(async () => {
     await cluster.remove();
@@ -103,9 +104,13 @@ t.test('images from a registry', async (t) => {
     const auths = { 'registry.example': { username: 'me', password } };
     const stringData = { '.dockerconfigjson': JSON.stringify({ auths }) };
     await apply(deploymentYaml('refused', 'registry.example/team/private'));
-    await until('the pull is refused', async () => /ErrImagePull|ImagePullBackOff/.test(await getPodTable()), {
-      timeoutMs: 60_000,
-    });
+    await until(
+      'the pull is refused',
+      async () => /ErrImagePull|ImagePullBackOff/.test(await getPodTable()),
+      {
+        timeoutMs: 60_000,
+      },
+    );
     const secret = {
       apiVersion: 'v1',
       kind: 'Secret',

@@ -23,6 +23,8 @@ t.test('`judge` rejects timelines that hide an outage or misreport its duration'
   t.strictSame(findProblems('down', 15_500), []);
   t.strictSame(findProblems('not-observed', 15_000), []);
   t.strictSame(findProblems('up', 15_000), ['9800 ms of the outage are reported as up, and 0 ms not at all']);
-  t.strictSame(findProblems('down', 12_000), ['0 ms of the outage are reported as up, and 2900 ms not at all']);
+  t.strictSame(findProblems('down', 12_000), [
+    '0 ms of the outage are reported as up, and 2900 ms not at all',
+  ]);
   t.strictSame(findProblems('down', 18_000), ['3200 ms are reported as down while the client was served']);
 });

@@ -39,7 +39,7 @@ t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the sa
   const report = await cluster.kubelab('chaos', 'report');
   for (const part of [`kill ${victim} (`, newLeaderLine, `incident ${incidentId}:`]) t.match(report, part);
   await until(
-    "--follow has printed the whole incident",
+    '--follow has printed the whole incident',
     async () => followCommand.output().stdout.includes('To see more'),
     waitOptions,
   );

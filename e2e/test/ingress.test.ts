@@ -117,7 +117,9 @@ function getThroughIngress(host: string, url = '/', headers: IncomingHttpHeaders
 }
 
 t.test('requests reach the Service of their host, with X-Forwarded headers', async (t) => {
-  const { code, text } = await getThroughIngress('WEB.example.com:80', '/a?b=c', { 'x-forwarded-for': '192.0.2.1' });
+  const { code, text } = await getThroughIngress('WEB.example.com:80', '/a?b=c', {
+    'x-forwarded-for': '192.0.2.1',
+  });
   t.equal(code, 200);
   const { url, headers } = JSON.parse(text);
   t.equal(url, '/a?b=c');
@@ -146,7 +148,16 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
   const pathTo = (name: string) => join(cluster.directory, name);
   const outputFlags = ['-keyout', pathTo('tls.key'), '-out', pathTo('tls.crt')];
   const curveFlags = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
-  await mustRun('openssl', ['req', '-x509', ...curveFlags, ...outputFlags, '-days', '1', '-subj', '/CN=web.example.com']);
+  await mustRun('openssl', [
+    'req',
+    '-x509',
+    ...curveFlags,
+    ...outputFlags,
+    '-days',
+    '1',
+    '-subj',
+    '/CN=web.example.com',
+  ]);
   await cluster.kubectl()(
     'create',
     'secret',
@@ -176,7 +187,10 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
       clientRequest.on('error', () => resolve(false));
       clientRequest.end();
     });
-  t.equal(await until('the certificate is used', fetchStatusAndCommonName, { timeoutMs: 10_000 }), '200 web.example.com');
+  t.equal(
+    await until('the certificate is used', fetchStatusAndCommonName, { timeoutMs: 10_000 }),
+    '200 web.example.com',
+  );
 });
 
 t.test('WebSockets are forwarded', async (t) => {
@@ -232,12 +246,19 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
   const status = JSON.stringify({ status: { phase: 'Running', podIP: '127.0.0.1' } });
   await kubectl('patch', 'pod', 'web', '--subresource=status', `--patch=${status}`);
   const waitForStatus = (statusCode: number) =>
-    until(`the answer is ${statusCode}`, async () => (await getThroughIngress('web.example.com')).code === statusCode, {
-      timeoutMs: 10_000,
-    });
+    until(
+      `the answer is ${statusCode}`,
+      async () => (await getThroughIngress('web.example.com')).code === statusCode,
+      {
+        timeoutMs: 10_000,
+      },
+    );
   await apply(buildPolicy([]));
   await waitForStatus(502);
-  t.match((await getThroughIngress('web.example.com')).text, /a NetworkPolicy forbids connections from the ingress/);
+  t.match(
+    (await getThroughIngress('web.example.com')).text,
+    /a NetworkPolicy forbids connections from the ingress/,
+  );
   const controllerPeer = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } },

@@ -2,6 +2,7 @@ import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { echoManifest, echoUrl, listReadyPods, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
 import { curl, findRespondingPods } from '../src/http.js';
+import { reserveEchoPort } from '../src/port-locks.js';
 import {
   listIncidents,
   mainStepKindsOf,
@@ -10,7 +11,6 @@ import {
   waitForIncident,
 } from '../src/recorded-history.js';
 import { sleep, until } from '../src/run.js';
-import { reserveEchoPort } from '../src/port-locks.js';
 import { killComponent, measureFaultUnderLoad } from '../src/under-load.js';
 
 /**
@@ -26,7 +26,7 @@ t.test('the cluster starts and serves the example', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', echoManifest);
   t.equal((await untilPodsReady(kubectl, 3)).length, 3);
-  await until("the NodePort responds", async () => (await curl(echoUrl)).code === 200, {
+  await until('the NodePort responds', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
 });
@@ -36,19 +36,24 @@ const victims: readonly { title: string; findName: () => Promise<string> }[] = [
   { title: 'a follower', findName: async () => (await cluster.waitForRole('etcd-raft', 'follower')).name },
   { title: 'an apiserver', findName: async () => 'apiserver-0' },
   { title: 'the other apiserver', findName: async () => 'apiserver-1' },
-  { title: 'the active scheduler', findName: async () => (await cluster.waitForRole('scheduler', 'active')).name },
+  {
+    title: 'the active scheduler',
+    findName: async () => (await cluster.waitForRole('scheduler', 'active')).name,
+  },
   {
     title: 'the active controller-manager',
     findName: async () => (await cluster.waitForRole('controller-manager', 'active')).name,
   },
   { title: 'a kube-proxy', findName: async () => 'kube-proxy-1' },
-  { title: "the API load balancer", findName: async () => 'endpoint-0' },
+  { title: 'the API load balancer', findName: async () => 'endpoint-0' },
 ];
 
 for (const [index, { title, findName }] of victims.entries()) {
   t.test(`kill -9 of ${title}: writes and requests continue; no acknowledged write is lost`, async (t) => {
     const name = await findName();
-    const outcome = await measureFaultUnderLoad(cluster, `victim-${index}`, () => killComponent(cluster, name));
+    const outcome = await measureFaultUnderLoad(cluster, `victim-${index}`, () =>
+      killComponent(cluster, name),
+    );
     t.strictSame(outcome.lostWrites, []);
     t.comment(
       `${name}: writes back after ${Math.round(outcome.writeOutageMs)} ms, requests after ${Math.round(outcome.requestOutageMs)} ms`,
@@ -146,7 +151,7 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
     async () => (await listReadyPods(kubectl)).filter((pod) => pod.node !== node).length === 3,
     { timeoutMs: 120_000 },
   );
-  await until("the Service responds", async () => (await curl(echoUrl)).code === 200, {
+  await until('the Service responds', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
   const incident = await waitForIncident(cluster, node);

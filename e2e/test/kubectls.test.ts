@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
-import { writeClusterIpEcho, listReadyPods, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
+import { listReadyPods, untilPodsReady, waitTimeoutMs, writeClusterIpEcho } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
@@ -122,9 +122,13 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
     const canI = async (...args: readonly string[]) =>
       (await kubectl.result(['auth', 'can-i', ...args])).stdout.trim();
     const asDeveloper = ['--as', 'ann', '--as-group', 'devs'];
-    await until('the role is aggregated', async () => (await canI('get', '/metrics', ...asDeveloper)) === 'yes', {
-      timeoutMs: waitTimeoutMs,
-    });
+    await until(
+      'the role is aggregated',
+      async () => (await canI('get', '/metrics', ...asDeveloper)) === 'yes',
+      {
+        timeoutMs: waitTimeoutMs,
+      },
+    );
     t.equal(await canI('get', '/metrics', '--as', 'ann'), 'no', title);
     const asNode = ['--as', 'system:node:node-1', '--as-group', 'system:nodes'];
     t.equal(

@@ -1,5 +1,12 @@
 import { type LabSummary, splitComment } from '@kubelab/chaos';
-import { callComponent, advanceTime, runUntilSettled, runShell, startRun, advanceUntil } from '@kubelab/tab/testing';
+import {
+  advanceTime,
+  advanceUntil,
+  callComponent,
+  runShell,
+  runUntilSettled,
+  startRun,
+} from '@kubelab/tab/testing';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { mustRunLine, type RunLine } from '../src/course.js';
@@ -18,7 +25,10 @@ const runsUntilCancelled = (line: string) => / (-w|--follow|logs -f)\b/.test(lin
 
 /** Starts a command, and collects its output. */
 async function startCommand(line: string) {
-  const command: { id: number; output: string; code?: number } = { id: simulation.marks().length, output: '' };
+  const command: { id: number; output: string; code?: number } = {
+    id: simulation.marks().length,
+    output: '',
+  };
   simulation.shellListeners.add((event) => {
     if (event.id !== command.id) return;
     if (event.type === 'output') command.output += event.text;
@@ -33,11 +43,15 @@ for (const { name, look: inspectionCommands, show: diagramParts } of labs)
     t.ok(diagramParts, 'the lab specifies which parts of the diagram to show');
     const lab = await startCommand(`kubelab scenario run ${name} --step`);
     const waitForPrompt = () =>
-      advanceUntil(simulation, () => lab.code !== undefined || (lab.output.endsWith('.\n') && promptPattern.test(lab.output)));
+      advanceUntil(
+        simulation,
+        () => lab.code !== undefined || (lab.output.endsWith('.\n') && promptPattern.test(lab.output)),
+      );
     await waitForPrompt();
     const watches = [];
     for (const line of inspectionCommands)
-      if (runsUntilCancelled(line)) watches.push({ line, watch: await startCommand(splitComment(line).line) });
+      if (runsUntilCancelled(line))
+        watches.push({ line, watch: await startCommand(splitComment(line).line) });
       else await expectDocumentedResult(t, runCommand, line);
     const readUntilPrompt = async () => {
       await waitForPrompt();
@@ -47,7 +61,10 @@ for (const { name, look: inspectionCommands, show: diagramParts } of labs)
     };
     await stepThroughLab(
       t,
-      { read: readUntilPrompt, pressEnter: () => simulation.apply({ type: 'typed', of: lab.id, text: '\n' }) },
+      {
+        read: readUntilPrompt,
+        pressEnter: () => simulation.apply({ type: 'typed', of: lab.id, text: '\n' }),
+      },
       runCommand,
     );
     for (const { line, watch } of watches) {
@@ -83,38 +100,42 @@ function writeScenario(...steps: readonly string[]): string {
 }
 
 for (const abortCause of ['an interruption', 'a crash of chaos-0'])
-  t.test(`a temporary RBAC grant is minimal, and everything is undone after ${abortCause}`, options, async (t) => {
-    const scenario = await startCommand(
-      writeScenario(
-        priorityClassStep('name: lab-own, finalizers: [example.com/stay]'),
-        'apply: { apiVersion: v1, kind: Secret, metadata: { name: own } }',
-        'patch: { object: node/node-1, temporary: true, merge: { metadata: { labels: { own: mine } } } }',
-        'fault: { kind: stop, target: dns-0 }',
-        'store: leave 0 MiB',
-        'expect: writes stop through etcd-raft-0',
-        'sleep: 1h',
-      ),
-    );
-    await advanceUntil(simulation, () => scenario.output.includes('space exceeded'));
-    const isAllowed = async (request: string) =>
-      (await runCommand(`kubectl auth can-i ${request} --as=kubelab:chaos-0`)).code === 0;
-    t.ok(await isAllowed('patch priorityclasses/lab-own'));
-    for (const request of [
-      'create priorityclasses',
-      'get secrets/other',
-      'get secrets/own -n kube-system',
-      'patch clusterroles/kubelab:scenario-loan',
-    ])
-      t.notOk(await isAllowed(request), request);
-    if (abortCause === 'an interruption') await simulation.apply({ type: 'cancel', of: scenario.id });
-    else await mustSucceed('kubelab kill chaos-0');
-    await advanceTime(simulation, 12_000);
-    await expectNoLabLeftovers(t, runCommand);
-    t.notMatch(await mustSucceed('kubectl get secrets,nodes --show-labels'), /own/);
-    t.match(await runCommand(writeScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
-      code: 0,
-    });
-  });
+  t.test(
+    `a temporary RBAC grant is minimal, and everything is undone after ${abortCause}`,
+    options,
+    async (t) => {
+      const scenario = await startCommand(
+        writeScenario(
+          priorityClassStep('name: lab-own, finalizers: [example.com/stay]'),
+          'apply: { apiVersion: v1, kind: Secret, metadata: { name: own } }',
+          'patch: { object: node/node-1, temporary: true, merge: { metadata: { labels: { own: mine } } } }',
+          'fault: { kind: stop, target: dns-0 }',
+          'store: leave 0 MiB',
+          'expect: writes stop through etcd-raft-0',
+          'sleep: 1h',
+        ),
+      );
+      await advanceUntil(simulation, () => scenario.output.includes('space exceeded'));
+      const isAllowed = async (request: string) =>
+        (await runCommand(`kubectl auth can-i ${request} --as=kubelab:chaos-0`)).code === 0;
+      t.ok(await isAllowed('patch priorityclasses/lab-own'));
+      for (const request of [
+        'create priorityclasses',
+        'get secrets/other',
+        'get secrets/own -n kube-system',
+        'patch clusterroles/kubelab:scenario-loan',
+      ])
+        t.notOk(await isAllowed(request), request);
+      if (abortCause === 'an interruption') await simulation.apply({ type: 'cancel', of: scenario.id });
+      else await mustSucceed('kubelab kill chaos-0');
+      await advanceTime(simulation, 12_000);
+      await expectNoLabLeftovers(t, runCommand);
+      t.notMatch(await mustSucceed('kubectl get secrets,nodes --show-labels'), /own/);
+      t.match(await runCommand(writeScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
+        code: 0,
+      });
+    },
+  );
 
 t.test('a scenario gets no temporary grant for objects that belong to others', options, async (t) => {
   simulation.cluster.user.files.set(

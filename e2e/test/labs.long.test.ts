@@ -41,7 +41,10 @@ t.test('the labs are listed with their purpose', async (t) => {
   );
   for (const { name, title, goal, look: inspectionCommands, steps } of labs) {
     t.ok(title && goal && steps.length > 5, name);
-    t.ok(inspectionCommands.length > 1 && inspectionCommands.every((line) => /^kube(lab|ctl) /.test(line)), 'inspection commands');
+    t.ok(
+      inspectionCommands.length > 1 && inspectionCommands.every((line) => /^kube(lab|ctl) /.test(line)),
+      'inspection commands',
+    );
   }
 });
 

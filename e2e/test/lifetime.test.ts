@@ -36,7 +36,7 @@ t.test('the cluster stops with the process that it is bound to, and frees its po
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
   const podIp = await kubectl('get', 'pods', '-o=jsonpath={.items[0].status.podIP}');
   // A container counts as ready when it has started, which is a moment before it listens.
-  const { body } = await until("the pod responds", () => curl(`http://${podIp}:8080/`), {
+  const { body } = await until('the pod responds', () => curl(`http://${podIp}:8080/`), {
     timeoutMs: 60_000,
   });
   const { pid: podPid }: { pid: number } = JSON.parse(body);

@@ -64,7 +64,15 @@ t.test('kubelab logs prints all lines of a deleted pod in order', async (t) => {
 });
 
 t.test('--follow loses and repeats nothing when history-0 is killed', async (t) => {
-  const followCommand = cluster.kubelabInBackground('logs', '-l', 'run=counter', '-f', '--since=1h', '-o', 'raw');
+  const followCommand = cluster.kubelabInBackground(
+    'logs',
+    '-l',
+    'run=counter',
+    '-f',
+    '--since=1h',
+    '-o',
+    'raw',
+  );
   t.teardown(() => followCommand.stop());
   const printedLines = () => linesOf(followCommand.output().stdout);
   await until('--follow prints', async () => printedLines().length > 0, waitOptions);

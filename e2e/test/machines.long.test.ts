@@ -21,24 +21,44 @@ import { root } from '../src/cluster.js';
 import { mustRun, run, until } from '../src/run.js';
 
 const timeoutMs = 120_000;
-const upFlags = ['--detach', '--nodes', '1', '--dns-upstream', 'none', '--until-exit-of', String(process.pid)];
-const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
+const upFlags = [
+  '--detach',
+  '--nodes',
+  '1',
+  '--dns-upstream',
+  'none',
+  '--until-exit-of',
+  String(process.pid),
+];
+const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), [
+  'rights',
+  'user-namespace',
+]);
 
 /**
- * Creates a simulated machine with IP forwarding disabled. `commandPrefix` is a wrapper command for each kubelab
- * call.
+ * Creates a simulated machine with IP forwarding disabled. `commandPrefix` is a wrapper command for each
+ * kubelab call.
  */
 async function createMachine(t: Test, ...commandPrefix: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-machine-'));
   const dataDirectory = join(directory, 'data');
-  const namespaceHolder = spawn('unshare', ['--net', '--mount', 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const namespaceHolder = spawn('unshare', ['--net', '--mount', 'cat'], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   namespaceHolder.stdin.write('\n');
   await once(namespaceHolder.stdout, 'data');
   const nsenterArgs = ['--target', String(namespaceHolder.pid), '--net', '--mount', '--'];
   const runInside = (...command: readonly string[]) =>
     mustRun('nsenter', [...nsenterArgs, ...command], { timeoutMs });
-  const cliCommand = [...commandPrefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', dataDirectory];
-  const kubelab = (...args: readonly string[]) => run('nsenter', [...nsenterArgs, ...cliCommand, ...args], { timeoutMs });
+  const cliCommand = [
+    ...commandPrefix,
+    process.execPath,
+    join(root, 'dist/kubelab.mjs'),
+    '--data',
+    dataDirectory,
+  ];
+  const kubelab = (...args: readonly string[]) =>
+    run('nsenter', [...nsenterArgs, ...cliCommand, ...args], { timeoutMs });
   t.teardown(async () => {
     await kubelab('down', '--wipe');
     namespaceHolder.stdin.end();
@@ -46,8 +66,9 @@ async function createMachine(t: Test, ...commandPrefix: readonly string[]) {
   });
   await runInside('ip', 'link', 'set', 'lo', 'up');
   await runInside('sysctl', '-w', 'net.ipv4.ip_forward=0');
-  const readClusterConfig = (): unknown => JSON.parse(readFileSync(join(dataDirectory, 'cluster.json'), 'utf8'));
-  return { directory, dataDirectory, runInside: runInside, kubelab, readClusterConfig };
+  const readClusterConfig = (): unknown =>
+    JSON.parse(readFileSync(join(dataDirectory, 'cluster.json'), 'utf8'));
+  return { directory, dataDirectory, runInside, kubelab, readClusterConfig };
 }
 type Machine = Awaited<ReturnType<typeof createMachine>>;
 
@@ -55,7 +76,7 @@ type Machine = Awaited<ReturnType<typeof createMachine>>;
 async function runExample({ kubelab, runInside }: Machine): Promise<string> {
   await kubelab('kubectl', 'apply', '-f', join(root, 'examples/echo.yaml'));
   return until(
-    "a pod responds",
+    'a pod responds',
     () => runInside('curl', '-fsS', '--noproxy', '*', '-m', '5', 'http://127.0.0.1:30080/'),
     { timeoutMs },
   );
@@ -70,7 +91,7 @@ function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
 
 privilegedTest("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
   const machine = await createMachine(t);
-  const { dataDirectory, runInside: runInside, kubelab, readClusterConfig: readClusterConfig } = machine;
+  const { dataDirectory, runInside, kubelab, readClusterConfig } = machine;
   const firstStart = await kubelab('up', ...upFlags);
   t.match(firstStart.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
@@ -95,7 +116,7 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   const downRemovesCgroup = async () =>
     (await kubelab('down')).code === 0 &&
     ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${cgroupName}`));
-  t.ok(await until("down removes the cgroup of the killed cluster", downRemovesCgroup, { timeoutMs }));
+  t.ok(await until('down removes the cgroup of the killed cluster', downRemovesCgroup, { timeoutMs }));
 });
 
 privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
@@ -118,7 +139,10 @@ privilegedTest('a runtime that fails is skipped, and doctor prints the reason', 
   writeFileSync(join(bin, 'crun'), '#!/bin/sh\necho "this crun is broken" >&2\nexit 1\n', { mode: 0o755 });
   await runInside('mount', '--bind', bin, '/usr/local/sbin');
   const crunStart = await kubelab('up', ...upFlags, '--oci-runtime', 'crun');
-  t.match(crunStart.stderr, /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/);
+  t.match(
+    crunStart.stderr,
+    /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/,
+  );
   t.equal(crunStart.code, 1);
   const defaultStart = await kubelab('up', ...upFlags);
   t.match(defaultStart.stderr, /^note: not available here: .*the crun runtime/m);

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { testCluster, unreplicatedConfig } from '../src/cluster.js';
-import { writeClusterIpEcho, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
+import { untilPodsReady, waitTimeoutMs, writeClusterIpEcho } from '../src/echo.js';
 import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 

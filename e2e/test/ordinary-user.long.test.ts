@@ -56,12 +56,15 @@ done`;
 /** Removes the delegated cgroup. Retries, because the removal fails until the last process has exited. */
 async function removeCgroup(): Promise<void> {
   if (delegatedCgroup === '') return;
-  const folders = cgroupRoots.flatMap((root) => [`${root}/${delegatedCgroup}/shell`, `${root}/${delegatedCgroup}`]);
+  const folders = cgroupRoots.flatMap((root) => [
+    `${root}/${delegatedCgroup}/shell`,
+    `${root}/${delegatedCgroup}`,
+  ]);
   const remove = async () => {
     for (const folder of folders) if (existsSync(folder)) rmdirSync(folder);
     return true;
   };
-  await until("the cgroup is removed", remove, { timeoutMs });
+  await until('the cgroup is removed', remove, { timeoutMs });
   delegatedCgroup = '';
 }
 
@@ -70,8 +73,18 @@ const dataDirectory = join(directory, 'data');
 if (isRoot) chownSync(directory, testUser.id, testUser.id);
 
 function kubelab(...args: readonly string[]): Promise<Result> {
-  const command = [process.execPath, join(directory, 'package/dist/kubelab.mjs'), '--data', dataDirectory, ...args];
-  const options = { timeoutMs, env: { HOME: directory, roots: cgroupRoots.join(' '), group: delegatedCgroup }, cwd: '/' };
+  const command = [
+    process.execPath,
+    join(directory, 'package/dist/kubelab.mjs'),
+    '--data',
+    dataDirectory,
+    ...args,
+  ];
+  const options = {
+    timeoutMs,
+    env: { HOME: directory, roots: cgroupRoots.join(' '), group: delegatedCgroup },
+    cwd: '/',
+  };
   const [program = '', ...programArgs] = isRoot
     ? [
         'unshare',
@@ -195,16 +208,24 @@ t.test('an ordinary user can run real containers', async (t) => {
   t.equal(startResult.code, 0, startResult.stderr);
   const kubectlPath = findKubectls().at(-1);
   assert.ok(kubectlPath !== undefined, 'kubectl is installed');
-  const kubectl = createKubectl(kubectlPath, { kubeconfig: join(dataDirectory, 'kubeconfig'), cacheDirectory: directory });
+  const kubectl = createKubectl(kubectlPath, {
+    kubeconfig: join(dataDirectory, 'kubeconfig'),
+    cacheDirectory: directory,
+  });
 
   assert.equal((await kubectl.result(['apply', '-f', '-'], manifest)).code, 0);
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
-  const response = await until("the NodePort responds", () => curl(`http://127.0.0.1:${nodePort}/`), {
+  const response = await until('the NodePort responds', () => curl(`http://127.0.0.1:${nodePort}/`), {
     timeoutMs,
   });
   const hasSingleUid = startResult.stderr.includes('images that switch users');
   t.equal(response.body, hasSingleUid ? 'user 0' : 'user 33', 'the server responds as the expected user');
-  const loadBalancerIp = await kubectl('get', 'service/web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}');
+  const loadBalancerIp = await kubectl(
+    'get',
+    'service/web',
+    '-o',
+    'jsonpath={.status.loadBalancer.ingress[0].ip}',
+  );
   for (const [host, port] of [
     ['127.0.0.1', nodePort],
     [loadBalancerIp, 5300],
@@ -215,14 +236,19 @@ t.test('an ordinary user can run real containers', async (t) => {
     t.equal(echoedText, 'hello', `UDP at ${host}:${port}`);
   }
   const reasonJsonPath = 'jsonpath={.status.containerStatuses[0].state.terminated.reason}';
-  const getTerminationReason = async () => (await kubectl('get', 'pod/hungry', '-o', reasonJsonPath)) || undefined;
-  t.equal(await until("the pod is killed for exceeding its memory limit", getTerminationReason, { timeoutMs }), 'OOMKilled');
+  const getTerminationReason = async () =>
+    (await kubectl('get', 'pod/hungry', '-o', reasonJsonPath)) || undefined;
+  t.equal(
+    await until('the pod is killed for exceeding its memory limit', getTerminationReason, { timeoutMs }),
+    'OOMKilled',
+  );
   t.match(await kubectl('logs', 'web'), 'started');
   const ipv6 = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIPs[1]}');
   t.match(ipv6, /^fd6b:/);
   const script = `require('http').get('http://[${ipv6}]:8080/', (answer) => answer.pipe(process.stdout))
     .on('error', ({ code }) => console.log(code))`;
-  const reachesService = async () => (await kubectl('exec', 'web', '--', 'node', '-e', script)) === response.body;
+  const reachesService = async () =>
+    (await kubectl('exec', 'web', '--', 'node', '-e', script)) === response.body;
   await until('a pod reaches the Service by IPv6', reachesService, { timeoutMs });
   t.equal((await kubectl('exec', 'web', '--', 'id', '-u')).trim(), '0');
 

@@ -18,8 +18,22 @@ t.before(() => cluster.up());
 for (const name of outageLabs)
   t.test(`outage ${name}`, { timeout: 300_000 }, async (t) => {
     const shell = await openShell(cluster);
-    const kubelabCommand = [process.execPath, join(root, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
-    const labProcess = spawn('sh', ['-c', 'exec "$@" 2>&1', 'sh', ...kubelabCommand, 'scenario', 'run', name, '--step']);
+    const kubelabCommand = [
+      process.execPath,
+      join(root, 'dist/kubelab.mjs'),
+      '--data',
+      cluster.dataDirectory,
+    ];
+    const labProcess = spawn('sh', [
+      '-c',
+      'exec "$@" 2>&1',
+      'sh',
+      ...kubelabCommand,
+      'scenario',
+      'run',
+      name,
+      '--step',
+    ]);
     t.teardown(() => {
       labProcess.kill();
       return shell.close();
@@ -35,5 +49,9 @@ for (const name of outageLabs)
       }
       return { output, code: undefined };
     };
-    await stepThroughLab(t, { read: readUntilPrompt, pressEnter: () => labProcess.stdin.write('\n') }, shell.runLine);
+    await stepThroughLab(
+      t,
+      { read: readUntilPrompt, pressEnter: () => labProcess.stdin.write('\n') },
+      shell.runLine,
+    );
   });

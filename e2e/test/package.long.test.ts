@@ -11,11 +11,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
-import { writeConfigFlags, root, unreplicatedConfig } from '../src/cluster.js';
+import { root, unreplicatedConfig, writeConfigFlags } from '../src/cluster.js';
 import { runNpm } from '../src/npm.js';
 import { packKubelab } from '../src/package.js';
-import { mustRun } from '../src/run.js';
 import { untilSubnetIsFree } from '../src/port-locks.js';
+import { mustRun } from '../src/run.js';
 
 /** Installs the package like a user, in an empty folder outside of the checkout. */
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-package-'));

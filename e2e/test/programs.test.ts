@@ -36,7 +36,13 @@ t.test('each program in dist prints a usage line with its own name', async (t) =
 t.test('stack traces of a bundled program point to the TypeScript sources', async (t) => {
   const commonFlags = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'debug'];
   const tlsFlags = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
-  const { status, stderr } = runProgram('endpoint.mjs', ...commonFlags, ...tlsFlags, '--forward', '127.0.0.1:2=127.0.0.1:3');
+  const { status, stderr } = runProgram(
+    'endpoint.mjs',
+    ...commonFlags,
+    ...tlsFlags,
+    '--forward',
+    '127.0.0.1:2=127.0.0.1:3',
+  );
   t.equal(status, 1);
   t.match(stderr, /cannot start: .*\/nowhere/);
   t.match(stderr, `${join(root, 'packages/pki/src/load.ts')}:`);
@@ -54,14 +60,21 @@ t.test(
         filter: (path) => !path.includes('.cache'),
       });
     // V8 accepts cached code only if its version tag matches, and the tag depends on V8's flags.
-    const printTagScript = "process.on('exit', () => console.log(require('node:v8').cachedDataVersionTag()));";
+    const printTagScript =
+      "process.on('exit', () => console.log(require('node:v8').cachedDataVersionTag()));";
     writeFileSync(join(folder, 'tag.cjs'), printTagScript);
     const cacheTagAtExit = (...args: readonly string[]) =>
       spawnSync(process.execPath, ['--require', './tag.cjs', ...args], { cwd: folder, encoding: 'utf8' })
         .stdout;
     const commonFlags = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'silent'];
     const tlsFlags = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
-    const endpointArgs = ['dist/endpoint.mjs', ...commonFlags, ...tlsFlags, '--forward', '127.0.0.1:2=127.0.0.1:3'];
+    const endpointArgs = [
+      'dist/endpoint.mjs',
+      ...commonFlags,
+      ...tlsFlags,
+      '--forward',
+      '127.0.0.1:2=127.0.0.1:3',
+    ];
     const defaultTag = cacheTagAtExit('--eval', '');
     t.match(defaultTag, /^\d+\n$/);
     t.equal(cacheTagAtExit('--max-semi-space-size=1', ...endpointArgs), defaultTag);

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
+import { reserveEchoPort, untilSubnetIsFree } from '../src/port-locks.js';
 import { mustRun, run } from '../src/run.js';
 import { runSteps } from '../src/run-steps.js';
 import { npmStartSteps, tourSteps } from '../src/tours.js';
-import { reserveEchoPort, untilSubnetIsFree } from '../src/port-locks.js';
 
 /** A copy of the checkout, because the commands use its `.kubelab` folder and the default ports. */
 const checkoutCopy = mkdtempSync(join(tmpdir(), 'kubelab-readme-'));
@@ -20,7 +20,9 @@ t.before(async () => {
   // Skip .cache, because parallel tests download programs into it.
   const packages = readdirSync(join(root, 'node_modules')).filter((name) => name !== '.cache');
   mkdirSync(join(checkoutCopy, 'node_modules'));
-  await mustRun('cp', ['-al', ...packages, join(checkoutCopy, 'node_modules')], { cwd: join(root, 'node_modules') });
+  await mustRun('cp', ['-al', ...packages, join(checkoutCopy, 'node_modules')], {
+    cwd: join(root, 'node_modules'),
+  });
 });
 t.teardown(async () => {
   await run(process.execPath, [join(checkoutCopy, 'dist/kubelab.mjs'), 'down'], { timeoutMs: 60_000 });

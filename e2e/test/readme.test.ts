@@ -8,7 +8,9 @@ t.test('the tested commands match the README and the tour in the manual exactly'
   const docsText = ['README.md', 'docs/start/tour.md']
     .map((page) => readFileSync(join(root, page), 'utf8'))
     .join('');
-  const commandLines = [...docsText.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = '']) => block.split('\n'));
+  const commandLines = [...docsText.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = '']) =>
+    block.split('\n'),
+  );
   t.strictSame(
     commandLines.map((line) => line.replace(/ +# .*/, '')),
     readmeSteps.map(({ command }) => command),

@@ -44,7 +44,9 @@ function flattenRbac(object: KubeObject): string[] {
     const resourceTargets = apiGroups.flatMap((group) =>
       resources.flatMap((resource) => resourceNames.map((name) => `${group}/${resource}/${name}`)),
     );
-    return verbs.flatMap((verb) => [...resourceTargets, ...nonResourceURLs].map((target) => `${verb} ${target}`));
+    return verbs.flatMap((verb) =>
+      [...resourceTargets, ...nonResourceURLs].map((target) => `${verb} ${target}`),
+    );
   });
   return [
     `exists ${roleRef?.name ?? ''} ${JSON.stringify(aggregationRule)}`,

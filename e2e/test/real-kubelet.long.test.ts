@@ -29,7 +29,10 @@ if (missingRequirements.length > 0) {
   process.exit();
 }
 const fetchBinFolder = async (name: string) => join(await fetchFromCondaForge(`${name}=1.34.3`), 'bin');
-const binFolders = [await fetchBinFolder('kubernetes-client'), await fetchBinFolder('kubernetes-node')] as const;
+const binFolders = [
+  await fetchBinFolder('kubernetes-client'),
+  await fetchBinFolder('kubernetes-node'),
+] as const;
 // Run this file again in a new network namespace, because the test changes routes and sysctls.
 if (!isIsolated) {
   const command = ['--net', process.execPath, fileURLToPath(import.meta.url), 'isolated'];
@@ -128,10 +131,13 @@ t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', as
     node.shell(`kubeadm token ${args.join(' ')} --kubeconfig /run/admin.conf`);
   await node.shell(`sed s/127.0.0.1/${machineIp}/ ${cluster.kubeconfig} >/run/admin.conf`);
   const [tokenId] = (await kubeadmToken('create')).split('.');
-  t.match(await kubeadmToken('list'), new RegExp(`^(?=[^]*${tokenId}\\.)(?=[^]*made by kubelab join-command)`));
+  t.match(
+    await kubeadmToken('list'),
+    new RegExp(`^(?=[^]*${tokenId}\\.)(?=[^]*made by kubelab join-command)`),
+  );
   const getClusterInfo = () => kubectl('get', '-n', 'kube-public', 'configmap', 'cluster-info', '-o', 'yaml');
   await until(
-    "the cluster-info ConfigMap is signed",
+    'the cluster-info ConfigMap is signed',
     async () => (await getClusterInfo()).includes(`jws-kubeconfig-${tokenId}`),
     waitOptions,
   );
@@ -178,7 +184,11 @@ t.test('port-forward and proxies', async (t) => {
     const portForward = runInBackground(kubectl.path, ['port-forward', 'real', `${port}:8080`], { env });
     t.teardown(() => portForward.stop());
     const fetchForwarded = () => mustRun('curl', ['-fsS', '--noproxy', '*', `http://127.0.0.1:${port}/`]);
-    t.equal(await until('the port is forwarded', fetchForwarded, waitOptions), 'real\n', `WebSocket: ${webSockets}`);
+    t.equal(
+      await until('the port is forwarded', fetchForwarded, waitOptions),
+      'real\n',
+      `WebSocket: ${webSockets}`,
+    );
   }
   const getRaw = (path: string) => kubectl('get', '--raw', `/api/v1/${path}`);
   t.equal(await getRaw('namespaces/default/pods/real:8080/proxy/'), 'real\n');

@@ -4,7 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { writeClusterIpEcho, untilPodsReady } from '../src/echo.js';
+import { untilPodsReady, writeClusterIpEcho } from '../src/echo.js';
 import { listNames, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 
@@ -26,7 +26,7 @@ async function listComponentNames(kind: string): Promise<string[]> {
 /** Waits for the result of the consistency checker (`kubelab verdict`), and stops the checker. */
 async function finishVerdict(): Promise<string> {
   const { state } = await until(
-    "the consistency checker has a result",
+    'the consistency checker has a result',
     async () => {
       const verdict = JSON.parse((await cluster.kubelabResult('verdict', '-o', 'json')).stdout);
       return verdict.state !== 'watching' && verdict;
@@ -45,7 +45,11 @@ t.test(
     await kubectl('apply', '-f', writeClusterIpEcho(cluster.dataDirectory));
     await untilPodsReady(kubectl, 3);
     await cluster.kubelab('verdict', 'start');
-    const writes = startWriteLoad(async (name) => void (await kubectl('create', 'configmap', name)), 'write', 200);
+    const writes = startWriteLoad(
+      async (name) => void (await kubectl('create', 'configmap', name)),
+      'write',
+      200,
+    );
     t.teardown(() => writes.stop());
     const smallNodeFlags = ['--cpu', '500m', '--zone', 'b', '--label', 'node-role.kubernetes.io/edge='];
     for (const args of [
@@ -134,7 +138,7 @@ t.test(
     await cluster.up('--config', dataPathOf('cluster.yaml'));
     await kubectl('delete', 'poddisruptionbudget', 'echo');
     await until(
-      "all membership changes are complete",
+      'all membership changes are complete',
       async () => !/ is (leaving|joining|being)/.test(await getStatusOutput()),
       waitOptions,
     );

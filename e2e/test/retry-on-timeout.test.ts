@@ -3,9 +3,9 @@ import t from 'tap';
 import { retryOnTimeout } from '../src/retry-on-timeout.js';
 import type { Result } from '../src/run.js';
 
-const [busyMessage = '', unresponsiveMessage = '', downMessage = ''] = (['busy', 'unresponsive', 'down'] as const).flatMap(
-  (reason) => describeMissing([{ name: 'history-0', reason }]),
-);
+const [busyMessage = '', unresponsiveMessage = '', downMessage = ''] = (
+  ['busy', 'unresponsive', 'down'] as const
+).flatMap((reason) => describeMissing([{ name: 'history-0', reason }]));
 
 /** Counts how often `retryOnTimeout` runs a kubelab command whose first run returns `firstResult`. */
 async function countAttempts(commandLine: string, firstResult: Partial<Result>): Promise<number> {

@@ -81,7 +81,12 @@ t.test('a rollout with a missing image exceeds its progress deadline, and can be
   t.match(status.stderr, 'deployment "web" exceeded its progress deadline');
   const progressReasonFlag = '-o=jsonpath={.status.conditions[?(@.type=="Progressing")].reason}';
   t.equal(await kubectl('get', 'deployment', 'web', progressReasonFlag), 'ProgressDeadlineExceeded');
-  const availableReplicas = await kubectl('get', 'deployment', 'web', '-o=jsonpath={.status.availableReplicas}');
+  const availableReplicas = await kubectl(
+    'get',
+    'deployment',
+    'web',
+    '-o=jsonpath={.status.availableReplicas}',
+  );
   t.equal(availableReplicas, '8', 'the old pods stay available');
   await kubectl('patch', 'deployment', 'web', '-p={"spec":{"progressDeadlineSeconds":600}}');
   await kubectl('rollout', 'undo', 'deployment/web');

@@ -114,7 +114,9 @@ t.test('a high-priority pod preempts a low-priority pod', { timeout: 120_000 }, 
   await apply(podManifest('high', { priorityClassName: 'system-cluster-critical' }, largeCpuRequest));
   const nodeName = await until('the high-priority pod is scheduled', async () => nodeOf('high'), waitOptions);
   const lowPriorityPods = await kubectl.json('get', 'pods', '-l', 'app in (low-1,low-2)');
-  const remainingPods = lowPriorityPods.items().filter((pod) => pod.at('metadata.deletionTimestamp') === undefined);
+  const remainingPods = lowPriorityPods
+    .items()
+    .filter((pod) => pod.at('metadata.deletionTimestamp') === undefined);
   t.equal(remainingPods.length, 1, 'one low-priority pod is preempted');
   t.not(remainingPods[0]?.at('spec.nodeName'), nodeName);
   t.match(

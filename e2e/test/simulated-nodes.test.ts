@@ -63,7 +63,10 @@ function waitForField(resource: string, path: string, expected: string): Promise
     const { code, stdout } = await kubectl('get', resource, '-o', `jsonpath={${path}}`);
     return code === 0 && stdout.split(' ').sort().join(' ') === expected;
   };
-  return until(`${path} of ${resource} is '${expected}'`, hasExpectedValue, { timeoutMs: 90_000, everyMs: 500 });
+  return until(`${path} of ${resource} is '${expected}'`, hasExpectedValue, {
+    timeoutMs: 90_000,
+    everyMs: 500,
+  });
 }
 
 const waitForEndpoints = (podNames: string) =>
@@ -85,11 +88,22 @@ t.test('the library and the API change the rules for running pods', async (t) =>
   await cluster.setPodRules([{ match: { name: 'db-1' }, ready: false }]);
   await t.resolves(waitForEndpoints('db-0'));
   const data = { rules: '[{ match: { name: db-0 }, ready: false }]' };
-  await clusterKubectl('-n', 'kube-system', 'patch', 'configmap', 'pod-rules', '-p', JSON.stringify({ data }));
+  await clusterKubectl(
+    '-n',
+    'kube-system',
+    'patch',
+    'configmap',
+    'pod-rules',
+    '-p',
+    JSON.stringify({ data }),
+  );
   await t.resolves(waitForEndpoints('db-1'));
   const rulesPath = join(directory, 'rules.yaml');
   writeFileSync(rulesPath, '- ready: false\n- exitCode: -1\n');
-  await t.rejects(cluster.setPodRules(rulesPath), { name: 'ClusterOptionError', message: /rules.yaml, line 2: / });
+  await t.rejects(cluster.setPodRules(rulesPath), {
+    name: 'ClusterOptionError',
+    message: /rules.yaml, line 2: /,
+  });
 });
 
 t.test('the deletion of a namespace removes its pods, PVCs and volumes', async (t) => {

@@ -91,7 +91,10 @@ t.test('exec: output, errors, input, exit code', async (t) => {
     t.equal(result.code, 7, `${name}: exit code`);
     t.equal(result.stdout, 'green\n');
     t.equal(result.stderr, 'bad\ncommand terminated with exit code 7\n');
-    const hashResult = await kubectl.result(['exec', '-i', ...mainContainerArgs, '--', 'sha256sum'], largeInput);
+    const hashResult = await kubectl.result(
+      ['exec', '-i', ...mainContainerArgs, '--', 'sha256sum'],
+      largeInput,
+    );
     t.match(hashResult.stdout, inputHash, `${name}: all input and its EOF arrive`);
     const catResult = await kubectl.result(['exec', '-i', ...mainContainerArgs, '--', 'cat'], largeInput);
     t.equal(catResult.stdout, largeInput, `${name}: all of the output`);
@@ -193,9 +196,13 @@ t.test('port-forward: several connections at a time, and a port without a listen
       name,
     );
     await curl(`http://127.0.0.1:${localPortByRemote.get('9')}/`).catch(() => undefined);
-    await until(`${name} reports an error`, async () => /connection refused/.test(portForward.output().stderr), {
-      timeoutMs: waitTimeoutMs,
-    });
+    await until(
+      `${name} reports an error`,
+      async () => /connection refused/.test(portForward.output().stderr),
+      {
+        timeoutMs: waitTimeoutMs,
+      },
+    );
     await portForward.stop();
   }
 });

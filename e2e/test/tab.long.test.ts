@@ -2,7 +2,7 @@
 // the same state in Chromium and Firefox.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callComponent, linkOf, advanceTime, runShell, startRun } from '@kubelab/tab/testing';
+import { advanceTime, callComponent, linkOf, runShell, startRun } from '@kubelab/tab/testing';
 import type { Page } from 'playwright-core';
 import t from 'tap';
 import { launchChromium } from '../src/browser.js';
@@ -59,7 +59,7 @@ async function readReplayLink(page: Page): Promise<unknown> {
 const replayLink = await recordRunInNodeJs();
 t.teardown(() => site.close());
 
-t.test("Chromium replays a link, rewinds, and keeps the cluster across a reload", async (t) => {
+t.test('Chromium replays a link, rewinds, and keeps the cluster across a reload', async (t) => {
   const browser = await launchChromium();
   t.teardown(() => browser.close());
   const page = await browser.newPage({ reducedMotion: 'reduce' });
@@ -104,7 +104,11 @@ t.test("Chromium replays a link, rewinds, and keeps the cluster across a reload"
 
   await page.evaluate(`location.hash = '#/?moment=${replayLink.slice(0, -20)}'`);
   await page.getByText('This link is damaged').waitFor();
-  t.equal(await page.evaluate(readReplayLinkScript), rewoundLink, 'an invalid link does not change the cluster state');
+  t.equal(
+    await page.evaluate(readReplayLinkScript),
+    rewoundLink,
+    'an invalid link does not change the cluster state',
+  );
   t.strictSame(problems, []);
   t.strictSame(
     site.requests.filter((request) => request.bytes === 0),
@@ -115,7 +119,8 @@ t.test("Chromium replays a link, rewinds, and keeps the cluster across a reload"
 t.test('Firefox replays a link to the same hash as Node.js', async (t) => {
   const firefox = await openInFirefox(`${site.url}report.html#/?moment=${replayLink}`);
   t.teardown(() => firefox.close());
-  const findReportedLink = () => site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];
+  const findReportedLink = () =>
+    site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];
   const deadlineMs = Date.now() + waitTimeoutMs;
   while (findReportedLink() === undefined && Date.now() < deadlineMs) await sleep(200);
   t.equal(findReportedLink(), replayLink);

@@ -55,14 +55,22 @@ t.test('a changed file selects the tests that depend on it', async (t) => {
   });
   t.strictSame(selectTests('packages/sums/src/types.ts').near, [], 'a type-only import selects no test');
   t.strictSame(selectTests('packages/sums/src/gone.ts').near, [samplesTest], 'a deleted file');
-  t.strictSame(selectTests('packages/sums/test/samples/new.txt').near, [samplesTest], 'a file in a folder of samples');
+  t.strictSame(
+    selectTests('packages/sums/test/samples/new.txt').near,
+    [samplesTest],
+    'a file in a folder of samples',
+  );
   t.strictSame(
     selectTests('services/shop/table.json').near,
     [programTest],
     "an unreferenced data file selects its package's tests",
   );
   t.strictSame(selectTests(clusterTest).near, [clusterTest], 'a changed cluster test selects itself');
-  t.strictSame(selectTests('tsconfig.base.json').near, [clusterTest, addTest, samplesTest, programTest], 'common settings');
+  t.strictSame(
+    selectTests('tsconfig.base.json').near,
+    [clusterTest, addTest, samplesTest, programTest],
+    'common settings',
+  );
 });
 
 t.test('changes include new files, and both names of a moved file', async (t) => {

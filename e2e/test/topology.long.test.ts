@@ -38,7 +38,7 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
   for (const { selectors, ...screen } of screens) {
     await page.setViewportSize(screen);
     await until(
-      "the diagram fits its frame",
+      'the diagram fits its frame',
       async () => {
         const [frame, canvas] = await Promise.all(
           ['.plane', 'canvas'].map((part) => page.locator(part).boundingBox()),
@@ -58,7 +58,8 @@ t.test(
     await page.locator('.health-good').waitFor();
     await page.reload(); // Clears the list of recent events.
     const leaderSelector = '[data-component^=etcd-raft].node-leads';
-    const oldLeader = (await page.locator(leaderSelector, { hasText: 'term' }).getAttribute('data-component')) ?? '';
+    const oldLeader =
+      (await page.locator(leaderSelector, { hasText: 'term' }).getAttribute('data-component')) ?? '';
     await page.locator('.node', { hasText: 'term' }).nth(2).waitFor();
     await page.getByRole('button', { name: 'Kill the leader' }).click();
     await page.locator(`${leaderSelector}:not([data-component=${oldLeader}])`).waitFor();

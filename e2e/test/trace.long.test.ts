@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { buildTraceTree, type SpanRecord } from '@kubelab/telemetry';
 import t, { type Test } from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { checkSecretIsRedacted } from '../src/secret-redaction.js';
 import { until } from '../src/run.js';
+import { checkSecretIsRedacted } from '../src/secret-redaction.js';
 
 /** `kubelab trace apply` must give one connected trace, from the request until the Service responds. */
 const cluster = testCluster({ port: 23_443, nodes: 2 });
@@ -68,8 +68,10 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     const spanDescription = `${span.name} (${span.instance}) below ${parent.name} (${parent.instance})`;
     if (span.endMs < span.startMs) t.fail(`${spanDescription} ends before it begins`);
     if (span.startMs < parent.startMs - clockSlackMs) t.fail(`${spanDescription} begins before its cause`);
-    const isAwaited = awaitedSpanName.test(span.name) && span.component === parent.component && parent.error === '';
-    if (isAwaited && span.endMs > parent.endMs + clockSlackMs) t.fail(`${spanDescription} outlasts its caller`);
+    const isAwaited =
+      awaitedSpanName.test(span.name) && span.component === parent.component && parent.error === '';
+    if (isAwaited && span.endMs > parent.endMs + clockSlackMs)
+      t.fail(`${spanDescription} outlasts its caller`);
   }
   const ancestors: SpanRecord[] = [];
   for (let ancestor = spans.find(({ name }) => name === 'first proxied byte'); ancestor !== undefined; )
@@ -92,7 +94,14 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     searchStart = stepIndex + 1;
   }
   const components = new Set(spans.map(({ component }) => component));
-  const expectedComponents = ['apiserver', 'controller-manager', 'etcd-raft', 'kube-proxy', 'kubelet', 'scheduler'];
+  const expectedComponents = [
+    'apiserver',
+    'controller-manager',
+    'etcd-raft',
+    'kube-proxy',
+    'kubelet',
+    'scheduler',
+  ];
   t.strictSame(
     expectedComponents.filter((name) => !components.has(name)),
     [],
@@ -133,7 +142,9 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   );
   t.equal(new Set(fsyncSpans.map(({ instance }) => instance)).size, 3, 'each member reports its own fsync');
   const schedulingSpan = spans.find(({ name }) => name === 'scheduling cycle');
-  const timings = Object.keys(schedulingSpan?.attributes ?? {}).filter((name) => name.startsWith('scheduler.plugin.'));
+  const timings = Object.keys(schedulingSpan?.attributes ?? {}).filter((name) =>
+    name.startsWith('scheduler.plugin.'),
+  );
   t.ok(timings.includes('scheduler.plugin.NodeResourcesFit/filter_ms'), 'plugins are timed');
 
   // A reconciliation has one parent even if several events caused it, so the path to the last revision
@@ -178,7 +189,7 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
   await until('the pod waits for a node', podExists, { timeoutMs: 60_000 });
   process.kill(leader.pid ?? 0, 'SIGKILL');
   const uncordon = async () => (await kubectl.result(['uncordon', 'node-1', 'node-2'])).code === 0;
-  await until("the nodes are uncordoned", uncordon, { timeoutMs: 60_000 });
+  await until('the nodes are uncordoned', uncordon, { timeoutMs: 60_000 });
   const spans = parseSpans(await pendingApply);
   checkConnected(t, spans);
   const terms = new Set(spans.flatMap(({ attributes }) => attributes['raft.term'] ?? []));
@@ -208,7 +219,9 @@ t.test('messages are shown live; without a match, a hint lists the existing traf
     timeoutMs: 60_000,
   });
   const hint = /no message matches yet; AppendEntries is sent here: etcd-raft > etcd-raft/;
-  await until("the hint is printed", async () => hint.test(unmatchedTrace.output().stderr), { timeoutMs: 60_000 });
+  await until('the hint is printed', async () => hint.test(unmatchedTrace.output().stderr), {
+    timeoutMs: 60_000,
+  });
   await Promise.all([matchingTrace.interrupt(), unmatchedTrace.interrupt()]);
   t.match(matchingTrace.output().stdout, /^[\d:.]{12} {2}etcd-raft-\d > etcd-raft-\d +AppendEntries/);
   t.equal(unmatchedTrace.output().stdout, '');
@@ -242,7 +255,9 @@ t.test('no message shows a token or a key, not even during a backup', { timeout:
   await kubectl('create', 'configmap', 'the-end');
   for (const text of ['default/token', 'tokenreviews', 'secrets/default/keys', 'backup.snapshot', 'the-end'])
     await waitForOutput(text);
-  const secretFragments = [token, key].flatMap((secret) => [secret, btoa(secret)].map((form) => form.slice(60, 80)));
+  const secretFragments = [token, key].flatMap((secret) =>
+    [secret, btoa(secret)].map((form) => form.slice(60, 80)),
+  );
   t.strictSame(
     secretFragments.filter((part) => traceCommand.output().stdout.includes(part)),
     [],
@@ -266,7 +281,15 @@ t.test('a session can be recorded and replayed', { timeout: 240_000 }, async (t)
   t.match(replayOutput, /-- etcd-raft-\d is leader in term \d/);
   t.match(replayOutput, /-- scheduler-\d is running, active/);
   t.match(replayOutput, / apiserver-\d > etcd-raft-\d +store\.txn /);
-  const filteredOutput = await cluster.kubelab('trace', 'replay', path, '--speed', 'max', '--from', 'scheduler');
+  const filteredOutput = await cluster.kubelab(
+    'trace',
+    'replay',
+    path,
+    '--speed',
+    'max',
+    '--from',
+    'scheduler',
+  );
   t.ok(filteredOutput.split('\n').every((line) => line === '' || / scheduler-\d > /.test(line)));
 });
 
@@ -284,8 +307,9 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   t.equal((await kubectl.result(['create', '--raw', path, '-f', '-'], JSON.stringify(binding))).code, 0);
   await kubectl('delete', 'pod', 'own', '--force', '--grace-period=0');
   const readPodHistory = () => cluster.kubelab('trace', 'pod/own', '-o', 'json');
-  const isDeletionRecorded = async () => /POST pods\/binding by.*"type": "deleted"/s.test(await readPodHistory());
-  await until("the deletion is recorded", isDeletionRecorded, { timeoutMs: 60_000 });
+  const isDeletionRecorded = async () =>
+    /POST pods\/binding by.*"type": "deleted"/s.test(await readPodHistory());
+  await until('the deletion is recorded', isDeletionRecorded, { timeoutMs: 60_000 });
 
   await cluster.kubelab('stop', 'history-0');
   const fallbackResult = await cluster.kubelabResult('trace', 'deployment/recorded');
@@ -293,7 +317,7 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   await cluster.kubelab('start', 'history-0');
   await cluster.kubelab('stop', 'apiserver');
   const isHistoryAvailable = async () => (await cluster.kubelabResult('trace', 'pod/own')).code === 0;
-  await until("history-0 responds", isHistoryAvailable, { timeoutMs: 60_000 });
+  await until('history-0 responds', isHistoryAvailable, { timeoutMs: 60_000 });
   const { revisions } = JSON.parse(await readPodHistory());
   const expectedCause = /POST pods\/binding by kubernetes-admin/;
   t.match(revisions.slice(0, 2), [

@@ -14,7 +14,13 @@ const workloads = ['deployment/web', 'statefulset/db', 'daemonset/agent'];
 const applyArgs = ['apply', '--server-side', '--validate=false', '-f'];
 
 t.teardown(() => cluster.remove());
-await mustRun('tar', ['xzf', join(fixtureFolder, 'data.tar.gz'), '--no-same-owner', '-C', cluster.dataDirectory]);
+await mustRun('tar', [
+  'xzf',
+  join(fixtureFolder, 'data.tar.gz'),
+  '--no-same-owner',
+  '-C',
+  cluster.dataDirectory,
+]);
 const upFlags = ['--timings=kubernetes', `--audit-policy-file=${join(root, 'examples/audit/policy.yaml')}`];
 await cluster.up(...upFlags);
 
@@ -37,7 +43,10 @@ t.test('fields keep their managers, and components use the field manager names o
     metadata: { name: 'settings' },
     data: { colour: 'red' },
   };
-  t.match((await kubectl.result([...applyArgs, '-'], JSON.stringify(configMap))).stderr, 'conflict with "installer"');
+  t.match(
+    (await kubectl.result([...applyArgs, '-'], JSON.stringify(configMap))).stderr,
+    'conflict with "installer"',
+  );
 });
 
 /**
@@ -62,20 +71,23 @@ async function expectNoRollout(t: Test, generation: number): Promise<void> {
     );
   }
   await sleep(1_000);
-  t.strictSame((await readField('pods,replicasets,controllerrevisions', '.items[*].metadata.name')).split(' '), [
-    'agent-sthqw',
-    'agent-w7qhs',
-    'db-0',
-    'report-lncz2',
-    'web-kffpthhwcr-jstg6',
-    'web-kffpthhwcr-r5p4z',
-    'web-kffpthhwcr',
-    'web-khkmhzmcwk',
-    'agent-hcprmrprkf',
-    'agent-hhhzwrmhtm',
-    'db-fkrttpfkfk',
-    'db-hrpmthhrth',
-  ]);
+  t.strictSame(
+    (await readField('pods,replicasets,controllerrevisions', '.items[*].metadata.name')).split(' '),
+    [
+      'agent-sthqw',
+      'agent-w7qhs',
+      'db-0',
+      'report-lncz2',
+      'web-kffpthhwcr-jstg6',
+      'web-kffpthhwcr-r5p4z',
+      'web-kffpthhwcr',
+      'web-khkmhzmcwk',
+      'agent-hcprmrprkf',
+      'agent-hhhzwrmhtm',
+      'db-fkrttpfkfk',
+      'db-hrpmthhrth',
+    ],
+  );
   t.equal(await readField('pods', '..restartCount'), '0 0 0 0 0 0');
   t.strictSame(
     readAuditLines().filter((line) => /"verb":"(create|delete)".*"resource":"pods"/.test(line)),
@@ -102,7 +114,7 @@ t.test(
 
 t.test('the nodes have the new version', async (t) => {
   const areUpgraded = async () => !(await readField('nodes', '..kubeletVersion')).includes('v1.34');
-  await until("the nodes report a new version", areUpgraded, waitOptions);
+  await until('the nodes report a new version', areUpgraded, waitOptions);
   t.match(await readField('nodes', '..kubeletVersion'), 'v1.37');
 });
 
@@ -115,10 +127,13 @@ t.test('a Service gets its IPAddress', async (t) => {
 
 t.test('a rollback finds the earlier ReplicaSet, and the current startup flags apply', async (t) => {
   await kubectl('rollout', 'undo', 'deployment/web');
-  const isRolledBack = async () => (await readField('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
+  const isRolledBack = async () =>
+    (await readField('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
   await until('the first revision runs', isRolledBack, waitOptions);
   t.ok(
-    readAuditLines().some((line) => /"verb":"create".*"kube-controller-manager\/.*"resource":"pods"/.test(line)),
+    readAuditLines().some((line) =>
+      /"verb":"create".*"kube-controller-manager\/.*"resource":"pods"/.test(line),
+    ),
   );
   t.equal(await kubectl('run', 'new', '--image=a', '-o=jsonpath={..tolerationSeconds}'), '300 300');
 });

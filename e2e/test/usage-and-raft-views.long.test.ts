@@ -29,7 +29,8 @@ await kubectl('rollout', 'status', 'deployment/web');
 const locateChart = (metric: string) => page.locator(`.g-chart[data-figure="${metric}"]`);
 
 t.test("Prometheus and the apiserver's proxy read cAdvisor's series", async (t) => {
-  const seriesPattern = /^container_cpu_usage_seconds_total\{container="echo",cpu="total",.*pod="web-.*\} \d/m;
+  const seriesPattern =
+    /^container_cpu_usage_seconds_total\{container="echo",cpu="total",.*pod="web-.*\} \d/m;
   t.match(await kubectl('get', '--raw', '/api/v1/nodes/node-1/proxy/metrics/cadvisor'), seriesPattern);
   const config = await cluster.kubelab('env', 'prometheus');
   const target = /job_name: kubelet-cadvisor.*?targets:.*?(127[\d.]+:\d+)/s.exec(config)?.[1];
@@ -51,7 +52,10 @@ t.test('a deleted pod keeps its chart, with the rollout and an incident on the a
     await locateChart('memory').getByRole('slider').getAttribute('aria-label'),
     /Highest: web-.*, [\d.]+ MiB/,
   );
-  t.match(await locateChart('memory').locator('.g-incident a').last().getAttribute('href'), /^#\/incidents\/\d+$/);
+  t.match(
+    await locateChart('memory').locator('.g-incident a').last().getAttribute('href'),
+    /^#\/incidents\/\d+$/,
+  );
   t.match(await locateChart('memory').locator('.g-rollout a').last().textContent(), 'Deployment default/web');
 });
 

@@ -36,7 +36,9 @@ async function untilWhyPrints(args: string, expected: RegExp): Promise<number> {
 async function untilIncident(subject: string, state: IncidentSummary['state']): Promise<string> {
   const findIncident = async () => {
     const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
-    const latestIncident = incidents.findLast((incident) => incident.subjects.includes(subject) && incident.state === state);
+    const latestIncident = incidents.findLast(
+      (incident) => incident.subjects.includes(subject) && incident.state === state,
+    );
     if (latestIncident === undefined) throw new Error(await cluster.kubelab('incidents'));
     return latestIncident;
   };
@@ -49,7 +51,10 @@ t.teardown(() => cluster.remove());
 t.test('a port that is served but not declared is not reported as a problem', { bail: true }, async (t) => {
   await cluster.up('--runtime', 'namespace');
   const labels = { app: 'web' };
-  const template = { metadata: { labels }, spec: podSpec(serverScript, { ports: [{ containerPort: 9_090 }] }) };
+  const template = {
+    metadata: { labels },
+    spec: podSpec(serverScript, { ports: [{ containerPort: 9_090 }] }),
+  };
   await apply('apps/v1', 'Deployment', 'web', { selector: { matchLabels: labels }, template });
   await exposeService('web');
   t.equal(await untilWhyPrints('service/web', /has 1 ready endpoint/), 0);
@@ -137,7 +142,9 @@ t.test('a missing image volume, a last log line and denied DNS queries are named
     'v1',
     'Pod',
     'lookup',
-    podSpec(`${requestScript('web')}; setTimeout(() => { console.error('giving up'); process.exit(3); }, 1000)`),
+    podSpec(
+      `${requestScript('web')}; setTimeout(() => { console.error('giving up'); process.exit(3); }, 1000)`,
+    ),
   );
   t.equal(await untilWhyPrints('pod/volume', /image models:1 of its volume data.*reference: "models:1"/s), 1);
   t.equal(

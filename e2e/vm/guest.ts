@@ -64,15 +64,28 @@ async function writeFiles(overlayFolder: string, image: string): Promise<void> {
 }
 
 /**
- * Boots the VM. `workDirectory` is an empty directory on the same file system as the download cache. `image` names the
- * kubelab image in the host's Docker engine.
+ * Boots the VM. `workDirectory` is an empty directory on the same file system as the download cache. `image`
+ * names the kubelab image in the host's Docker engine.
  */
-export async function bootGuest({ workDirectory, image }: { workDirectory: string; image: string }): Promise<Guest> {
+export async function bootGuest({
+  workDirectory,
+  image,
+}: {
+  workDirectory: string;
+  image: string;
+}): Promise<Guest> {
   const [debianRoot] = await Promise.all([fetchGuestRoot(), writeFiles(join(workDirectory, 'files'), image)]);
   mkdirSync(join(workDirectory, 'shared'));
   const consoleLog = join(workDirectory, 'console.log');
   const bootScript = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
-  const vmProcess = runInBackground('sh', ['-c', bootScript, join(scriptsFolder, 'boot.sh'), debianRoot, workDirectory, consoleLog]);
+  const vmProcess = runInBackground('sh', [
+    '-c',
+    bootScript,
+    join(scriptsFolder, 'boot.sh'),
+    debianRoot,
+    workDirectory,
+    consoleLog,
+  ]);
   const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
   let jobCount = 0;
   return {
@@ -90,7 +103,8 @@ export async function bootGuest({ workDirectory, image }: { workDirectory: strin
         const code = await until('the script exits', readExitCode, waitOptions).catch(
           () => `a timeout. The console shows:\n${readIfExists(consoleLog).slice(-3_000)}`,
         );
-        if (code !== '0') throw new Error(`${script}\nfailed with ${code}\n${readIfExists(`${jobPath}.out`)}`);
+        if (code !== '0')
+          throw new Error(`${script}\nfailed with ${code}\n${readIfExists(`${jobPath}.out`)}`);
         return readIfExists(`${jobPath}.out`);
       },
   };

@@ -8,7 +8,9 @@ export const shellHelpers = `kubectl() { kubelab kubectl "$@"; }
 wait_for() { kubectl wait --timeout=90s "$@" || { kubectl get pods,events; exit 1; }; }`;
 
 function buildPod(name: string, script: string, containerOverrides: object = {}): object {
-  const containers = [{ name: 'main', image: 'tools:1', command: ['sh', '-c', script], ...containerOverrides }];
+  const containers = [
+    { name: 'main', image: 'tools:1', command: ['sh', '-c', script], ...containerOverrides },
+  ];
   const spec = { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 0 };
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
 }
@@ -45,7 +47,9 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
   );
   t.match(await shell('kubectl get pod greedy'), 'OOMKilled');
   t.equal(await shell(fetchWebScript), 'hello\n\n', 'the NodePort responds');
-  const cgroupValues = await shell('kubectl exec web -- cat /proc/self/cgroup /sys/fs/cgroup/{memory,cpu}.max');
+  const cgroupValues = await shell(
+    'kubectl exec web -- cat /proc/self/cgroup /sys/fs/cgroup/{memory,cpu}.max',
+  );
   t.equal(cgroupValues, `0::/\n${64 * 2 ** 20}\n50000 100000\n`, 'a pod reads its own limits');
   await checkCpu(t, shell);
 }
@@ -77,7 +81,10 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
   const [cappedCpuMs = 0] = await measureCpuMs('capped');
   t.ok(cappedCpuMs > 150 && cappedCpuMs < 450, `a limit of 100m gives ${cappedCpuMs} ms in 3 s`);
   const [smallCpuMs = 0, largeCpuMs = 0] = await measureCpuMs('small', 'large');
-  t.ok(largeCpuMs > 5 * smallCpuMs && largeCpuMs < 12 * smallCpuMs, `requests of 100m and 800m give ${smallCpuMs} and ${largeCpuMs} ms`);
+  t.ok(
+    largeCpuMs > 5 * smallCpuMs && largeCpuMs < 12 * smallCpuMs,
+    `requests of 100m and 800m give ${smallCpuMs} and ${largeCpuMs} ms`,
+  );
 }
 
 /**

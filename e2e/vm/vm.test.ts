@@ -71,7 +71,8 @@ t.test(
 );
 
 for (const [name, scenario] of Object.entries(scenarios)) {
-  if (selectedScenarios.length === 0 || selectedScenarios.includes(name)) t.test(name, { timeout: 0 }, scenario);
+  if (selectedScenarios.length === 0 || selectedScenarios.includes(name))
+    t.test(name, { timeout: 0 }, scenario);
 }
 
 t.test('AppArmor denied nothing', async (t) => {

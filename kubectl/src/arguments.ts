@@ -42,7 +42,8 @@ export class Arguments {
         const shorthandTail = longName === undefined ? arg.slice(2) : '';
         const hasMoreSwitches = shorthandTail !== '' && !flag.takesValue && !shorthandTail.startsWith('=');
         if (hasMoreSwitches) remainingArgs.unshift(`-${shorthandTail}`);
-        const inlineValue = shorthandTail === '' || hasMoreSwitches ? assignedValue : shorthandTail.replace(/^=/, '');
+        const inlineValue =
+          shorthandTail === '' || hasMoreSwitches ? assignedValue : shorthandTail.replace(/^=/, '');
         const value = inlineValue ?? (flag.takesValue ? remainingArgs.shift() : 'true');
         if (value === undefined) throw new KubectlError(`flag needs an argument: ${displayName}`);
         this.add(flag.name, value);
@@ -92,7 +93,8 @@ export class Arguments {
 
   integer(name: string): number | undefined {
     const value = this.allValues(name).at(-1);
-    if (value !== undefined && !/^[-+]?\d+$/.test(value)) throw this.#invalidValueError(name, 'a whole number');
+    if (value !== undefined && !/^[-+]?\d+$/.test(value))
+      throw this.#invalidValueError(name, 'a whole number');
     return value === undefined ? undefined : Number(value);
   }
 

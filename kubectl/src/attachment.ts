@@ -19,20 +19,26 @@ export async function waitForContainer(
 ): Promise<ContainerStatus | undefined> {
   let status: ContainerStatus | undefined;
   const deadlineMs = session.context.clock.monotonicMs() + timeoutMs;
-  const isConditionMet = await watchUntil(session, { kind: podKind, object: pod }, deadlineMs, (currentPod) => {
-    if (currentPod === undefined) throw new KubectlError(`pods "${pod.metadata.name}" not found`);
-    const { containerStatuses = [], ephemeralContainerStatuses = [] } = currentPod.status ?? {};
-    status = [...containerStatuses, ...ephemeralContainerStatuses].find(
-      (candidate) => candidate.name === name,
-    );
-    return Boolean(predicate(status));
-  });
+  const isConditionMet = await watchUntil(
+    session,
+    { kind: podKind, object: pod },
+    deadlineMs,
+    (currentPod) => {
+      if (currentPod === undefined) throw new KubectlError(`pods "${pod.metadata.name}" not found`);
+      const { containerStatuses = [], ephemeralContainerStatuses = [] } = currentPod.status ?? {};
+      status = [...containerStatuses, ...ephemeralContainerStatuses].find(
+        (candidate) => candidate.name === name,
+      );
+      return Boolean(predicate(status));
+    },
+  );
   if (!isConditionMet) throw new KubectlError('timed out waiting for the condition');
   return status;
 }
 
 export async function attachTo(session: Session, pod: Pod, container: string): Promise<void> {
-  if (!session.args.isEnabled('quiet')) session.warn("If you don't see a command prompt, try pressing enter.");
+  if (!session.args.isEnabled('quiet'))
+    session.warn("If you don't see a command prompt, try pressing enter.");
   await execOrAttach(session, pod, [], container);
 }
 

@@ -36,7 +36,11 @@ export async function builtInKubectl(
 
 type ContextWithVerbs = KubectlContext & { readonly verbs: readonly Verb[] };
 
-async function runCommand(context: ContextWithVerbs, argv: readonly string[], errors: KubectlError[]): Promise<void> {
+async function runCommand(
+  context: ContextWithVerbs,
+  argv: readonly string[],
+  errors: KubectlError[],
+): Promise<void> {
   const { verbs } = context;
   const { words, remainingArgs } = splitLeadingWords(argv);
   const wantsHelp = words[0] === 'help';
@@ -48,13 +52,18 @@ async function runCommand(context: ContextWithVerbs, argv: readonly string[], er
   const isUnknownSubcommand = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
   if (verb === undefined || isUnknownSubcommand) {
     const isGroup = verbs.some((candidate) => titleOf(candidate).startsWith(`${words.join(' ')} `));
-    if (words.length === 0 || isGroup) return context.terminal.print(formatCommandList(context, words.join(' ')));
+    if (words.length === 0 || isGroup)
+      return context.terminal.print(formatCommandList(context, words.join(' ')));
     if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
     throw unknownCommandError(context, words);
   }
   const unknownFlagHint = `'${programName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
   const verbArgs = words.slice(verb.name.split(' ').length);
-  const args = new Arguments([...verbArgs, ...remainingArgs], [...verb.flags, ...commonFlags], unknownFlagHint);
+  const args = new Arguments(
+    [...verbArgs, ...remainingArgs],
+    [...verb.flags, ...commonFlags],
+    unknownFlagHint,
+  );
   if (wantsHelp || args.isEnabled('help')) return context.terminal.print(formatVerbHelp(context, verb));
   // For a verb that runs no command, `--` only ends the flags.
   if (!/-- [A-Z]/.test(verb.usage)) args.positionals.push(...args.command.splice(0));
@@ -87,10 +96,16 @@ function stockKubectlHint({ command }: KubectlContext): string {
   return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${command} env' prints the KUBECONFIG that it needs.`;
 }
 
-function unknownCommandError(context: ContextWithVerbs, [commandName, subcommandName]: readonly string[]): KubectlError {
+function unknownCommandError(
+  context: ContextWithVerbs,
+  [commandName, subcommandName]: readonly string[],
+): KubectlError {
   const { verbs } = context;
   const subcommandTitles = verbs.map(titleOf).filter((title) => title.startsWith(`${commandName} `));
-  const supportedCommands = subcommandTitles.length > 0 ? subcommandTitles : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
+  const supportedCommands =
+    subcommandTitles.length > 0
+      ? subcommandTitles
+      : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
   const typedCommand = subcommandTitles.length > 0 ? `${commandName} ${subcommandName}` : commandName;
   return new KubectlError(
     `unknown command "${typedCommand}" for the built-in kubectl, which supports: ${[...supportedCommands].join(', ')}.\n${stockKubectlHint(context)}`,
@@ -112,7 +127,9 @@ function formatCommandList(context: ContextWithVerbs, group: string): string {
 }
 
 function formatVerbHelp(context: ContextWithVerbs, verb: Verb): string {
-  const relatedVerbs = context.verbs.filter((candidate) => candidate === verb || candidate.name.startsWith(`${verb.name} `));
+  const relatedVerbs = context.verbs.filter(
+    (candidate) => candidate === verb || candidate.name.startsWith(`${verb.name} `),
+  );
   const usages = relatedVerbs.map((candidate) =>
     `  ${programName(context)} ${titleOf(candidate)} ${candidate.usage}`.trimEnd(),
   );

@@ -20,8 +20,8 @@ export interface KubectlContext {
   readonly clock: Clock;
   readonly timers: Timers;
   /**
-   * Reads a file, or the regular files directly in a directory whose names match `namePattern`. Returns undefined
-   * if the path does not exist. `isRecursive` includes subdirectories.
+   * Reads a file, or the regular files directly in a directory whose names match `namePattern`. Returns
+   * undefined if the path does not exist. `isRecursive` includes subdirectories.
    */
   readFiles(path: string, namePattern?: RegExp, isRecursive?: boolean): Promise<UserFile[] | undefined>;
   /** Returns the manifest at a URL, or throws KubectlError. Without this function, URLs are refused. */

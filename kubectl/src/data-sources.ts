@@ -67,6 +67,9 @@ export async function readData(
 
 /** Encodes the values in base64. Returns undefined if there are none. */
 export function toBase64Data(data: readonly [string, Uint8Array][]): Record<string, string> | undefined {
-  const toBase64 = (bytes: Uint8Array) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
-  return data.length === 0 ? undefined : Object.fromEntries(data.map(([key, bytes]) => [key, toBase64(bytes)]));
+  const toBase64 = (bytes: Uint8Array) =>
+    btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+  return data.length === 0
+    ? undefined
+    : Object.fromEntries(data.map(([key, bytes]) => [key, toBase64(bytes)]));
 }

@@ -36,7 +36,8 @@ export async function deleteAll(
       if (response === undefined) return;
       // The response is either the object, which may still be terminating, or a Status (without a uid) if the
       // deletion is complete.
-      if (isKubeObject(response) && response.metadata.uid) terminatingObjects.push({ kind, object: response });
+      if (isKubeObject(response) && response.metadata.uid)
+        terminatingObjects.push({ kind, object: response });
     }
     const outcome = `${options.gracePeriodSeconds === 0 ? 'force ' : ''}deleted${kind.namespaced ? ` from ${namespace} namespace` : ''}`;
     session.print(

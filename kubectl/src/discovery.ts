@@ -26,7 +26,9 @@ const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscovery
 async function fetchGroups(session: Session): Promise<Discovery['items']> {
   const fetchDiscovery = (path: string) => session.send({ method: 'GET', path, headers: { accept } });
   const isDiscovery = (value: unknown): value is Discovery => isObject(value) && Array.isArray(value.items);
-  return (await Promise.all(['/api', '/apis'].map(fetchDiscovery))).filter(isDiscovery).flatMap(({ items }) => items);
+  return (await Promise.all(['/api', '/apis'].map(fetchDiscovery)))
+    .filter(isDiscovery)
+    .flatMap(({ items }) => items);
 }
 
 export async function canScale(session: Session, kind: KindInfo): Promise<boolean> {
@@ -108,5 +110,8 @@ function matchesName(kind: KindInfo, typeName: string): boolean {
 
 /** Like `resolveKinds`, but without categories. Returns undefined if there is no such kind. */
 export async function resolveKind(session: Session, typeName: string): Promise<KindInfo | undefined> {
-  return findResourceByName(typeName) ?? (await fetchServedKinds(session)).find((kind) => matchesName(kind, typeName));
+  return (
+    findResourceByName(typeName) ??
+    (await fetchServedKinds(session)).find((kind) => matchesName(kind, typeName))
+  );
 }

@@ -29,17 +29,25 @@ export function upgradeError(code: number, body: Uint8Array): Error {
   return new KubectlError(`unable to upgrade connection: ${message}`);
 }
 
-/** Formats an error as kubectl does. `messagePrefix` precedes the server's message. Rethrows unexpected errors. */
+/**
+ * Formats an error as kubectl does. `messagePrefix` precedes the server's message. Rethrows unexpected
+ * errors.
+ */
 export function toKubectlError(error: unknown, messagePrefix = ''): KubectlError {
   if (error instanceof KubectlError) return error;
   if (error instanceof JsonPathError) return new KubectlError(error.message);
   if (!(error instanceof ApiError)) throw error;
   const reasonSuffix = error.reason === '' ? '' : ` (${error.reason})`;
-  const plainError = new KubectlError(`${messagePrefix}${error.message}`, { prefix: `Error from server${reasonSuffix}: ` });
+  const plainError = new KubectlError(`${messagePrefix}${error.message}`, {
+    prefix: `Error from server${reasonSuffix}: `,
+  });
   if (error.reason !== 'Invalid') return plainError;
   const { kind, name = '', causes = [] } = error.status.details ?? {};
   const causeLines = [...new Set(causes.map(({ field = '', message }) => `${field}: ${message}`))];
-  const causeText = causeLines.length > 1 ? causeLines.map((line) => `\n* ${line}`).join('') : (causeLines[0] ?? error.message);
+  const causeText =
+    causeLines.length > 1
+      ? causeLines.map((line) => `\n* ${line}`).join('')
+      : (causeLines[0] ?? error.message);
   const prefix = `The ${kind ? `${kind} "${name}"` : 'request'} is invalid: `;
   return new KubectlError(causeText, { prefix, amongOthers: plainError.text });
 }

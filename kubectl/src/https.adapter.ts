@@ -101,7 +101,10 @@ function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: St
   const sendSize = () => {
     if (!tty || !(stdout instanceof WriteStream)) return;
     socket.send(
-      encodeFrame(channels.resize, Buffer.from(JSON.stringify({ Width: stdout.columns, Height: stdout.rows }))),
+      encodeFrame(
+        channels.resize,
+        Buffer.from(JSON.stringify({ Width: stdout.columns, Height: stdout.rows })),
+      ),
     );
   };
   const forwardInput = (bytes: Buffer) => {

@@ -16,7 +16,8 @@ function render(value: unknown, indent: string): string {
   const innerIndent = `${indent}  `;
   const renderBlock = (lines: readonly string[]) =>
     lines.length === 0 ? '' : `\n${lines.map((line) => `${innerIndent}${line},\n`).join('')}${indent}`;
-  if (typeof value === 'string') return value.includes('\n') ? renderMultiline(value, innerIndent) : quote(value);
+  if (typeof value === 'string')
+    return value.includes('\n') ? renderMultiline(value, innerIndent) : quote(value);
   if (Array.isArray(value)) {
     const hasScalars = value.some((item) => !isObject(item) && !Array.isArray(item));
     const items = value.map((item) => render(item, hasScalars ? innerIndent : indent));
@@ -28,7 +29,9 @@ function render(value: unknown, indent: string): string {
 }
 
 function renderKey(key: string): string {
-  return bareKeyPattern.test(key) && !reservedKeyPattern.test(key) && !looksLikeNonString(key) ? key : quote(key);
+  return bareKeyPattern.test(key) && !reservedKeyPattern.test(key) && !looksLikeNonString(key)
+    ? key
+    : quote(key);
 }
 
 function quote(text: string): string {

@@ -22,12 +22,17 @@ const serverSideManager = 'kubelab-kubectl';
 
 export function withLastApplied(object: KubeObject): KubeObject {
   const { [lastAppliedAnnotation]: _old, ...declaredAnnotations } = object.metadata.annotations ?? {};
-  const otherAnnotations = Object.fromEntries(Object.entries(declaredAnnotations).map(([key, value]) => [key, value ?? '']));
+  const otherAnnotations = Object.fromEntries(
+    Object.entries(declaredAnnotations).map(([key, value]) => [key, value ?? '']),
+  );
   const withAnnotations = (annotations: Record<string, string>) => ({
     ...object,
     metadata: { ...object.metadata, annotations },
   });
-  return withAnnotations({ ...otherAnnotations, [lastAppliedAnnotation]: `${goJson(withAnnotations(otherAnnotations))}\n` });
+  return withAnnotations({
+    ...otherAnnotations,
+    [lastAppliedAnnotation]: `${goJson(withAnnotations(otherAnnotations))}\n`,
+  });
 }
 
 /** `create` and `replace` update the annotation if the manifest has one. */
@@ -45,9 +50,15 @@ export function lastAppliedOf({ kind, object }: ObjectWithKind): JsonObject | un
   const recordedManifest = text === undefined ? undefined : parseAnnotation(text || '{}');
   const entryOf = (name: string) => managedFields.find(({ manager }) => manager === name);
   const serverSideEntry = entryOf(serverSideManager);
-  if (serverSideEntry === undefined || (entryOf(applyManager)?.time ?? '') > (serverSideEntry.time ?? '')) return recordedManifest;
-  const otherSets = managedFields.filter((other) => other !== serverSideEntry).map(({ fieldsV1 }) => fieldsV1);
-  const ownedFields = membersOf(serverSideEntry.fieldsV1).length === 0 ? {} : extractOwnedFields(object, serverSideEntry.fieldsV1, otherSets);
+  if (serverSideEntry === undefined || (entryOf(applyManager)?.time ?? '') > (serverSideEntry.time ?? ''))
+    return recordedManifest;
+  const otherSets = managedFields
+    .filter((other) => other !== serverSideEntry)
+    .map(({ fieldsV1 }) => fieldsV1);
+  const ownedFields =
+    membersOf(serverSideEntry.fieldsV1).length === 0
+      ? {}
+      : extractOwnedFields(object, serverSideEntry.fieldsV1, otherSets);
   return strategicMergePatch(kind.schema, recordedManifest ?? {}, ownedFields);
 }
 
@@ -61,7 +72,8 @@ function parseAnnotation(text: string): JsonObject {
   throw new KubectlError(`the annotation ${lastAppliedAnnotation} of the live object is not a JSON object`);
 }
 
-const membersOf = (fieldSet: unknown) => (isObject(fieldSet) ? Object.entries(fieldSet).filter(([key]) => key !== '.') : []);
+const membersOf = (fieldSet: unknown) =>
+  isObject(fieldSet) ? Object.entries(fieldSet).filter(([key]) => key !== '.') : [];
 
 /**
  * Returns the part of `value` that the managedFields set (FieldsV1) covers. The last parameter holds the
@@ -79,12 +91,17 @@ function extractOwnedFields(value: unknown, fieldSet: unknown, otherSets: readon
     );
   if (isObject(value))
     return Object.fromEntries(
-      members.map((member) => [member[0].slice(2), extractMember(getField(value, member[0].slice(2)), member)]),
+      members.map((member) => [
+        member[0].slice(2),
+        extractMember(getField(value, member[0].slice(2)), member),
+      ]),
     );
   if (!Array.isArray(value)) return value;
   return members.flatMap((member) => {
     const key = parseExact(member[0].slice(2));
-    const item: unknown = value.find((candidate) => deepEqual(candidate, isObject(key) ? { ...candidate, ...key } : key));
+    const item: unknown = value.find((candidate) =>
+      deepEqual(candidate, isObject(key) ? { ...candidate, ...key } : key),
+    );
     return item === undefined ? [] : [extractMember(item, member)];
   });
 }

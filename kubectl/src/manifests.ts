@@ -28,7 +28,10 @@ export async function forEachManifest(
   const manifests =
     kustomizeFolder === undefined
       ? []
-      : (await buildKustomization(session, kustomizeFolder)).map((object) => ({ object, file: kustomizeFolder }));
+      : (await buildKustomization(session, kustomizeFolder)).map((object) => ({
+          object,
+          file: kustomizeFolder,
+        }));
   for (const path of paths)
     for (const file of await readManifestFiles(session, path))
       manifests.push(...parseFile(file, parseManifests).map((object) => ({ object, file: file.path })));
@@ -61,7 +64,11 @@ async function readManifestFiles({ args, context }: Session, path: string): Prom
   return files;
 }
 
-async function resolveManifestKind(session: Session, { apiVersion, kind, metadata }: KubeObject, file: string) {
+async function resolveManifestKind(
+  session: Session,
+  { apiVersion, kind, metadata }: KubeObject,
+  file: string,
+) {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const matches = (candidate: KindInfo) =>
     candidate.group === group && candidate.version === version && candidate.kind === kind;

@@ -31,7 +31,8 @@ export function selectorOf({ kind, spec }: KubeObject): SelectorLike | undefined
 /** Returns the spec and the containers of a pod or of a workload's template. */
 export function podSpecOf({ kind, object }: ObjectWithKind) {
   const templatePath = ['spec', 'template', 'spec'];
-  const path = { Pod: ['spec'], CronJob: ['spec', 'jobTemplate', ...templatePath] }[kind.kind] ?? templatePath;
+  const path =
+    { Pod: ['spec'], CronJob: ['spec', 'jobTemplate', ...templatePath] }[kind.kind] ?? templatePath;
   const spec = path.reduce<unknown>((value, key) => (isObject(value) ? value[key] : undefined), object);
   if (!isObject(spec))
     throw new KubectlError(
@@ -65,7 +66,9 @@ export async function resolvePods(
     const penalties = [metadata.deletionTimestamp !== undefined, status?.phase !== 'Running', !isReady];
     return `${penalties.map(Number).join('')}${metadata.creationTimestamp}`;
   };
-  const [bestPod, ...otherPods] = items.toSorted((a, b) => Number(sortKeyOf(a) > sortKeyOf(b)) - Number(sortKeyOf(a) < sortKeyOf(b)));
+  const [bestPod, ...otherPods] = items.toSorted(
+    (a, b) => Number(sortKeyOf(a) > sortKeyOf(b)) - Number(sortKeyOf(a) < sortKeyOf(b)),
+  );
   if (bestPod === undefined) throw new KubectlError(`${reference} has no pods`);
   return [bestPod, ...otherPods];
 }
@@ -81,7 +84,8 @@ export function selectContainer(session: Session, pod: Pod): string {
   const defaultName = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];
   if (defaultName && [...containers, ...initContainers].some(({ name }) => name === defaultName))
     return defaultName;
-  if (defaultName) session.warn(`Default container name "${defaultName}" not found in pod ${pod.metadata.name}`);
+  if (defaultName)
+    session.warn(`Default container name "${defaultName}" not found in pod ${pod.metadata.name}`);
   const containerNames = [
     ...containers.map(({ name }) => name),
     ...initContainers.map(({ name }) => `${name} (init)`),

@@ -1,5 +1,5 @@
 import { goJson, goText, type KindInfo, type KubeObject } from '@kubelab/api';
-import { columns, type Terminal, renderLine } from '@kubelab/terminal';
+import { columns, renderLine, type Terminal } from '@kubelab/terminal';
 import type { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError, RefusedError } from './contract.js';
 import { compileGoTemplate } from './go-template/render.js';
@@ -34,7 +34,8 @@ export function createTableFormatter(args: Arguments): (titles: string[], rows: 
   return (titles, rows) => {
     const outputRows = widestCells.length > 0 || args.isEnabled('no-headers') ? rows : [titles, ...rows];
     // kubectl's columns have room for at least three characters.
-    for (const row of outputRows) widestCells = row.map((cell, index) => cell.padEnd(widestCells[index]?.length ?? 3));
+    for (const row of outputRows)
+      widestCells = row.map((cell, index) => cell.padEnd(widestCells[index]?.length ?? 3));
     return columns([widestCells, ...outputRows]).slice(1);
   };
 }
@@ -87,7 +88,8 @@ export function createObjectPrinter(
     case 'json':
       return (value) => terminal.print(jsonOutput(filterManagedFields(value)));
     case 'yaml':
-      return (value) => terminal.print(`${printedCount++ > 0 ? '---\n' : ''}${yamlOutput(filterManagedFields(value))}`);
+      return (value) =>
+        terminal.print(`${printedCount++ > 0 ? '---\n' : ''}${yamlOutput(filterManagedFields(value))}`);
     case 'kyaml':
       return (value) => terminal.print(kyamlOutput(filterManagedFields(value)));
     case 'name':

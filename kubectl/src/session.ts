@@ -109,7 +109,11 @@ export class Session {
     const dryRun = this.dryRun === 'none' ? undefined : 'All';
     const printedWarnings = new Set<string>();
     const request = async (apiRequest: ApiRequest) => {
-      const query = { ...apiRequest.query, dryRun, fieldManager: apiRequest.query?.fieldManager ?? fieldManager };
+      const query = {
+        ...apiRequest.query,
+        dryRun,
+        fieldManager: apiRequest.query?.fieldManager ?? fieldManager,
+      };
       const response = await this.link.transport.request(
         apiRequest.method === 'GET' ? apiRequest : { ...apiRequest, query },
       );
@@ -226,7 +230,12 @@ export class Session {
     const body = encoder.encode(goJson(method === 'PUT' ? object : { ...object, metadata }));
     return {
       kind,
-      object: await this.requestObject({ method, path, query: { fieldValidation: this.fieldValidation }, body }),
+      object: await this.requestObject({
+        method,
+        path,
+        query: { fieldValidation: this.fieldValidation },
+        body,
+      }),
     };
   }
 

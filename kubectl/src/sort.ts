@@ -16,7 +16,9 @@ export function sortedBy<T extends { readonly object: KubeObject }>(
       `couldn't find any field with path ${JSON.stringify(normalizeJsonPath(path))} in the list of objects`,
     );
   const itemsWithoutField = keyedItems.filter(({ key }) => key === undefined).reverse();
-  return [...itemsWithoutField, ...itemsWithField.sort((a, b) => compareKeys(a.key, b.key, path))].map(({ item }) => item);
+  return [...itemsWithoutField, ...itemsWithField.sort((a, b) => compareKeys(a.key, b.key, path))].map(
+    ({ item }) => item,
+  );
 }
 
 function compareKeys(a: unknown, b: unknown, path: string): number {

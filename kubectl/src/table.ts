@@ -15,7 +15,8 @@ export interface Table {
 export const tableAcceptHeader = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
 export function asTable(value: unknown): Table {
-  const isTable = (candidate: unknown): candidate is Table => isObject(candidate) && Array.isArray(candidate.rows);
+  const isTable = (candidate: unknown): candidate is Table =>
+    isObject(candidate) && Array.isArray(candidate.rows);
   if (isTable(value)) return value;
   throw new KubectlError('the server responded with something other than a table');
 }
@@ -24,7 +25,11 @@ export function asTable(value: unknown): Table {
  * Returns a function that formats tables of one kind. Later calls append rows without repeating the header,
  * as a watch needs.
  */
-export function createKindFormatter(kind: KindInfo, args: Arguments, showsKind: boolean): (table: Table) => string[] {
+export function createKindFormatter(
+  kind: KindInfo,
+  args: Arguments,
+  showsKind: boolean,
+): (table: Table) => string[] {
   const showsNamespace = kind.namespaced && args.isEnabled('all-namespaces');
   const labelKeys = args.list('label-columns');
   const buildRow = (namespace: string, cells: string[], labels: string) => [
@@ -37,7 +42,8 @@ export function createKindFormatter(kind: KindInfo, args: Arguments, showsKind: 
   return (table) => {
     if (table.columnDefinitions?.length) definitions = table.columnDefinitions;
     if (table.rows.length === 0) return [];
-    const isShown = (_: unknown, index: number) => args.text('output') === 'wide' || !definitions[index]?.priority;
+    const isShown = (_: unknown, index: number) =>
+      args.text('output') === 'wide' || !definitions[index]?.priority;
     const rows = table.rows.map(({ cells, object: { metadata } }) => {
       const { namespace = '', labels = {} } = metadata;
       const cellTexts = cells.map(

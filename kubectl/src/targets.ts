@@ -101,7 +101,8 @@ export function requireName(name: string | undefined): void {
 /** Rejects `--all` combined with a selector, as kubectl does for some verbs. */
 export function refuseAllWithSelector({ args }: Session): void {
   const flag = ['selector', 'field-selector'].find((name) => args.text(name) !== undefined);
-  if (flag && args.isEnabled('all')) throw new KubectlError(`cannot set --all and --${flag} at the same time`);
+  if (flag && args.isEnabled('all'))
+    throw new KubectlError(`cannot set --all and --${flag} at the same time`);
 }
 
 async function readFileTargets(
@@ -170,7 +171,12 @@ export function readTarget(
   const path = session.pathOf(kind, namespace, name);
   const query = { labelSelector, fieldSelector, includeObject: tableOptions?.includeObject };
   return session
-    .requestObject({ method: 'GET', path, query, headers: tableOptions ? { accept: tableOptions.accept } : {} })
+    .requestObject({
+      method: 'GET',
+      path,
+      query,
+      headers: tableOptions ? { accept: tableOptions.accept } : {},
+    })
     .catch(async (error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
       // If the namespace does not exist either, report that error instead.

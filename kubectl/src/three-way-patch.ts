@@ -50,7 +50,8 @@ function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
     if (isObject(desired) && (isObject(live) || !isEmpty(desired))) {
       const nestedPatch = jsonMergePatch({ original: asMap(original), desired, live: asMap(live) });
       if (!isEmpty(nestedPatch)) setField(patch, key, nestedPatch);
-    } else if (desired === null ? original !== null : !deepEqual(desired, live)) setField(patch, key, desired);
+    } else if (desired === null ? original !== null : !deepEqual(desired, live))
+      setField(patch, key, desired);
   }
   return patch;
 }
@@ -99,7 +100,8 @@ function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
     indexByMergeKey(field, versions.desired),
     indexByMergeKey(field, versions.live),
   ];
-  const pickMergeKey = (item: unknown) => (mergeKey === undefined ? {} : { [mergeKey]: asMap(item)[mergeKey] });
+  const pickMergeKey = (item: unknown) =>
+    mergeKey === undefined ? {} : { [mergeKey]: asMap(item)[mergeKey] };
   const changedItems = [...wanted].flatMap(([key, item]) => {
     if (!live.has(key)) return [item];
     const patch = diffNestedMap(field, {
@@ -113,7 +115,8 @@ function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
     .filter((key) => !wanted.has(key))
     .sort()
     .map((key) => earlier.get(key));
-  if (changedItems.length + removedItems.length === 0 && deepEqual([...wanted.keys()], [...live.keys()])) return {};
+  if (changedItems.length + removedItems.length === 0 && deepEqual([...wanted.keys()], [...live.keys()]))
+    return {};
   const entries =
     mergeKey === undefined
       ? {
@@ -122,7 +125,10 @@ function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
           [`$setElementOrder/${name}`]: versions.desired,
         }
       : {
-          [name]: [...changedItems, ...removedItems.map((item) => ({ ...pickMergeKey(item), $patch: 'delete' }))],
+          [name]: [
+            ...changedItems,
+            ...removedItems.map((item) => ({ ...pickMergeKey(item), $patch: 'delete' })),
+          ],
           [`$setElementOrder/${name}`]: versions.desired.map(pickMergeKey),
         };
   return Object.fromEntries(Object.entries(entries).filter(([, list]) => list.length > 0));

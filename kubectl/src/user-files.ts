@@ -14,12 +14,19 @@ export function createFileReader(disk: Disk, resolve: (path: string) => string):
     throw error;
   };
   const listNames = (path: string) => disk.list(resolve(path)).catch(ignoreCode('notDirectory'));
-  const collectPaths = async (folder: string, names: readonly string[], remainingDepth: number): Promise<string[]> => {
+  const collectPaths = async (
+    folder: string,
+    names: readonly string[],
+    remainingDepth: number,
+  ): Promise<string[]> => {
     const paths: string[] = [];
     for (const path of names.map((name) => `${folder.replace(/\/$/, '')}/${name}`)) {
       const childNames = remainingDepth > 0 ? await listNames(path).catch(ignoreCode('notFound')) : undefined;
-      if (childNames !== undefined && remainingDepth === 1) throw new KubectlError(`${path} is nested too deeply`);
-      paths.push(...(childNames === undefined ? [path] : await collectPaths(path, childNames, remainingDepth - 1)));
+      if (childNames !== undefined && remainingDepth === 1)
+        throw new KubectlError(`${path} is nested too deeply`);
+      paths.push(
+        ...(childNames === undefined ? [path] : await collectPaths(path, childNames, remainingDepth - 1)),
+      );
     }
     return paths;
   };

@@ -14,7 +14,10 @@ const nonStringPatterns = [
 const looksLikeSyntax = /^(---|\.\.\.|[ #,[\]{}&*!|>'"%@`]|[?-]( |$))|:( |$)| #| $/;
 const needsEscape = new RegExp(`${unprintable.source}|[\\n"\\\\]`, 'gu');
 const escapes = new Map(
-  [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\xa0\u2028\u2029'].map((from, index) => [from, '0abtnvfre"\\N_LP'[index]]),
+  [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\xa0\u2028\u2029'].map((from, index) => [
+    from,
+    '0abtnvfre"\\N_LP'[index],
+  ]),
 );
 
 /** Formats a value as YAML, without a trailing line break. */
@@ -30,7 +33,10 @@ function renderValue(value: unknown, indent: string, column: number): string {
   const innerIndent = `${indent}  `;
   if (typeof value === 'string') return renderString(value, indent, column);
   if (Array.isArray(value))
-    return value.map((item) => `- ${renderValue(item, innerIndent, innerIndent.length)}`).join(`\n${indent}`) || '[]';
+    return (
+      value.map((item) => `- ${renderValue(item, innerIndent, innerIndent.length)}`).join(`\n${indent}`) ||
+      '[]'
+    );
   if (!isObject(value)) return jsonPathText(value);
   const renderEntry = (key: string) => {
     const keyText = `${key.includes('\n') ? doubleQuoted(key) : renderString(key, '', Number.NEGATIVE_INFINITY)}:`;
@@ -87,7 +93,11 @@ export function doubleQuoted(text: string, escapePattern: RegExp = needsEscape):
   return `"${text.replace(escapePattern, (character) => `\\${escapes.get(character) ?? hexEscape(character)}`)}"`;
 }
 
-function foldLines([firstWord = '', ...words]: readonly string[], indent: string, startColumn: number): string {
+function foldLines(
+  [firstWord = '', ...words]: readonly string[],
+  indent: string,
+  startColumn: number,
+): string {
   let [text, column] = [firstWord, startColumn + firstWord.length];
   for (const word of words) {
     const startsNewLine = column > columnMax;

@@ -46,7 +46,9 @@ async function applyObject(tools: ApplyTools, object: KubeObject): Promise<void>
   await applyManifest(client.for(kind), objectKey, object, { fieldManager });
   if (isCrd(object)) await until(`the definition ${name} is served`, () => isCrdEstablished(client, name));
   if (kind.kind === 'Namespace' && createsServiceAccounts)
-    await until(`the namespace ${name} has its service account`, () => hasDefaultServiceAccount(client, name));
+    await until(`the namespace ${name} has its service account`, () =>
+      hasDefaultServiceAccount(client, name),
+    );
 }
 
 /**

@@ -32,9 +32,11 @@ export function createClusterTimers(realTimers: Timers): ClusterTimers {
       callback();
     };
   const timers: Timers = {
-    setTimeout: (callback, delayMs) => startTimer((untrack) => realTimers.setTimeout(untrackThenCall(callback, untrack), delayMs)),
+    setTimeout: (callback, delayMs) =>
+      startTimer((untrack) => realTimers.setTimeout(untrackThenCall(callback, untrack), delayMs)),
     setInterval: (callback, periodMs) => startTimer(() => realTimers.setInterval(callback, periodMs)),
-    setImmediate: (callback) => startTimer((untrack) => realTimers.setImmediate(untrackThenCall(callback, untrack))),
+    setImmediate: (callback) =>
+      startTimer((untrack) => realTimers.setImmediate(untrackThenCall(callback, untrack))),
     sleep: (delayMs, signal) =>
       new Promise((resolve, reject) => {
         if (signal?.aborted === true) {

@@ -12,7 +12,7 @@ import { controllers, nodeMonitorGraceMsDefault, startControllerManager } from '
 import { openSoloStore } from '@kubelab/etcd-raft/solo';
 import type { RunningHollowKubelet } from '@kubelab/kubelet/hollow';
 import { groups } from '@kubelab/pki';
-import { generateSigningKeyPem, type ServiceAccountKeys, parseServiceAccountKeys } from '@kubelab/pki/tokens';
+import { generateSigningKeyPem, parseServiceAccountKeys, type ServiceAccountKeys } from '@kubelab/pki/tokens';
 import { startScheduler } from '@kubelab/scheduler';
 import type { Store } from '@kubelab/store';
 import { createTelemetry } from '@kubelab/telemetry';
@@ -20,15 +20,15 @@ import { createLinks } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { type ApplyTools, applyAll, hasDefaultServiceAccount } from './apply.js';
 import type { Cluster } from './contract.js';
+import { adminUser, Credentials } from './credentials.js';
 import { ClusterOptionError, ClusterTimeoutError } from './errors.js';
 import type { FaultObjects } from './fault-objects.js';
 import { FaultInjector, type FaultTargets } from './faults.js';
 import { type Internals, registerInternals } from './internals.js';
-import { adminUser, Credentials } from './credentials.js';
 import { readCrds, readManifests, type SourcedObject } from './manifest-files.js';
 import type { ComponentConfigFactory } from './nodes.js';
 import { type CheckedOptions, checkOptions, checkUser, type StartOptions } from './options.js';
-import { type ClaimSubnet, type Subnet, reserveSubnet } from './subnets.js';
+import { type ClaimSubnet, reserveSubnet, type Subnet } from './subnets.js';
 
 const host = '127.0.0.1';
 const readyPollMs = 2;
@@ -104,7 +104,8 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
       ...(await readManifests(world.disk, options.manifests, warn)),
     ];
     const credentials = await Credentials.create(world);
-    const tokenKeys = environment.apiserverOverrides?.tokenKeys ?? parseServiceAccountKeys(generateSigningKeyPem(), '');
+    const tokenKeys =
+      environment.apiserverOverrides?.tokenKeys ?? parseServiceAccountKeys(generateSigningKeyPem(), '');
     const startup: StartupState = {
       ...environment,
       options,
@@ -221,7 +222,8 @@ async function startApi(
     tokens: defaultTokenConfig(startup.tokenKeys),
   };
   const config = apiserverOverrides?.configure(defaults) ?? defaults;
-  const store = (await apiserverOverrides?.openStore?.(world, config)) ?? openSoloStore(world, config.telemetry);
+  const store =
+    (await apiserverOverrides?.openStore?.(world, config)) ?? openSoloStore(world, config.telemetry);
   const apiserver = await serveApiserver(world, config, store).catch(async (error: unknown) => {
     await store.close();
     throw error;
@@ -251,7 +253,9 @@ async function prepareCluster(
     await startup.faultObjects.untilHandled();
   }
   if (tools.createsServiceAccounts)
-    await tools.until('the first service account exists', () => hasDefaultServiceAccount(tools.client, 'default'));
+    await tools.until('the first service account exists', () =>
+      hasDefaultServiceAccount(tools.client, 'default'),
+    );
   await applyAll(tools, objects);
   await startup.faultObjects?.untilHandled();
 }
@@ -365,7 +369,10 @@ function componentConfigFactory(startup: StartupState): ComponentConfigFactory {
   };
 }
 
-function findComponent({ runningComponents, hostByComponent }: StartupState, name: string): RunningComponent | undefined {
+function findComponent(
+  { runningComponents, hostByComponent }: StartupState,
+  name: string,
+): RunningComponent | undefined {
   return runningComponents.find(({ address }) => address.host === hostByComponent.get(name));
 }
 

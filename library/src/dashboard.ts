@@ -7,7 +7,8 @@ import type { NodeOptions } from './nodes.js';
 const componentName = 'dashboard-0';
 const host = '127.0.0.1';
 
-export interface EmbeddedDashboardOptions extends Pick<NodeOptions, 'world' | 'credentials' | 'componentConfig'> {
+export interface EmbeddedDashboardOptions
+  extends Pick<NodeOptions, 'world' | 'credentials' | 'componentConfig'> {
   readonly siteDirectory: string;
   /** The apiserver's URL. */
   readonly server: string;
@@ -18,9 +19,10 @@ export interface EmbeddedDashboardOptions extends Pick<NodeOptions, 'world' | 'c
 export async function startEmbeddedDashboard(
   options: EmbeddedDashboardOptions,
 ): Promise<RunningDashboard & { link(): string }> {
-  const tls = await options.credentials.issue({ commonName: componentName, organizations: [groups.operators] }, [
-    host,
-  ]);
+  const tls = await options.credentials.issue(
+    { commonName: componentName, organizations: [groups.operators] },
+    [host],
+  );
   const dashboard = await startDashboard(options.world, {
     ...options.componentConfig('dashboard', componentName, tls),
     site: options.siteDirectory,

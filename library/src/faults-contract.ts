@@ -102,7 +102,8 @@ export interface ClusterFaults {
    *  @example The operator's second update of a status gets a conflict
    *  ```ts
    *  const fault = await cluster.inject({
-   *    kind: 'api', effect: 'fail', code: 409, user: 'operator', resource: 'widgets/status', skip: 1, count: 1,
+   *    kind: 'api', effect: 'fail', code: 409, user: 'operator', resource: 'widgets/status', skip: 1, count:
+   *    1,
    *  });
    *  ```
    *

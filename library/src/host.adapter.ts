@@ -32,10 +32,12 @@ export async function startClusterWithOverrides(
     );
   const realWorld = createRealWorld({ host: checkedOptions.name });
   const parentDirectory = resolve(checkedOptions.directory ?? tmpdir());
-  const directory = await mkdtemp(join(parentDirectory, `${checkedOptions.name}-`)).catch((error: unknown) => {
-    const reason = messageOf(error);
-    throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${reason}`);
-  });
+  const directory = await mkdtemp(join(parentDirectory, `${checkedOptions.name}-`)).catch(
+    (error: unknown) => {
+      const reason = messageOf(error);
+      throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${reason}`);
+    },
+  );
   const { timers, cancelAll } = createClusterTimers(realWorld.timers);
   const pendingCluster = runCluster(
     {

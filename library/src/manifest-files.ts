@@ -59,7 +59,10 @@ async function readSources(
 async function readPath(disk: Disk, optionName: string, path: string, warn: Warn): Promise<SourcedObject[]> {
   const readSource = async (source: string) => {
     const files = await listManifestFiles(disk, source);
-    return { files, objects: (await Promise.all(files.map((file) => readFile(disk, optionName, file)))).flat() };
+    return {
+      files,
+      objects: (await Promise.all(files.map((file) => readFile(disk, optionName, file)))).flat(),
+    };
   };
   try {
     const topLevelResult = await readSource(path);

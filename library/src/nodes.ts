@@ -65,7 +65,12 @@ export async function startNode(
   const dataDirectory = `${options.directory}/${nodeName}`;
   const sharedConfig = { apiservers: [options.apiserver], nodeName, nodeIp, network: 'loopback' as const };
   const kubelet = await startKubelet(world, {
-    ...componentConfig('kubelet', nodeName, credentials.inProcessIdentity(`system:node:${nodeName}`, [groups.nodes]), nodeIp),
+    ...componentConfig(
+      'kubelet',
+      nodeName,
+      credentials.inProcessIdentity(`system:node:${nodeName}`, [groups.nodes]),
+      nodeIp,
+    ),
     ...sharedConfig,
     podCidr: subnet.podCidr(index),
     dataDirectory,
@@ -105,7 +110,11 @@ export function startCloudControllers(options: NodeOptions): Promise<RunningComp
   const { world, credentials, componentConfig, subnet, apiserver } = options;
   const name = 'cloud-controller-manager-0';
   return startCloudControllerManager(world, {
-    ...componentConfig('cloud-controller-manager', name, credentials.inProcessIdentity('system:cloud-controller-manager')),
+    ...componentConfig(
+      'cloud-controller-manager',
+      name,
+      credentials.inProcessIdentity('system:cloud-controller-manager'),
+    ),
     apiservers: [apiserver],
     loadBalancers: { range: subnet.loadBalancerCidr, tryPort },
     disks: { world, directory: `${options.directory}/volumes/disks`, instance: name },

@@ -161,7 +161,8 @@ export function checkUser(identity: Parameters<Cluster['kubeconfigFor']>[0]): {
   readonly user: string;
   readonly groups: readonly string[];
 } {
-  if (typeof identity !== 'object' || identity === null) throw invalidOption('who', '{ user, groups }', identity);
+  if (typeof identity !== 'object' || identity === null)
+    throw invalidOption('who', '{ user, groups }', identity);
   const { user, groups = [] } = identity;
   const isName = (text: unknown) => typeof text === 'string' && /^\P{Cc}{1,253}$/u.test(text);
   if (!isName(user)) throw invalidOption('user', 'a string of 1 to 253 characters', user);
@@ -170,7 +171,10 @@ export function checkUser(identity: Parameters<Cluster['kubeconfigFor']>[0]): {
   return { user, groups };
 }
 
-function checkControllers(value: boolean | readonly string[], validNames: readonly string[]): readonly string[] {
+function checkControllers(
+  value: boolean | readonly string[],
+  validNames: readonly string[],
+): readonly string[] {
   if (value === true) return ['*'];
   if (value === false) return [];
   const expected = `names from ${validNames.join(', ')}`;

@@ -20,7 +20,13 @@ const rulesBytesMax = 512 * 1024;
 
 /** Starts the hollow kubelet, which simulates all nodes. It uses no socket, process or file. */
 export function startSimulatedNodes(
-  { world, credentials, componentConfig, apiserver, writeLog }: NodeOptions & { writeLog(line: string): void },
+  {
+    world,
+    credentials,
+    componentConfig,
+    apiserver,
+    writeLog,
+  }: NodeOptions & { writeLog(line: string): void },
   options: CheckedOptions,
 ): Promise<RunningHollowKubelet> {
   return startHollowKubelet(world, {

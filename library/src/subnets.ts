@@ -15,7 +15,10 @@ export type ClaimSubnet = (address: Address) => Promise<(() => void) | undefined
  * Reserves a subnet for a cluster, so that its pod IPs do not collide with those of other clusters on this
  * machine. When all subnets are taken, clusters share them.
  */
-export async function reserveSubnet({ random }: Pick<World, 'random'>, claimSubnet: ClaimSubnet): Promise<Subnet> {
+export async function reserveSubnet(
+  { random }: Pick<World, 'random'>,
+  claimSubnet: ClaimSubnet,
+): Promise<Subnet> {
   const firstSubnet = random.int(subnetCount);
   for (let offset = 0; offset < subnetCount; offset += 1) {
     const subnet = (firstSubnet + offset) % subnetCount;

@@ -47,7 +47,11 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
   await cluster.heal();
   await eventually(async () => (await statusOf('api-conflicts')).phase === 'Healed');
 
-  t.match(await createFault('all', failAllRequests, 'Injected'), { target: 'all clients', hits: 0, conditions });
+  t.match(await createFault('all', failAllRequests, 'Injected'), {
+    target: 'all clients',
+    hits: 0,
+    conditions,
+  });
   await t.rejects(listConfigMaps(), { code: 500 });
   await eventually(async () => (await statusOf('all')).hits === 1);
   await faults.delete({ name: 'all' });
@@ -57,7 +61,8 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
   t.match(await createFault('short', { ...failAllRequests, duration: '1ms' }, 'Healed'), { conditions });
   await t.resolves(listConfigMaps());
 
-  const getFailureMessage = async (name: string, spec: object) => (await createFault(name, spec, 'Failed')).message;
+  const getFailureMessage = async (name: string, spec: object) =>
+    (await createFault(name, spec, 'Failed')).message;
   t.match(
     await getFailureMessage('kill', { kind: 'kill', target: 'leader' }),
     "kill needs a cluster started with 'kubelab up'",

@@ -20,7 +20,8 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   const config = new KubeConfig();
   config.loadFromString(cluster.kubeconfig.text);
   const coreApi = config.makeApiClient(CoreV1Api);
-  const createSecret = (name: string) => coreApi.createNamespacedSecret({ namespace, body: { metadata: { name } } });
+  const createSecret = (name: string) =>
+    coreApi.createNamespacedSecret({ namespace, body: { metadata: { name } } });
   const secretRequests = { kind: 'api', user: 'kubernetes-admin', resource: 'secrets' } as const;
 
   await t.test('the retry of a write whose response was lost finds the object', async (t) => {
@@ -61,7 +62,11 @@ t.test('faults in a cluster of startCluster()', async (t) => {
     ];
     for (const [fault, message] of invalidFaults)
       await t.rejects(cluster.inject(fault), { name: 'ClusterOptionError', message });
-    const misspelledFault = await cluster.inject({ ...secretRequests, effect: 'loseAnswer', resource: 'secret' });
+    const misspelledFault = await cluster.inject({
+      ...secretRequests,
+      effect: 'loseAnswer',
+      resource: 'secret',
+    });
     t.match(misspelledFault.warnings, [/^secret is no built-in or custom resource/]);
   });
 
@@ -85,7 +90,10 @@ async function testPodNetworkFaults(t: Test, cluster: Cluster, coreApi: CoreV1Ap
   const commandByPod = { client: ['sleep', '600'], server: [process.execPath, '-e', echoServerScript] };
   for (const [name, command] of Object.entries(commandByPod)) {
     const spec = { containers: [{ name, image: 'kubelab/node', command }] };
-    await coreApi.createNamespacedPod({ namespace, body: { metadata: { name, labels: { app: name } }, spec } });
+    await coreApi.createNamespacedPod({
+      namespace,
+      body: { metadata: { name, labels: { app: name } }, spec },
+    });
   }
   const localAddress = await eventually(
     async () => (await coreApi.readNamespacedPod({ namespace, name: 'client' })).status?.podIP,

@@ -105,7 +105,7 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
   await cluster.stop();
   t.type(await watch, SyntaxError, 'the response is complete');
   t.strictSame(readdirSync(parentDirectory), [], 'no file is left');
-  await eventually("all handles are closed", async () =>
+  await eventually('all handles are closed', async () =>
     openHandles().join() === handlesBefore.join() ? true : undefined,
   ).catch(() => {});
   t.strictSame(openHandles(), handlesBefore, 'no handle is left');
@@ -128,14 +128,18 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
   for (let index = 0; index < 12; index += 1) {
     const metadata = { name: `large-${index}` };
     const data = { text: `${index}`.repeat(500_000).slice(0, 900_000) };
-    const { code } = await callApi(cluster, 'POST', '/api/v1/namespaces/default/configmaps', { metadata, data });
+    const { code } = await callApi(cluster, 'POST', '/api/v1/namespaces/default/configmaps', {
+      metadata,
+      data,
+    });
     t.equal(code, 201);
   }
   const bytesWhileRunning = (await measureUsedBytes()) - baselineBytes;
   await cluster.stop();
   t.ok(bytesWhileRunning > 20_000_000, `${bytesWhileRunning} bytes while it ran`);
   // Sockets release their last buffers a few event loop iterations later.
-  const isMemoryFreed = async () => ((await measureUsedBytes()) - baselineBytes < bytesWhileRunning / 4 ? true : undefined);
+  const isMemoryFreed = async () =>
+    (await measureUsedBytes()) - baselineBytes < bytesWhileRunning / 4 ? true : undefined;
   t.ok(await eventually('the memory of the cluster is freed', isMemoryFreed));
   t.match(cluster.url, /^https:/);
 });
@@ -145,7 +149,9 @@ t.test('many embedded clusters are independent', async (t) => {
   t.teardown(() => Promise.all(clusters.map((cluster) => cluster.stop())));
   t.equal(new Set(clusters.map(({ url }) => url)).size, 4);
   for (const [index, cluster] of clusters.entries()) {
-    const createResult = await callApi(cluster, 'POST', '/api/v1/namespaces', { metadata: { name: `of-${index}` } });
+    const createResult = await callApi(cluster, 'POST', '/api/v1/namespaces', {
+      metadata: { name: `of-${index}` },
+    });
     t.equal(createResult.code, 201);
   }
   for (const cluster of clusters)
@@ -219,7 +225,9 @@ t.test('a node runs pods; stop() kills their processes', async (t) => {
   t.notOk(pids.some(isAlive), 'no process is left');
   t.notOk(existsSync(folder), 'no file is left');
   // Node.js releases a child process once the system reports its exit, which can be a moment later.
-  await eventually('no handle', async () => (openHandles().join() === handlesBefore.join() ? true : undefined));
+  await eventually('no handle', async () =>
+    openHandles().join() === handlesBefore.join() ? true : undefined,
+  );
 });
 
 /** Invalid options and the expected error messages. */

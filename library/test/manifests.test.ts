@@ -71,7 +71,11 @@ function readObject(cluster: Cluster, object: { apiVersion: string; kind: string
 
 t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
   const pathOf = createProject(t);
-  const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'shop' } };
+  const configMap = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'settings', namespace: 'shop' },
+  };
   // Move the CRD into a bases/ subfolder, as in kubebuilder's config/crd layout.
   mkdirSync(pathOf('config'));
   renameSync(pathOf('crd'), pathOf('config/bases'));
@@ -96,7 +100,11 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
     { apiVersion: 'v1', kind: 'Pod', name: 'web' },
     { apiVersion: 'v1', kind: 'ConfigMap', name: 'settings' },
   ])
-    t.match(await readObject(cluster, expectedObject), { metadata: { name: expectedObject.name, namespace: 'shop' } }, expectedObject.kind);
+    t.match(
+      await readObject(cluster, expectedObject),
+      { metadata: { name: expectedObject.name, namespace: 'shop' } },
+      expectedObject.kind,
+    );
   t.notMatch(JSON.stringify(await readObject(cluster, { ...configMap, name: 'settings' })), 'dropped');
   t.has(
     await readObject(cluster, { apiVersion: 'v1', kind: 'PodTemplate', name: 'settings' }),
@@ -114,7 +122,9 @@ t.test('a path without CRDs causes a warning, and the cluster starts', async (t)
 
 t.test('if the API refuses an object, the error names it and its file, and the cluster stops', async (t) => {
   const pathOf = createProject(t);
-  const serverCountBefore = process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length;
+  const serverCountBefore = process
+    .getActiveResourcesInfo()
+    .filter((kind) => kind === 'TCPServerWrap').length;
   const pendingCluster = startCluster({ ...withoutScheduler, manifests: [pathOf('manifests')] });
   await t.rejects(pendingCluster, {
     name: 'ManifestError',
@@ -123,7 +133,10 @@ t.test('if the API refuses an object, the error names it and its file, and the c
     file: pathOf('manifests/2-site.yml'),
   });
   t.ok(await pendingCluster.catch((error: unknown) => error instanceof ManifestError));
-  t.equal(process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length, serverCountBefore);
+  t.equal(
+    process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length,
+    serverCountBefore,
+  );
 });
 
 t.test('an invalid path or object is rejected with an error that names it', async (t) => {
@@ -181,7 +194,12 @@ t.test('keys without a value and wrong types are handled as in `kubectl apply`',
   const storedSite = await KubernetesObjectApi.makeApiClient(config).read(object);
   t.strictSame(propertiesOf(storedSite).spec, { owner: null, labels: { d: 'e' }, ports: [{}] });
 
-  const mistypedConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { port: 80 } };
+  const mistypedConfigMap = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'a' },
+    data: { port: 80 },
+  };
   await t.rejects(startCluster({ ...withoutScheduler, manifests: [mistypedConfigMap] }), {
     code: 400,
     reason: 'BadRequest',

@@ -14,7 +14,9 @@ if (outputFolder === undefined) {
 }
 
 const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-/** Files that package.json's `files` does not name: those that npm always adds, and the scripts of containers. */
+/**
+ * Files that package.json's `files` does not name: those that npm always adds, and the scripts of containers.
+ */
 const extraFiles = [
   'LICENSE',
   'package.json',
@@ -35,7 +37,10 @@ await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
 const cacheFiles = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
 for (const path of [...matchFiles(files), ...extraFiles, ...cacheFiles]) copyToOutput(path);
 for (const path of findPackageFolders(nativePackage))
-  cpSync(join(root, path), join(outputFolder, path), { recursive: true, filter: (source) => !buildOnlyPattern.test(source) });
+  cpSync(join(root, path), join(outputFolder, path), {
+    recursive: true,
+    filter: (source) => !buildOnlyPattern.test(source),
+  });
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
 writeFileSync(join(outputFolder, 'start'), containerStart(), { mode: 0o755 });
 
@@ -67,7 +72,9 @@ function copyToOutput(path) {
 function matchFiles(patterns) {
   const matches = (path, pattern) => new RegExp(`^${globToRegExpSource(pattern)}(/|$)`).test(path);
   const includePatterns = patterns.filter((pattern) => !pattern.startsWith('!'));
-  const excludePatterns = patterns.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1));
+  const excludePatterns = patterns
+    .filter((pattern) => pattern.startsWith('!'))
+    .map((pattern) => pattern.slice(1));
   const folders = new Set(includePatterns.map((pattern) => pattern.replace(/\/[^/]*\*.*/, '')));
   return [...folders]
     .flatMap((folder) =>

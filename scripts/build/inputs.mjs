@@ -6,7 +6,11 @@ import { root } from '../prepare.mjs';
 import { manifests } from './sources.mjs';
 
 const buildScripts = readdirSync(join(root, 'scripts/build')).filter((name) => name.endsWith('js'));
-const commonInputs = ['package-lock.json', ...manifests, ...buildScripts.map((name) => `scripts/build/${name}`)];
+const commonInputs = [
+  'package-lock.json',
+  ...manifests,
+  ...buildScripts.map((name) => `scripts/build/${name}`),
+];
 const digests = new Map();
 
 function hashFile(path) {

@@ -38,7 +38,8 @@ export function lazyParts(paths) {
     },
     buildEnd(error) {
       const unimportedPath = paths.find((path) => this.getModuleInfo(path) === null);
-      if (!error && unimportedPath !== undefined) throw new Error(`the worker does not import ${unimportedPath}`);
+      if (!error && unimportedPath !== undefined)
+        throw new Error(`the worker does not import ${unimportedPath}`);
     },
     renderChunk(code, { fileName, isEntry }) {
       // The bundler turns import() into a chain of then(), which atOnce() runs without waiting.

@@ -13,7 +13,9 @@ const licenseFilePattern = /^(licen[cs]e|copying|notice|copyright)/i;
  */
 export function collectLicenses(modules) {
   const packages = [...new Set(modules.flatMap(packageFolderOf))].map(readPackageLicense);
-  const packagesById = new Map(packages.map((packageInfo) => [`${packageInfo.name} ${packageInfo.version}`, packageInfo]));
+  const packagesById = new Map(
+    packages.map((packageInfo) => [`${packageInfo.name} ${packageInfo.version}`, packageInfo]),
+  );
   const sections = [...packagesById]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([id, packageInfo]) => formatSection(id, packageInfo));
@@ -30,7 +32,8 @@ function packageFolderOf(module) {
 function readPackageLicense(folder) {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const licenseFiles = readdirSync(folder).filter((file) => licenseFilePattern.test(file));
-  if (licenseFiles.length === 0) throw new Error(`${name} ${version} has no licence text and cannot be bundled`);
+  if (licenseFiles.length === 0)
+    throw new Error(`${name} ${version} has no licence text and cannot be bundled`);
   // Vite's text includes licences of packages that are only in Vite itself, not in the dashboard.
   const text = licenseFiles.map(
     (file) => readFileSync(join(folder, file), 'utf8').split('\n# Licenses of bundled')[0],

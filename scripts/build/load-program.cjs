@@ -86,7 +86,9 @@ function readCodeCache(path) {
     const contents = readFileSync(path);
     const codeEnd = contents.length - trailerBytes;
     const code = contents.subarray(0, codeEnd);
-    return contents.readUInt32LE(codeEnd) === checksumOf(code) ? { code, provisional: contents.at(-1) === 1 } : undefined;
+    return contents.readUInt32LE(codeEnd) === checksumOf(code)
+      ? { code, provisional: contents.at(-1) === 1 }
+      : undefined;
   } catch {
     return undefined; // The cache file is missing, empty, or owned by another user.
   }
@@ -137,8 +139,8 @@ function compileWithCache(path, text) {
 }
 
 /**
- * The files of this program, by path: a `module` once it is loaded, and until then a `descriptor`. A new build
- * deletes the files of a program that still runs, so all are opened at its start.
+ * The files of this program, by path: a `module` once it is loaded, and until then a `descriptor`. A new
+ * build deletes the files of a program that still runs, so all are opened at its start.
  */
 const programParts = new Map();
 
@@ -172,6 +174,7 @@ require.extensions['.cjs'] = (module, path) => {
   // written into their folders.
   if (!path.startsWith(__dirname + sep)) return defaultLoader(module, path);
   for (const siblingPath of readdirSync(dirname(path)).map((name) => join(dirname(path), name)))
-    if (siblingPath.endsWith('.cjs') && siblingPath !== path) programParts.set(siblingPath, { descriptor: openSync(siblingPath, 'r') });
+    if (siblingPath.endsWith('.cjs') && siblingPath !== path)
+      programParts.set(siblingPath, { descriptor: openSync(siblingPath, 'r') });
   loadPart(module, path, path);
 };

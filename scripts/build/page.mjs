@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { root } from '../prepare.mjs';
 import { collectInputs, inputsAreUnchanged, readRecordedInputs, recordInputs } from './inputs.mjs';
-import { licensesFile, collectLicenses } from './licenses.mjs';
+import { collectLicenses, licensesFile } from './licenses.mjs';
 import { workspaceSources } from './sources.mjs';
 
 const dashboardFolder = join(root, 'services/dashboard');
@@ -37,7 +37,10 @@ async function buildDashboard() {
     configLoader: 'native',
     plugins: [workspaceSources, collectInputs(inputs)],
   });
-  writeFileSync(join(siteFolder, licensesFile), collectLicenses(output.flatMap(({ moduleIds = [] }) => moduleIds)));
+  writeFileSync(
+    join(siteFolder, licensesFile),
+    collectLicenses(output.flatMap(({ moduleIds = [] }) => moduleIds)),
+  );
   for (const path of listFiles(siteFolder).filter((file) => !file.endsWith('.woff2'))) {
     const bytes = readFileSync(path);
     // Higher qualities cost seconds of each first start, and the dashboard is usually served over loopback.

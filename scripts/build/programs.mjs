@@ -17,7 +17,7 @@ import { decode } from '@jridgewell/sourcemap-codec';
 import { rolldown } from 'rolldown';
 import { root } from '../prepare.mjs';
 import { collectInputs, inputsAreUnchanged, readRecordedInputs, recordInputs } from './inputs.mjs';
-import { licensesFile, collectLicenses } from './licenses.mjs';
+import { collectLicenses, licensesFile } from './licenses.mjs';
 import { compiledPath, importSource, sourcePath, typescript, workspaceSources } from './sources.mjs';
 
 const { componentKinds, descriptions } = await importSource('packages/topology/src/index.ts');
@@ -66,7 +66,10 @@ function wrapperModuleSource({ name, fileName, exports }) {
   const body =
     name === 'library'
       ? [`export const { ${exports.join(', ')} } = ${requireStatement}`]
-      : [`require('./${loaderFile}')${limitedInliningPrograms.includes(name) ? '.limitInlining()' : ''};`, requireStatement];
+      : [
+          `require('./${loaderFile}')${limitedInliningPrograms.includes(name) ? '.limitInlining()' : ''};`,
+          requireStatement,
+        ];
   const preamble = [
     "import { createRequire } from 'node:module';",
     'const require = createRequire(import.meta.url);',
@@ -81,7 +84,9 @@ function wrapperModuleSource({ name, fileName, exports }) {
 const entryPlugin = (name) => {
   const path = JSON.stringify(sourcePath(programs[name]));
   const code =
-    name === 'library' ? `export * from ${path};` : `import ${JSON.stringify(stacksModule)};\nimport ${path};`;
+    name === 'library'
+      ? `export * from ${path};`
+      : `import ${JSON.stringify(stacksModule)};\nimport ${path};`;
   const filter = { id: new RegExp(`^${name}$`) };
   return {
     name: `entry-${name}`,
@@ -106,7 +111,8 @@ const modulePathsPlugin = {
     filter: { id: /\.ts$/, code: 'import.meta.url' },
     handler(source, path) {
       const compiledFile = compiledPath(path);
-      const urlExpression = (projectPath) => `new URL(${JSON.stringify(rootMark + projectPath)}, import.meta.url)`;
+      const urlExpression = (projectPath) =>
+        `new URL(${JSON.stringify(rootMark + projectPath)}, import.meta.url)`;
       const code = source
         .replaceAll(siblingProgramPattern, (text, file) => {
           const program = programsByPath.get(resolve(root, dirname(compiledFile), file));
@@ -166,7 +172,12 @@ async function build(name) {
     checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
     tsconfig: false,
     transform: { typescript, target: 'es2023' },
-    plugins: [...programsIn(name).map(entryPlugin), workspaceSources, modulePathsPlugin, collectInputs(moduleIds)],
+    plugins: [
+      ...programsIn(name).map(entryPlugin),
+      workspaceSources,
+      modulePathsPlugin,
+      collectInputs(moduleIds),
+    ],
     // Only entry modules have side effects, so other unused modules can be left out.
     treeshake: { moduleSideEffects: [{ test: /(?<!main)\.ts$/, sideEffects: false }] },
   });
@@ -185,13 +196,19 @@ async function build(name) {
   for (const file of files) {
     if (file.type !== 'chunk') continue;
     assertLatin1(file.fileName, file.code);
-    writeFileSync(join(outputFolder, `${file.fileName}.lines`), JSON.stringify(buildLineTable(file.fileName)));
-    if (isCommonJs && file.isEntry) writeFileSync(join(outputFolder, `${file.name}.mjs`), wrapperModuleSource(file));
+    writeFileSync(
+      join(outputFolder, `${file.fileName}.lines`),
+      JSON.stringify(buildLineTable(file.fileName)),
+    );
+    if (isCommonJs && file.isEntry)
+      writeFileSync(join(outputFolder, `${file.name}.mjs`), wrapperModuleSource(file));
   }
   recordInputs(modulesFile(name), moduleIds);
 }
 
-/** Rolldown uses several threads for each bundle. More bundles at once double its memory, and gain no time. */
+/**
+ * Rolldown uses several threads for each bundle. More bundles at once double its memory, and gain no time.
+ */
 const concurrentBundles = 3;
 
 async function buildAll(bundleNames) {
@@ -228,7 +245,8 @@ copyDescriptions();
 mkdirSync(outputFolder, { recursive: true });
 const expectedNames = new Set([...Object.keys(programs), loaderFile.split('.')[0]]);
 for (const file of readdirSync(outputFolder))
-  if (!expectedNames.has(file.split('.')[0])) rmSync(join(outputFolder, file), { recursive: true, force: true });
+  if (!expectedNames.has(file.split('.')[0]))
+    rmSync(join(outputFolder, file), { recursive: true, force: true });
 copyFileSync(join(root, 'scripts/build', loaderFile), join(outputFolder, loaderFile));
 const staleBundles = bundles.filter((name) => !isUpToDate(name));
 for (const name of staleBundles.flatMap(programsIn)) {

@@ -48,7 +48,9 @@ export const workspaceSources = {
   resolveId: { filter: { id: /^@?kubelab(\/|$)/ }, handler: resolveExport },
 };
 
-/** Matches `verbatimModuleSyntax` of tsconfig.base.json, so that modules load in the same order as in tests. */
+/**
+ * Matches `verbatimModuleSyntax` of tsconfig.base.json, so that modules load in the same order as in tests.
+ */
 export const typescript = { onlyRemoveTypeImports: true };
 
 export function readWithoutTypes(path) {

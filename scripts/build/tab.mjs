@@ -8,7 +8,7 @@ import { rolldown } from 'rolldown';
 import { parseSync } from 'rolldown/utils';
 import { root } from '../prepare.mjs';
 import { lazyParts } from './lazy-parts.mjs';
-import { licensesFile, collectLicenses } from './licenses.mjs';
+import { collectLicenses, licensesFile } from './licenses.mjs';
 import { readWithoutTypes, typescript, workspaceSources } from './sources.mjs';
 
 const outputFolder = join(root, 'tab/dist/worker');
@@ -92,7 +92,9 @@ async function generateStubModule(name) {
     (key) => /^\w+$/.test(key) && !implementedNames.includes(key),
   );
   const reexports =
-    implementedNames.length === 0 ? '' : `export { ${implementedNames.join(', ')} } from ${JSON.stringify(path)};`;
+    implementedNames.length === 0
+      ? ''
+      : `export { ${implementedNames.join(', ')} } from ${JSON.stringify(path)};`;
   return reexports + generateThrowingStubs(missingNames, `${name}.`);
 }
 
@@ -101,7 +103,9 @@ function generateThrowingStubs(names, prefix = '') {
     (name) =>
       `const _${name} = /* @__PURE__ */ unavailable('${prefix}${name}'); export { _${name} as ${name} };`,
   );
-  return [`import { unavailable } from ${JSON.stringify(substitutePathOf('unavailable'))};`, ...lines].join('\n');
+  return [`import { unavailable } from ${JSON.stringify(substitutePathOf('unavailable'))};`, ...lines].join(
+    '\n',
+  );
 }
 
 const globalsModule = substitutePathOf('globals.adapter');
@@ -157,12 +161,18 @@ const modules = output
   .filter(([, { renderedLength }]) => renderedLength > 0);
 writeFileSync(
   join(outputFolder, licensesFile),
-  collectLicenses([re2jsPath, ...modules.map(([id]) => id)]) + readFileSync(join(root, 'tab/jq-licenses.txt'), 'utf8'),
+  collectLicenses([re2jsPath, ...modules.map(([id]) => id)]) +
+    readFileSync(join(root, 'tab/jq-licenses.txt'), 'utf8'),
 );
 const descriptionsFolder = join(root, 'packages/api/dist/src/descriptions');
 const require = createRequire(join(descriptionsFolder, 'texts.js'));
-const textFiles = readdirSync(descriptionsFolder).flatMap((name) => (name.endsWith('.cjs') ? [`./${name}`] : []));
-writeFileSync(join(outputFolder, 'texts.json'), JSON.stringify(textFiles.map((file) => [file, require(file)])));
+const textFiles = readdirSync(descriptionsFolder).flatMap((name) =>
+  name.endsWith('.cjs') ? [`./${name}`] : [],
+);
+writeFileSync(
+  join(outputFolder, 'texts.json'),
+  JSON.stringify(textFiles.map((file) => [file, require(file)])),
+);
 if (process.argv.includes('--sizes')) printSizes();
 
 function printSizes() {

@@ -28,7 +28,11 @@ export function* findCliViolations(sources) {
         yield [path, lineOf(index), `defines a command that belongs in cli/src/commands/${command}.ts`];
   }
   for (const [firstFeature, ...otherFeatures] of findCycles(buildFeatureGraph(sources)))
-    yield [firstFeature, 1, `imports itself through ${otherFeatures.join(', ')}: move what they share to a folder below`];
+    yield [
+      firstFeature,
+      1,
+      `imports itself through ${otherFeatures.join(', ')}: move what they share to a folder below`,
+    ];
 }
 
 function buildFeatureGraph(sources) {

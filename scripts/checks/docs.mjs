@@ -17,14 +17,18 @@ export function* findDocViolations(root) {
   const files = listTextFiles(root);
   for (const path of files) {
     const text = readFileSync(join(root, path), 'utf8');
-    const problems = [...findBrokenReferences(root, path, text), ...findUnknownNames({ root, files }, path, text)];
+    const problems = [
+      ...findBrokenReferences(root, path, text),
+      ...findUnknownNames({ root, files }, path, text),
+    ];
     for (const [index, problem] of problems) yield [path, text.slice(0, index).split('\n').length, problem];
   }
   const indexedPages = linksOf(manualIndex, readFileSync(join(root, manualIndex), 'utf8')).map(
     ({ target }) => target,
   );
   for (const path of files)
-    if (indexedPagePattern.test(path) && !indexedPages.includes(path)) yield [path, 1, `is not listed in ${manualIndex}`];
+    if (indexedPagePattern.test(path) && !indexedPages.includes(path))
+      yield [path, 1, `is not listed in ${manualIndex}`];
 }
 
 function linksOf(page, text) {

@@ -27,8 +27,10 @@ export function emptyPatternLines(source) {
 }
 
 function findEmptyArrays(node) {
-  if (node?.type === 'ObjectExpression') return node.properties.flatMap(({ value }) => findEmptyArrays(value));
-  if (node?.type === 'ConditionalExpression') return [node.consequent, node.alternate].flatMap(findEmptyArrays);
+  if (node?.type === 'ObjectExpression')
+    return node.properties.flatMap(({ value }) => findEmptyArrays(value));
+  if (node?.type === 'ConditionalExpression')
+    return [node.consequent, node.alternate].flatMap(findEmptyArrays);
   if (node?.type !== 'ArrayExpression') return [];
   return node.elements.length === 0 ? [node] : node.elements.flatMap(findEmptyArrays);
 }

@@ -22,7 +22,8 @@ export function findCycles(imports) {
     stack.push(path);
     for (const importedPath of imports.get(path)) {
       if (!visitOrder.has(importedPath)) visit(importedPath);
-      if (stack.includes(importedPath)) lowLink.set(path, Math.min(lowLink.get(path), lowLink.get(importedPath)));
+      if (stack.includes(importedPath))
+        lowLink.set(path, Math.min(lowLink.get(path), lowLink.get(importedPath)));
     }
     if (lowLink.get(path) !== visitOrder.get(path)) return;
     const group = stack.splice(stack.indexOf(path));

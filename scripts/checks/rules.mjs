@@ -117,7 +117,11 @@ for (const workspace of [...nestedWorkspaces, ...topWorkspaces]) {
   if (!existsSync(join(root, workspace, 'package.json'))) continue;
   checkWorkspace(workspace);
 }
-for (const violation of [...findCliViolations(sources), ...findNpxViolations(root), ...findDocViolations(root)])
+for (const violation of [
+  ...findCliViolations(sources),
+  ...findNpxViolations(root),
+  ...findDocViolations(root),
+])
   report(...violation);
 for (const cycle of findImportCycles(sources))
   report(
@@ -171,7 +175,11 @@ function checkDirectIo(name, lines) {
     if (isComment(line) || line.includes("from './")) return;
     for (const [pattern, resource, replacement] of directIoPatterns) {
       if (pattern.test(line))
-        report(name, index + 1, `reaches ${resource} around the World; use ${replacement} (or an *.adapter.ts)`);
+        report(
+          name,
+          index + 1,
+          `reaches ${resource} around the World; use ${replacement} (or an *.adapter.ts)`,
+        );
     }
   });
 }

@@ -1,4 +1,5 @@
-// Runs shellcheck on every `.sh` file, on ./kubelab and on the scripts of .ci. Fails if shellcheck is missing.
+// Runs shellcheck on every `.sh` file, on ./kubelab and on the scripts of .ci. Fails if shellcheck is
+// missing.
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

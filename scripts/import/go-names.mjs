@@ -20,7 +20,9 @@ const nullableKinds = [goKinds.interface, goKinds.map, goKinds.pointer, goKinds.
 
 /** Returns the fields of the internal struct that belongs to a type. */
 function internalFieldEntries(structs, name) {
-  const internalStruct = structs.get(name.replace(/^io\.k8s\.api\.(\w+)\.v\d\./, 'io.k8s.kubernetes.pkg.apis.$1.'));
+  const internalStruct = structs.get(
+    name.replace(/^io\.k8s\.api\.(\w+)\.v\d\./, 'io.k8s.kubernetes.pkg.apis.$1.'),
+  );
   if (internalStruct === undefined) return [];
   const jsonNames = new Map(structs.get(name).map((field) => [field.name, field.json?.[0]]));
   return internalStruct.map(({ name: goName, json, kind }) => {

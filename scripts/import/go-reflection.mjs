@@ -2,20 +2,28 @@
 // internal/abi). A Go type is identified by the file offset of its type descriptor.
 export const goKinds = { bool: 1, interface: 20, map: 21, pointer: 22, slice: 23, string: 24, struct: 25 };
 
-const readUint64 = (binary, offset) => binary.readUInt32LE(offset) + binary.readUInt32LE(offset + 4) * 2 ** 32;
+const readUint64 = (binary, offset) =>
+  binary.readUInt32LE(offset) + binary.readUInt32LE(offset + 4) * 2 ** 32;
 
 /**
  * Returns the location of a named section. The numbers are field offsets in the ELF64 file header and section
  * headers.
  */
 function findElfSection(binary, name) {
-  const headerOffsets = Array.from({ length: binary.readUInt16LE(60) }, (_, at) => readUint64(binary, 40) + at * 64);
+  const headerOffsets = Array.from(
+    { length: binary.readUInt16LE(60) },
+    (_, at) => readUint64(binary, 40) + at * 64,
+  );
   const nameTableOffset = readUint64(binary, headerOffsets[binary.readUInt16LE(62)] + 24);
   const headerOffset = headerOffsets.find((at) => {
     const start = nameTableOffset + binary.readUInt32LE(at);
     return binary.toString('latin1', start, binary.indexOf(0, start)) === name;
   });
-  return { address: readUint64(binary, headerOffset + 16), offset: readUint64(binary, headerOffset + 24), size: readUint64(binary, headerOffset + 32) };
+  return {
+    address: readUint64(binary, headerOffset + 16),
+    offset: readUint64(binary, headerOffset + 24),
+    size: readUint64(binary, headerOffset + 32),
+  };
 }
 
 /** Reads a string that is prefixed with its length, a varint of one or two bytes. */
@@ -44,7 +52,9 @@ export function readStructs(binary) {
     return { name, json, kind, typeName: nameAt(type + 40).replace(/^\*+/, '') };
   };
   const fieldsOf = (struct) =>
-    Array.from({ length: readUint64(binary, struct + 64) }, (_, at) => fieldAt(dereference(struct + 56) + at * 24)).flat();
+    Array.from({ length: readUint64(binary, struct + 64) }, (_, at) =>
+      fieldAt(dereference(struct + 56) + at * 24),
+    ).flat();
 
   const structs = new Map();
   // The fields of a named struct follow its header directly.

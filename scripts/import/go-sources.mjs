@@ -5,7 +5,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 
 const folderPattern = String.raw`(\w+/v\d+|pkg/apis/(meta|apiextensions|apiregistration)/v1|pkg/version)`;
-const typeFilePattern = new RegExp(`^${folderPattern}/(types|types_jsonschema|group_version|watch|register)\\.go$`);
+const typeFilePattern = new RegExp(
+  `^${folderPattern}/(types|types_jsonschema|group_version|watch|register)\\.go$`,
+);
 /**
  * Matches a field with an alpha or beta type. Such fields can be skipped, because they occur only inside
  * dropped fields.
@@ -34,7 +36,11 @@ export function readSources(folder, commits) {
     const readGitOutput = (...args) => runGit(join(folder, name), ...args).toString();
     for (const path of readGitOutput('ls-tree', '-r', '--name-only', commit).split('\n'))
       if (typeFilePattern.test(path))
-        parseGoFile(sources, toOpenApiName(`k8s.io/${name}/${dirname(path)}`), readGitOutput('show', `${commit}:${path}`));
+        parseGoFile(
+          sources,
+          toOpenApiName(`k8s.io/${name}/${dirname(path)}`),
+          readGitOutput('show', `${commit}:${path}`),
+        );
   }
   return sources;
 }
@@ -67,7 +73,9 @@ function parseGoFile({ structs, aliases, groups }, packagePath, text) {
  */
 function createQualifier(packagePath, text) {
   const importMatches = [...text.matchAll(/^(?:import |\t)(\w+ )?"(k8s\.io\/.*?(\w+))"/gm)];
-  const imports = new Map(importMatches.map(([, alias, path, packageName]) => [alias?.trim() ?? packageName, toOpenApiName(path)]));
+  const imports = new Map(
+    importMatches.map(([, alias, path, packageName]) => [alias?.trim() ?? packageName, toOpenApiName(path)]),
+  );
   return (type) =>
     type
       .replace(/map\[[\w.]+\]/g, '{}')

@@ -42,7 +42,9 @@ export function generateInterfaces(schema, resources) {
     });
     return `export interface ${name}${isKind ? ' extends KubeObject' : ''} {\n${lines.join('\n')}\n}\n`;
   };
-  const declarations = [...interfaceNames].filter(([, name]) => !handwrittenTypes.includes(name)).map(formatInterface);
+  const declarations = [...interfaceNames]
+    .filter(([, name]) => !handwrittenTypes.includes(name))
+    .map(formatInterface);
   return `import type { KubeObject, ObjectMeta } from '../contract.js';\n\n${declarations.join('\n')}`;
 }
 

@@ -11,7 +11,7 @@ import { hasCommit, readSources, shortName } from './go-sources.mjs';
 import { generateInterfaces } from './interfaces.mjs';
 import { buildMessageRows } from './protobuf.mjs';
 import { resourcesOf } from './resources.mjs';
-import { formatField, buildSchema, sortedFields, mergeVersions } from './schema.mjs';
+import { buildSchema, formatField, mergeVersions, sortedFields } from './schema.mjs';
 
 const [clonesFolder, programPath] = process.argv.slice(2);
 const inputs = JSON.parse(readFileSync(new URL('inputs.json', import.meta.url), 'utf8'));
@@ -44,7 +44,9 @@ function unsetRow([type, fields]) {
   return type.endsWith('List') || markedFields.length === 0 ? [] : [[type, markedFields.join(' ')]];
 }
 
-/** Prints the kinds and fields that exist in `version` but not in `otherVersion`, with their feature gates. */
+/**
+ * Prints the kinds and fields that exist in `version` but not in `otherVersion`, with their feature gates.
+ */
 function printDifference(label, version, otherVersion) {
   for (const { type } of resourcesOf(version.sources))
     if (!otherVersion.schema.has(type)) console.log(`${label}: the kind ${shortName(type)}`);
@@ -65,7 +67,9 @@ if (sha256(apiserverBinary) !== inputs.program.sha256)
 const versions = Object.entries(inputs.commits).map(([name, commits]) => {
   for (const [repository, commit] of Object.entries(commits))
     if (!hasCommit(join(clonesFolder, repository), commit))
-      fail(`${join(clonesFolder, repository)} lacks ${commit} of ${name}; clone or fetch kubernetes/${repository}`);
+      fail(
+        `${join(clonesFolder, repository)} lacks ${commit} of ${name}; clone or fetch kubernetes/${repository}`,
+      );
   const sources = readSources(clonesFolder, commits);
   return { minor: Number(name.split('.')[1]), sources, schema: buildSchema(sources) };
 });
@@ -73,7 +77,10 @@ const [previousVersion, newestVersion] = versions.slice(-2);
 const schema = mergeVersions(versions);
 const resources = resourcesOf(newestVersion.sources).sort((a, b) => (a.row < b.row ? -1 : 1));
 const goNames = buildGoNameTables(schema, readStructs(apiserverBinary));
-const schemaRows = [...schema].map(([type, fields]) => [type, sortedFields(fields).map(formatField).join(';')]);
+const schemaRows = [...schema].map(([type, fields]) => [
+  type,
+  sortedFields(fields).map(formatField).join(';'),
+]);
 const lateKinds = resources.filter(({ type }) => !versions[0].schema.has(type));
 const generatedSources = {
   minors: `export const oldestMinor = ${versions[0].minor};
@@ -91,7 +98,8 @@ ${tableSource('goFields', [...schema].flatMap(unsetRow))}`,
 // \`GoName=jsonName\` after the zero value: ? null, " text, 0 number, ! false, + struct, - omitted.
 ${tableSource('internalGoFields', goNames.internal)}`,
 };
-for (const [name, text] of Object.entries(generatedSources)) writeGenerated(`packages/api/src/generated/${name}.ts`, text);
+for (const [name, text] of Object.entries(generatedSources))
+  writeGenerated(`packages/api/src/generated/${name}.ts`, text);
 writeGenerated(
   'services/apiserver/src/protobuf/generated/messages.ts',
   `// \`1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T\`

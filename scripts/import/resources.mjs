@@ -15,7 +15,9 @@ const overrides = {
   Node: { subresources: [connectSubresource('proxy', 'NodeProxy')] },
   Pod: {
     subresources: [
-      ...['Attach', 'Exec', 'PortForward', 'Proxy'].map((name) => connectSubresource(name.toLowerCase(), `Pod${name}`)),
+      ...['Attach', 'Exec', 'PortForward', 'Proxy'].map((name) =>
+        connectSubresource(name.toLowerCase(), `Pod${name}`),
+      ),
       'binding:create:-/v1/Binding',
       'eviction:create:policy/v1/Eviction',
       'log:get',
@@ -42,8 +44,8 @@ function verbsOf(struct) {
 }
 
 /**
- * Each `row` is `group/version kind plural namespaced|cluster type verbs [sub:verbs[:group/version/kind]]...`,
- * where `-` is the core group.
+ * Each `row` is `group/version kind plural namespaced|cluster type verbs
+ * [sub:verbs[:group/version/kind]]...`, where `-` is the core group.
  */
 export function resourcesOf(sources) {
   return [...sources.structs].flatMap(([type, struct]) => {
@@ -51,13 +53,21 @@ export function resourcesOf(sources) {
     const { verbs = verbsOf(struct), subresources = [], hasStatus = true } = overrides[kind] ?? {};
     if (verbs.length === 0) return [];
     const isStored = verbs.includes('watch');
-    const subresourceNames = markerValues(struct, 'genclient:method').map((text) => /subresource=(\w+)/.exec(text)[1]);
+    const subresourceNames = markerValues(struct, 'genclient:method').map(
+      (text) => /subresource=(\w+)/.exec(text)[1],
+    );
     if (isStored && hasStatus && jsonFields(sources, type).some(({ name }) => name === 'status'))
       subresourceNames.push('status');
-    const markedSubresources = [...new Set(subresourceNames)].map((name) => subresourcesWithKind[name] ?? `${name}:${readWriteVerbs}`);
+    const markedSubresources = [...new Set(subresourceNames)].map(
+      (name) => subresourcesWithKind[name] ?? `${name}:${readWriteVerbs}`,
+    );
     const groupVersion = `${sources.groups.get(packageOf(type)) || '-'}/${shortName(packageOf(type))}`;
     const scope = struct.markers.includes('genclient:nonNamespaced') ? 'cluster' : 'namespaced';
     const columns = [groupVersion, kind, pluralize(kind), scope, type, verbs.join(',')];
-    return { type, isStored, row: [...columns, ...[...markedSubresources, ...subresources].sort()].join(' ') };
+    return {
+      type,
+      isStored,
+      row: [...columns, ...[...markedSubresources, ...subresources].sort()].join(' '),
+    };
   });
 }

@@ -30,11 +30,15 @@ function findDifferences(kind, cluster, readFormat) {
     'decoded protobuf': decodeProtobuf(protobuf),
     'encoded protobuf': decodeProtobuf(encodeProtobuf(object)),
   };
-  const differingFormats = Object.keys(valuesByFormat).filter((format) => !api.deepEqual(decode(valuesByFormat[format]).object, object));
+  const differingFormats = Object.keys(valuesByFormat).filter(
+    (format) => !api.deepEqual(decode(valuesByFormat[format]).object, object),
+  );
   if (unknownFields.length === 0 && !protobuf.equals(encodeProtobuf(object)))
     differingFormats.push('a byte of protobuf');
   return [
-    ...unknownFields.filter((field) => !ignoredFields.test(`.${field}`)).map((field) => `${field} is unknown`),
+    ...unknownFields
+      .filter((field) => !ignoredFields.test(`.${field}`))
+      .map((field) => `${field} is unknown`),
     ...differingFormats.map((format) => `${format} differs`),
   ];
 }

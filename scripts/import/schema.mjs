@@ -125,6 +125,9 @@ export const sortedFields = (fields) => fields.toSorted((a, b) => (a.name < b.na
 
 /** `name type [required] [map=KEYS|set|atomic] [merge=KEY] [strategy=S] [since=MINOR] [requiredIn=MINORS]` */
 export function formatField({ name, type, isRequired, requiredIn, merging, since }) {
-  const versionTags = [since && `since=${since}`, requiredIn.length > 0 && `requiredIn=${requiredIn.join(',')}`];
+  const versionTags = [
+    since && `since=${since}`,
+    requiredIn.length > 0 && `requiredIn=${requiredIn.join(',')}`,
+  ];
   return [name, type, isRequired && 'required', ...merging, ...versionTags].filter(Boolean).join(' ');
 }

@@ -78,7 +78,10 @@ await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
 
 await page.routeWebSocket('**/dashboard/live', (socket) => {
   const server = socket.connectToServer();
-  const messagesPerEdge = Math.max(1, Math.round(Number(messagesPerSecond) / updatesPerSecond / edges.length));
+  const messagesPerEdge = Math.max(
+    1,
+    Math.round(Number(messagesPerSecond) / updatesPerSecond / edges.length),
+  );
   const nameTables = { edges: { first: 0, names: edges }, kinds: { first: 0, names: messageKinds } };
   const noNewNames = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
   let isFirst = true;
@@ -89,7 +92,8 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
   const timer = setInterval(() => {
     const flow = [];
     const count = Math.round(Number(messagesPerSecond) / updatesPerSecond / messagesPerEdge);
-    for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % messageKinds.length, messagesPerEdge, 400);
+    for (let at = 0; at < count; at += 1)
+      flow.push(at % edges.length, at % messageKinds.length, messagesPerEdge, 400);
     socket.send(JSON.stringify({ traffic: { ...(isFirst ? nameTables : noNewNames), flow } }));
     isFirst = false;
   }, 1_000 / updatesPerSecond);
@@ -99,7 +103,9 @@ await page.reload();
 await page.locator('[data-component=etcd-raft-0]').waitFor();
 await page.waitForTimeout(4_000);
 const takeSample = async () => {
-  const framesDrawn = await page.locator('canvas').evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
+  const framesDrawn = await page
+    .locator('canvas')
+    .evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
   const { metrics } = await devtools.send('Performance.getMetrics');
   const busySeconds = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
   return { drawn: framesDrawn, busyMs: busySeconds * 1_000, atMs: performance.now() };

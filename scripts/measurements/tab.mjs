@@ -51,7 +51,8 @@ async function measure(browser) {
     's until the cluster is ready': readyMs / 1_000,
     "s of the worker's thread until then": startupUsage.worker / 1_000,
     "% of a core when idle: the worker's thread": (100 * (usageAfter.worker - usageBefore.worker)) / idleMs,
-    '% of a core when idle: the whole tab, without animations': (100 * (usageAfter.all - usageBefore.all)) / idleMs,
+    '% of a core when idle: the whole tab, without animations':
+      (100 * (usageAfter.all - usageBefore.all)) / idleMs,
     [`s to open a link to minute ${replayedMinutes}`]: replay.readyMs / 1_000,
     "s of the worker's thread for that link": replayUsage.worker / 1_000,
     's to reload the page then': reloadMs / 1_000,

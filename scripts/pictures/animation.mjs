@@ -1,6 +1,7 @@
 // Records the README animation, docs/images/failover.webp: `node scripts/page-film.mjs`, after `npm run
-// build`. It needs img2webp (Debian: webp). The cluster runs in a tab, in slow motion, and each frame lasts as
-// long as it did on the cluster's clock. So the animation plays in real time, even if this machine was busy.
+// build`. It needs img2webp (Debian: webp). The cluster runs in a tab, in slow motion, and each frame lasts
+// as long as it did on the cluster's clock. So the animation plays in real time, even if this machine was
+// busy.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +21,8 @@ const browser = await launchChromium();
 const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, colorScheme: 'dark' });
 page.setDefaultTimeout(300_000);
 const clickButton = (name) => page.getByRole('button', { name }).dispatchEvent('click');
-const readyPodUids = () => page.locator('.pod-ready').evaluateAll((pods) => pods.map((pod) => pod.dataset.pod));
+const readyPodUids = () =>
+  page.locator('.pod-ready').evaluateAll((pods) => pods.map((pod) => pod.dataset.pod));
 const frameArgs = [];
 try {
   await page.goto(`${site.url}#/start/2?seed=1`);

@@ -159,7 +159,8 @@ const tabViews = {
     await page.goto(`${site.url}#/start/10`);
     await clickButton(page, 'Kill the leader, and stop time');
     const nextStepLabel = page.locator('.stepper[aria-busy=false] .stepper-words');
-    while (!(await nextStepLabel.textContent()).includes('RequestVote')) await clickButton(page, 'Deliver it');
+    while (!(await nextStepLabel.textContent()).includes('RequestVote'))
+      await clickButton(page, 'Deliver it');
   },
 };
 /** Views whose state lasts only for seconds, so they are prepared again for the dark picture. */

@@ -50,9 +50,9 @@ export function changedFiles(root, commit) {
 }
 
 /**
- * Groups the tests that depend on the `changedPaths` files. `near` tests run now. `long` tests and whole-cluster
- * tests (`clusters`) are left to the CI `steps`, because they take minutes and nearly every change to a
- * service or package affects them.
+ * Groups the tests that depend on the `changedPaths` files. `near` tests run now. `long` tests and
+ * whole-cluster tests (`clusters`) are left to the CI `steps`, because they take minutes and nearly every
+ * change to a service or package affects them.
  * @param {import('./file-graph.mjs').FileGraph} graph
  * @param {readonly string[]} changedPaths
  * @returns {{ near: string[], clusters: string[], long: string[], steps: string[] }}

@@ -50,7 +50,10 @@ function measureCoverage(workspace) {
   ];
   const workspaceTests = tests.filter((test) => workspaceOf(test) === workspace);
   const runnerCommand = [process.execPath, 'scripts/test-runner/main.mjs', ...workspaceTests];
-  const { status } = spawnSync(process.execPath, [...c8Args, ...runnerCommand], { cwd: root, stdio: 'inherit' });
+  const { status } = spawnSync(process.execPath, [...c8Args, ...runnerCommand], {
+    cwd: root,
+    stdio: 'inherit',
+  });
   rmSync(join(reportsFolder, 'tmp'), { recursive: true, force: true });
   const { total } = JSON.parse(readFileSync(join(reportsFolder, 'coverage-summary.json'), 'utf8'));
   const row = formatRow(

@@ -47,7 +47,8 @@ export function fetchEtcd() {
     run('apt-get', ...aptFlags, 'download', ...missingPrograms.map(([, name]) => name));
     const archives = readdirSync(cwd).filter((name) => name.endsWith('.deb'));
     for (const archive of archives) run('dpkg-deb', '--extract', archive, 'files');
-    for (const [program] of missingPrograms) renameSync(join(cwd, 'files/usr/bin', program), join(cacheFolder, program));
+    for (const [program] of missingPrograms)
+      renameSync(join(cwd, 'files/usr/bin', program), join(cacheFolder, program));
   } catch (error) {
     console.error(`kubelab: skipping the tests that need etcd. ${error}`);
   } finally {

@@ -57,8 +57,12 @@ export class FileGraph {
     // Code uses these folders only as a prefix of other paths, so it does not depend on all their contents.
     const isBaseFolder = (/** @type {string} */ folder) =>
       ['packages', 'services'].includes(folder) || this.files.has(`${folder}/package.json`);
-    const dependents = new Set([...paths, ...paths.flatMap(ancestorFolders).filter((folder) => !isBaseFolder(folder))]);
-    for (const path of dependents) for (const dependent of this.#users.get(path) ?? []) dependents.add(dependent);
+    const dependents = new Set([
+      ...paths,
+      ...paths.flatMap(ancestorFolders).filter((folder) => !isBaseFolder(folder)),
+    ]);
+    for (const path of dependents)
+      for (const dependent of this.#users.get(path) ?? []) dependents.add(dependent);
     return dependents;
   }
 

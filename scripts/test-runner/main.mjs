@@ -36,13 +36,15 @@ Runs all tests but the long ones, or those whose path has one of the words.
  * Tests that keep one thread busy for minutes. They are scheduled together, because tests that start whole
  * clusters would starve them of CPU.
  */
-const simulationTests = /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
+const simulationTests =
+  /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
 /**
  * Tests that run in virtual time depend on no real timer, so CI runs them with the lowest priority. They must
  * not set tap timeouts. Two tests are excluded: page-server paces its simulation in real time, and only
  * `.ci/run --all` runs sim's cluster test.
  */
-const virtualTimeTests = /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!page-server|cluster).*)\.long/;
+const virtualTimeTests =
+  /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!page-server|cluster).*)\.long/;
 /** Enough memory for a job that runs two clusters, or a cluster and a browser. */
 const memoryPerJobBytes = 2 * 1024 ** 3;
 
@@ -51,7 +53,8 @@ const advice = platformAdvice(process.platform, words.length > 0 || values.chang
 if (advice !== undefined && !values.list) fail(advice, 1);
 const changedPaths = values.changed ? changesSince(words[0] ?? 'HEAD') : undefined;
 const graph = new FileGraph(root, changedPaths);
-const { tests: candidates, notes } = changedPaths === undefined ? selectByWords() : selectByChange(changedPaths);
+const { tests: candidates, notes } =
+  changedPaths === undefined ? selectByWords() : selectByChange(changedPaths);
 const tests = candidates.filter(
   (test) => values.time === undefined || virtualTimeTests.test(test) === (values.time === 'virtual'),
 );
@@ -98,7 +101,9 @@ function selectByWords() {
   if (words.length === 0)
     return { tests: allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test)), notes: [] };
   const selectedTests = words.flatMap((word) => {
-    const matchingTests = allTests.filter((test) => test.includes(word) || compiledPathOf(test).includes(word));
+    const matchingTests = allTests.filter(
+      (test) => test.includes(word) || compiledPathOf(test).includes(word),
+    );
     const runnableTests = word.includes('.long') ? matchingTests : matchingTests.filter(matchesLongFlag);
     if (runnableTests.length > 0) return runnableTests;
     const advice = matchingTests.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;
@@ -109,7 +114,8 @@ function selectByWords() {
 
 /** @type {(changed: string[]) => { tests: string[], notes: string[] }} */
 function selectByChange(changedPaths) {
-  if (changedPaths.length === 0) return { tests: [], notes: [`nothing has changed since ${words[0] ?? 'HEAD'}`] };
+  if (changedPaths.length === 0)
+    return { tests: [], notes: [`nothing has changed since ${words[0] ?? 'HEAD'}`] };
   const { near, clusters, long, steps } = testsForChange(graph, changedPaths);
   const [tests, skippedShortTests, skippedLongTests] = values.long
     ? [long, [...near, ...clusters], []]

@@ -70,11 +70,13 @@ export class ProcessTree {
       const stat = isUnrelated ? undefined : statOf(pid);
       this.#ancestors.set(pid, undefined);
       if (stat === undefined || stat.isZombie) continue;
-      const inheritedAncestor = previousAncestors.get(pid) ?? this.#ancestors.get(stat.parent) ?? previousAncestors.get(stat.parent);
+      const inheritedAncestor =
+        previousAncestors.get(pid) ?? this.#ancestors.get(stat.parent) ?? previousAncestors.get(stat.parent);
       const trackedGroup = this.#daemonCpuByGroup.has(stat.group) ? stat.group : undefined;
       const ancestor = stat.parent === process.pid ? pid : (inheritedAncestor ?? trackedGroup);
       this.#ancestors.set(pid, ancestor);
-      if (ancestor !== undefined && stat.parent === 1) this.#daemonCpuByGroup.get(ancestor)?.set(pid, stat.seconds);
+      if (ancestor !== undefined && stat.parent === 1)
+        this.#daemonCpuByGroup.get(ancestor)?.set(pid, stat.seconds);
     }
   }
 }

@@ -39,7 +39,9 @@ export function printSummary(results, tookMs) {
     const slowest = results.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, slowestFilesMax);
     for (const result of slowest) console.log(`#   ${result.file}: ${formatTimes(result)}`);
   }
-  const skips = results.flatMap((result) => skipReasonsOf(result).map((reason) => ({ reason, file: result.file })));
+  const skips = results.flatMap((result) =>
+    skipReasonsOf(result).map((reason) => ({ reason, file: result.file })),
+  );
   for (const reason of new Set(skips.map((skip) => skip.reason))) {
     const files = new Set(skips.filter((skip) => skip.reason === reason).map(({ file }) => file));
     console.log([`# Skipped: ${reason}`, ...files].join('\n#   '));
@@ -50,4 +52,5 @@ export function printSummary(results, tookMs) {
 }
 
 /** @param {FileResult} result */
-const formatTimes = ({ tookMs, cpuSeconds }) => `${(tookMs / 1000).toFixed(1)} s, CPU ${cpuSeconds.toFixed(1)} s`;
+const formatTimes = ({ tookMs, cpuSeconds }) =>
+  `${(tookMs / 1000).toFixed(1)} s, CPU ${cpuSeconds.toFixed(1)} s`;

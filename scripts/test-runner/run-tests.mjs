@@ -8,7 +8,8 @@ import { runFile, runGroup } from './test-process.mjs';
 
 /** Returns this process's environment, changed so that the thousands of commands in tests start cheaply. */
 export function testEnvironment() {
-  // Each start of Node.js would read these certificates, for 60 ms or more. Only npm needs them (e2e/src/npm.ts).
+  // Each start of Node.js would read these certificates, for 60 ms or more. Only npm needs them
+  // (e2e/src/npm.ts).
   const { NODE_EXTRA_CA_CERTS, ...rest } = process.env;
   const npmEnv = NODE_EXTRA_CA_CERTS === undefined ? {} : { KUBELAB_NPM_CA_CERTS: NODE_EXTRA_CA_CERTS };
   // With fewer garbage collections, kubectl, etcdctl and docker need less CPU time.
@@ -53,7 +54,8 @@ export async function runTests(files, options) {
   }
   tree.close();
   printSummary(results, performance.now() - startedAtMs);
-  if (failedFiles.size > 0) console.log(`# To rerun the failed files: npm test -- ${[...failedFiles].join(' ')}`);
+  if (failedFiles.size > 0)
+    console.log(`# To rerun the failed files: npm test -- ${[...failedFiles].join(' ')}`);
   return [...failedFiles];
 }
 
@@ -120,7 +122,9 @@ function groupFiles(files, { groupOf, setUpOf = () => undefined, isolate, jobs }
   }
   const splitGroups = [...groups.values()].flatMap((group) => {
     const partCount = Math.ceil(group.length / Math.ceil(files.length / jobs));
-    return Array.from({ length: partCount }, (_, part) => group.filter((_, index) => index % partCount === part));
+    return Array.from({ length: partCount }, (_, part) =>
+      group.filter((_, index) => index % partCount === part),
+    );
   });
   splitGroups.sort((a, b) => b.length - a.length);
   // The first jobs start immediately, with groups that need no setup.

@@ -98,7 +98,9 @@ export class SimulatedStore {
       readonly recorder?: SimulationRecorder | undefined;
     },
   ) {
-    this.#initialNames = Array.from({ length: options.members ?? initialMembers }, (_, index) => memberNameOf(index));
+    this.#initialNames = Array.from({ length: options.members ?? initialMembers }, (_, index) =>
+      memberNameOf(index),
+    );
     this.#timing = options.timing ?? { electionTimeoutMs: 300, heartbeatIntervalMs: 50 };
     this.#simulation = simulation;
     this.#startEtcdRaft = options.startEtcdRaft ?? startEtcdRaft;
@@ -190,8 +192,8 @@ export class SimulatedStore {
   }
 
   /**
-   * Marks a member whose log is about to be damaged, so that `hasQuorumWithout` no longer counts the member towards
-   * the quorum.
+   * Marks a member whose log is about to be damaged, so that `hasQuorumWithout` no longer counts the member
+   * towards the quorum.
    */
   markCorrupt(name: string): void {
     const member = this.#members.get(name);
@@ -263,8 +265,12 @@ export class SimulatedStore {
   }
 
   describeStates(): string {
-    const states = this.#memberStates().map(({ name, appliedIndex, hash }) => `${name} ${appliedIndex} ${hash}`);
-    const downMembers = this.members().filter((name) => !states.some((state) => state.startsWith(`${name} `)));
+    const states = this.#memberStates().map(
+      ({ name, appliedIndex, hash }) => `${name} ${appliedIndex} ${hash}`,
+    );
+    const downMembers = this.members().filter(
+      (name) => !states.some((state) => state.startsWith(`${name} `)),
+    );
     return [...states, ...downMembers.map((name) => `${name} does not serve`)].join(', ');
   }
 
@@ -359,7 +365,13 @@ export class SimulatedStore {
 
 function newMember(name: string, joinOrder: number): Member {
   const isVoter = joinOrder === 0;
-  const notStarted = { isStarted: false, server: undefined, state: undefined, role: '', hasCorruptLog: false };
+  const notStarted = {
+    isStarted: false,
+    server: undefined,
+    state: undefined,
+    role: '',
+    hasCorruptLog: false,
+  };
   return { name, joinOrder, isVoter, durableData: emptyDurableData(), ...notStarted };
 }
 

@@ -118,8 +118,16 @@ export class DurableBackend implements Backend {
 
   commit(state: BackendState | undefined): void {
     const meta = this.meta.takeDirtyKeys().map((key) => [key, this.meta.get(key)] as const);
-    const addedRecords = this.#addedVersions.map((version) => [keyOf(version), encodeRecord(version)] as const);
-    this.#pendingBatches.push({ state, wasCleared: this.#wasCleared, removedKeys: this.#removedKeys, addedRecords, meta });
+    const addedRecords = this.#addedVersions.map(
+      (version) => [keyOf(version), encodeRecord(version)] as const,
+    );
+    this.#pendingBatches.push({
+      state,
+      wasCleared: this.#wasCleared,
+      removedKeys: this.#removedKeys,
+      addedRecords,
+      meta,
+    });
     this.#wasCleared = false;
     this.#addedVersions = [];
     this.#removedKeys = [];

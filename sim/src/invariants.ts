@@ -43,7 +43,8 @@ export class RaftInvariants {
       if (termLeader !== undefined && termLeader !== name)
         throw new Violation('election safety', `term ${term} has two leaders, ${termLeader} and ${name}`);
       this.#leaderByTerm.set(term, name);
-      if (previousProgress?.role !== 'leader' || previousProgress.term !== term) this.#checkLeaderCompleteness(name, term, raft);
+      if (previousProgress?.role !== 'leader' || previousProgress.term !== term)
+        this.#checkLeaderCompleteness(name, term, raft);
       else if (status.lastIndex < previousProgress.lastIndex)
         throw new Violation('leader append-only', `${name} shortened its log in term ${term}`);
     }
@@ -60,13 +61,22 @@ export class RaftInvariants {
         appliedBy: name,
       });
     this.#checkLogMatching(name, raft);
-    this.#progressByMember.set(name, { appliedIndex: status.appliedIndex, role, term, lastIndex: status.lastIndex });
+    this.#progressByMember.set(name, {
+      appliedIndex: status.appliedIndex,
+      role,
+      term,
+      lastIndex: status.lastIndex,
+    });
   }
 
   #checkLeaderCompleteness(name: string, term: number, raft: RaftObservation['raft']): void {
     for (let index = raft.log.firstIndex; index <= this.#highestCommittedIndex; index += 1) {
       const committedEntry = this.#committedEntries.get(index);
-      if (committedEntry === undefined || committedEntry.term > term || raft.log.termAt(index) === committedEntry.term)
+      if (
+        committedEntry === undefined ||
+        committedEntry.term > term ||
+        raft.log.termAt(index) === committedEntry.term
+      )
         continue;
       const actualTerm = raft.log.termAt(index) ?? 'nothing';
       throw new Violation(

@@ -108,12 +108,14 @@ function exitWithUsageError(message: string): never {
 }
 
 function parsePositiveInt(name: string, text: string): number {
-  if (!/^[1-9]\d*$/.test(text)) exitWithUsageError(`--${name} must be a whole number of at least 1, not '${text}'`);
+  if (!/^[1-9]\d*$/.test(text))
+    exitWithUsageError(`--${name} must be a whole number of at least 1, not '${text}'`);
   return Number(text);
 }
 
 const flags = parseOptions();
-if (flags.output !== 'text' && flags.output !== 'json') exitWithUsageError(`-o is text or json, not '${flags.output}'`);
+if (flags.output !== 'text' && flags.output !== 'json')
+  exitWithUsageError(`-o is text or json, not '${flags.output}'`);
 const json = flags.output === 'json';
 const jobs = parsePositiveInt('jobs', flags.jobs ?? String(availableParallelism()));
 const print = (line: string) => void process.stdout.write(`${line}\n`);
@@ -250,7 +252,8 @@ async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: nu
       return detectingRun === undefined;
     });
     progress('');
-    if (json) print(JSON.stringify({ planted, seconds, caught: detectingRun?.violation, seed: detectingRun?.seed }));
+    if (json)
+      print(JSON.stringify({ planted, seconds, caught: detectingRun?.violation, seed: detectingRun?.seed }));
     else if (detectingRun === undefined)
       print(`${planted.padEnd(bugColumnWidth)} NOT caught in ${count} seeds, ${seconds.toFixed(0)} s`);
     else
@@ -315,7 +318,8 @@ process.on('unhandledRejection', (error) => {
 });
 
 async function main(): Promise<boolean> {
-  if (flags.record !== undefined && flags.seed === undefined) exitWithUsageError('--record needs a seed: --seed N');
+  if (flags.record !== undefined && flags.seed === undefined)
+    exitWithUsageError('--record needs a seed: --seed N');
   const isSingleRun = flags.seed !== undefined || flags.explore;
   if (flags.planted === 'all' && isSingleRun && (flags.cluster || !flags.stories))
     exitWithUsageError("with --seed or --explore, --planted needs the name of one bug, not 'all'");

@@ -1,7 +1,7 @@
 import type { Caller, EtcdServer } from '@kubelab/etcd-raft';
 import { StoreError } from '@kubelab/store';
 import type { Simulation } from '@kubelab/world';
-import { membersMax, memberNameOf, peerUrlOf, type SimulatedStore } from './cluster.js';
+import { memberNameOf, membersMax, peerUrlOf, type SimulatedStore } from './cluster.js';
 
 const retryDelayMs = 150;
 /**
@@ -37,7 +37,8 @@ export class EtcdAdmin {
   transfer(to: string): void {
     this.#startChange(async () => {
       const id = await this.#findMemberId(to);
-      if (id !== undefined) await this.#requestFromLeader((server, caller) => server.moveLeader(id, caller), 1);
+      if (id !== undefined)
+        await this.#requestFromLeader((server, caller) => server.moveLeader(id, caller), 1);
     });
   }
 
@@ -51,7 +52,8 @@ export class EtcdAdmin {
 
   remove(name: string): void {
     this.#startChange(async () => {
-      if (this.#store.members().length > 2 && this.#store.hasQuorumWithout(name)) await this.#removeMember(name);
+      if (this.#store.members().length > 2 && this.#store.hasQuorumWithout(name))
+        await this.#removeMember(name);
     });
   }
 
@@ -104,7 +106,9 @@ export class EtcdAdmin {
   }
 
   async #findMemberId(name: string): Promise<string | undefined> {
-    const list = await this.#requestFromLeader((server, caller) => server.memberList({ linearizable: true }, caller));
+    const list = await this.#requestFromLeader((server, caller) =>
+      server.memberList({ linearizable: true }, caller),
+    );
     return list?.members.find(({ peerUrls }) => peerUrls.includes(peerUrlOf(name)))?.id;
   }
 

@@ -82,13 +82,17 @@ export class SimulationRecorder {
   }
 
   /** Records a host that starts, goes down, or changes its role. */
-  recordStatus(name: string, current: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
+  recordStatus(
+    name: string,
+    current: { readonly up: boolean; readonly role: string; readonly ready: boolean },
+  ): void {
     // Forget the last status, so that the first status after a restart is recorded.
     if (!current.up) this.#lastRaftRecords.delete(name);
     const previous = this.#lastStatuses.get(name);
     const state = !current.up ? 'stopped' : current.ready ? 'running' : 'starting';
     if (previous?.state === state && previous.role === current.role) return;
-    const restarts = (this.#restartCounts.get(name) ?? 0) + (previous?.state === 'stopped' && current.up ? 1 : 0);
+    const restarts =
+      (this.#restartCounts.get(name) ?? 0) + (previous?.state === 'stopped' && current.up ? 1 : 0);
     this.#restartCounts.set(name, restarts);
     const status: RecordedStatus = {
       name,
@@ -126,14 +130,19 @@ export class SimulationRecorder {
     const previous = this.#lastRaftRecords.get(name);
     const nowMs = this.#simulation.nowMs;
     const isTransition = previous === undefined || electionStateChanged(previous.record, record);
-    if (!isTransition && (nowMs - previous.atMs < raftRecordIntervalMs || hasSameIndexes(previous.record, record))) return;
+    if (
+      !isTransition &&
+      (nowMs - previous.atMs < raftRecordIntervalMs || hasSameIndexes(previous.record, record))
+    )
+      return;
     this.#lastRaftRecords.set(name, { record, atMs: nowMs });
     this.#addEntry({ t: nowMs, raft: [record] });
     if (isTransition) this.recordStatus(name, { up: true, role, ready: true });
   }
 
   #addEntry(entry: RecordingEntry): void {
-    for (const [id, { untilMs }] of this.#activeFaults) if (untilMs <= entry.t) this.#recordHealed(id, untilMs);
+    for (const [id, { untilMs }] of this.#activeFaults)
+      if (untilMs <= entry.t) this.#recordHealed(id, untilMs);
     this.#writer.add(entry);
   }
 
@@ -173,7 +182,9 @@ interface InjectedFault {
 
 function electionStateChanged(previous: RaftMemberStatus, current: RaftMemberStatus): boolean {
   const { role, term, vote, leader } = current;
-  return previous.role !== role || previous.term !== term || previous.vote !== vote || previous.leader !== leader;
+  return (
+    previous.role !== role || previous.term !== term || previous.vote !== vote || previous.leader !== leader
+  );
 }
 
 function hasSameIndexes(previous: RaftMemberStatus, current: RaftMemberStatus): boolean {

@@ -1,6 +1,6 @@
 import {
-  type Finding,
   checkHistory,
+  type Finding,
   Recorder,
   runClient,
   runCompactor,
@@ -11,7 +11,7 @@ import {
 } from '@kubelab/checker';
 import { type Store, StoreError } from '@kubelab/store';
 import { createSimulation, type Simulation } from '@kubelab/world';
-import { membersMax, memberNameOf, SimulatedStore, type StartMember } from './cluster.js';
+import { memberNameOf, membersMax, SimulatedStore, type StartMember } from './cluster.js';
 import { FaultRunner } from './faults/store-runner.js';
 import { drawFaults, initialMembers } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
@@ -135,7 +135,8 @@ class SimulationRun {
       violation === undefined
         ? finding
         : { property: violation.property, message: messageWithoutProperty(violation), story: [] };
-    if (finalFinding !== undefined) this.#traceRecorder?.recordNote(`VIOLATION ${finalFinding.property}: ${finalFinding.message}`);
+    if (finalFinding !== undefined)
+      this.#traceRecorder?.recordNote(`VIOLATION ${finalFinding.property}: ${finalFinding.message}`);
     const page = finalFinding?.renderHtml?.([`npm run sim -- --seed ${seed}`]);
     return {
       seed,
@@ -210,7 +211,15 @@ class SimulationRun {
         shouldStop,
       });
     const compactor: RunClient = (name) =>
-      runCompactor({ name, ...this.#store.client(name), recorder, prefix, everyMs: 1_200, retainedRevisions: 30, shouldStop });
+      runCompactor({
+        name,
+        ...this.#store.client(name),
+        recorder,
+        prefix,
+        everyMs: 1_200,
+        retainedRevisions: 30,
+        shouldStop,
+      });
     return new Map([
       ['client-0', anyMemberClient],
       ['client-1', anyMemberClient],
@@ -274,7 +283,8 @@ class SimulationRun {
     if (revision === undefined) return timeoutViolation('liveness', 'no write went through');
     const haveLeasesExpired = await this.#retryUntil(untilMs, () => this.#requireNoLeases(store));
     if (this.#hasViolation()) return undefined;
-    if (haveLeasesExpired === undefined) return timeoutViolation('leases', 'a lease that nobody renews did not end');
+    if (haveLeasesExpired === undefined)
+      return timeoutViolation('leases', 'a lease that nobody renews did not end');
     // Ignores compacted watches, because each of them continued under another name.
     const laggingWatches = () =>
       this.#history.watches.filter(

@@ -31,7 +31,8 @@ const snapshotChoices = [
 const faultIntervalsMs = [500, 900, 1_400] as const;
 
 export function drawSettings(random: Random): Settings {
-  const { snapshotEntries, snapshotKeepEntries } = snapshotChoices[random.int(snapshotChoices.length)] ?? snapshotChoices[0];
+  const { snapshotEntries, snapshotKeepEntries } =
+    snapshotChoices[random.int(snapshotChoices.length)] ?? snapshotChoices[0];
   const faultEveryMsMax = faultIntervalsMs[random.int(faultIntervalsMs.length)] ?? faultIntervalsMs[0];
   const leaseReads = random.next() < 0.5;
   const durableState = random.next() < 0.5;

@@ -29,8 +29,10 @@ export async function shrinkSchedule(
   };
   for (let previousSize = -1; previousSize !== scheduleSize(smallestSchedule); ) {
     previousSize = scheduleSize(smallestSchedule);
-    for (const { rest } of shrinkCandidates(() => smallestSchedule.faults)) await trySchedule({ ...smallestSchedule, faults: rest });
-    for (const { rest } of shrinkCandidates(() => smallestSchedule.clients)) await trySchedule({ ...smallestSchedule, clients: rest });
+    for (const { rest } of shrinkCandidates(() => smallestSchedule.faults))
+      await trySchedule({ ...smallestSchedule, faults: rest });
+    for (const { rest } of shrinkCandidates(() => smallestSchedule.clients))
+      await trySchedule({ ...smallestSchedule, clients: rest });
   }
   return smallestSchedule;
 }

@@ -14,7 +14,11 @@ t.test('a cluster under faults keeps its invariants, converges, and replays iden
   t.ok(faults.length > 0 && clients.length > 0, 'the schedule has faults and clients');
   const lines: string[] = [];
   const replay = await runClusterSeed({ seed: 2, minutes, record: (text) => void lines.push(text) });
-  t.strictSame([replay.hash, replay.story], [firstRun.hash, firstRun.story], 'a recorded replay is identical');
+  t.strictSame(
+    [replay.hash, replay.story],
+    [firstRun.hash, firstRun.story],
+    'a recorded replay is identical',
+  );
   checkRecording(t, lines.join(''), faults.length);
 });
 

@@ -96,11 +96,17 @@ t.beforeEach(() => scene.waitUntilStable());
 
 t.test('a machine failure is detected within 7 s, and other nodes stay Ready', async (t) => {
   scene.cluster.crash('node-1');
-  const seconds = await scene.secondsUntil('node-1 is lost', async () => (await scene.notReadyNodes()).length > 0);
+  const seconds = await scene.secondsUntil(
+    'node-1 is lost',
+    async () => (await scene.notReadyNodes()).length > 0,
+  );
   t.ok(seconds > 4 && seconds <= 7, `after ${seconds} s`);
   t.strictSame(await scene.notReadyNodes(), ['node-1']);
   scene.cluster.restart('node-1');
-  const recoverySeconds = await scene.secondsUntil('node-1 is back', async () => (await scene.notReadyNodes()).length === 0);
+  const recoverySeconds = await scene.secondsUntil(
+    'node-1 is back',
+    async () => (await scene.notReadyNodes()).length === 0,
+  );
   t.ok(recoverySeconds < 2, `back after ${recoverySeconds} s`);
 });
 
@@ -127,7 +133,10 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
   ];
   for (const [description, injectFault, healFault] of faults) {
     injectFault();
-    const seconds = await scene.secondsUntil('node-2 is lost', async () => (await scene.notReadyNodes()).length > 0);
+    const seconds = await scene.secondsUntil(
+      'node-2 is lost',
+      async () => (await scene.notReadyNodes()).length > 0,
+    );
     t.ok(seconds >= 30 && seconds <= 55, `${description}: after ${seconds} s`);
     t.strictSame(await scene.notReadyNodes(), ['node-2']);
     healFault();
@@ -173,10 +182,15 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
 t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {
   const slowFixture = await ClusterFixture.start(t, 'kubernetes');
   slowFixture.cluster.crash(slowFixture.activeManager);
-  const takeoverSeconds = await slowFixture.secondsUntil('the standby leads', () => slowFixture.activeManager !== '');
+  const takeoverSeconds = await slowFixture.secondsUntil(
+    'the standby leads',
+    () => slowFixture.activeManager !== '',
+  );
   t.ok(takeoverSeconds >= 13 && takeoverSeconds <= 18, `the standby leads after ${takeoverSeconds} s`);
   await slowFixture.advanceSeconds(15);
   slowFixture.cluster.crash('node-1');
   await slowFixture.assertNodesStayReady(t, 28);
-  await t.resolves(slowFixture.secondsUntil('node-1 is lost', async () => (await slowFixture.notReadyNodes()).length > 0));
+  await t.resolves(
+    slowFixture.secondsUntil('node-1 is lost', async () => (await slowFixture.notReadyNodes()).length > 0),
+  );
 });

@@ -31,7 +31,10 @@ function assertReportsMatchEvents(
     Math.abs(step.timeMs - event.timeMs) <= toleranceMs;
   t.strictSame(
     steps.filter(
-      (step) => observableKinds.test(step.kind) && !step.inferred && !observedEvents.some((event) => matchesEvent(step, event)),
+      (step) =>
+        observableKinds.test(step.kind) &&
+        !step.inferred &&
+        !observedEvents.some((event) => matchesEvent(step, event)),
     ),
     [],
     'every step happened, and at the reported time',
@@ -47,7 +50,8 @@ function assertReportsMatchEvents(
   const hasStep = (event: ObservedEvent) =>
     steps.some(
       (step) =>
-        matchesEvent(step, event) || (step.inferred && step.kind === event.kind && step.subject === event.subject),
+        matchesEvent(step, event) ||
+        (step.inferred && step.kind === event.kind && step.subject === event.subject),
     );
   t.strictSame(
     observedEvents.filter((event) => isReportable(event) && !hasStep(event)),
@@ -57,7 +61,9 @@ function assertReportsMatchEvents(
   const actualElectionTimes = scene.cluster.store.electedAtMs
     .map((ms) => scene.simulation.startMs + ms)
     .filter((ms) => ms >= fromMs);
-  const reportedElectionTimes = new Set(steps.filter(({ kind }) => kind === 'raft.elected').map(({ timeMs }) => timeMs));
+  const reportedElectionTimes = new Set(
+    steps.filter(({ kind }) => kind === 'raft.elected').map(({ timeMs }) => timeMs),
+  );
   t.strictSame(
     [...reportedElectionTimes].map(Math.round),
     actualElectionTimes.map(Math.round),
@@ -249,13 +255,20 @@ for (const seed of seeds)
       const [nodeIncident, , managerIncident] = incidents;
       if (nodeIncident === undefined || managerIncident === undefined) return;
       t.strictSame(mainStepKinds(nodeIncident), ['component.silent', ...evictionSteps]);
-      t.match(findStep(nodeIncident, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
+      t.match(findStep(nodeIncident, 'node.lost')?.wait, {
+        setting: '--node-monitor-grace-period-ms',
+        value: '40 s',
+      });
       t.not(
         findStep(nodeIncident, 'pod.evicted')?.instance,
         activeInstance,
         'the new controller-manager leader evicts the pod',
       );
-      t.equal(findStep(nodeIncident, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
+      t.equal(
+        findStep(nodeIncident, 'connection.lost')?.instance,
+        'node-2',
+        "the node's own steps arrive afterwards",
+      );
       t.strictSame(mainStepKinds(managerIncident), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });
 
@@ -271,7 +284,10 @@ for (const seed of seeds)
         }),
       );
       t.strictSame(mainStepKinds(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
-      t.match(findStep(incident, 'lease.holderLost')?.wait, { setting: 'leaseDurationSeconds', value: '15 s' });
+      t.match(findStep(incident, 'lease.holderLost')?.wait, {
+        setting: 'leaseDurationSeconds',
+        value: '15 s',
+      });
       t.equal(findStep(incident, 'lease.acquired')?.instance, scene.leaderOf('scheduler'));
       t.equal(findStep(incident, 'lease.lost')?.instance, activeInstance);
     });

@@ -70,5 +70,9 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
     'a restart changes no incident',
   );
   for (const [bug, checkPattern] of checksByBug)
-    t.match(findMismatches(truth, await trial.replayIncidents(incidents, bug)).join('\n'), checkPattern, `${bug} is noticed`);
+    t.match(
+      findMismatches(truth, await trial.replayIncidents(incidents, bug)).join('\n'),
+      checkPattern,
+      `${bug} is noticed`,
+    );
 });

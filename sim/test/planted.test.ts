@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { controllerBugs, historyBugs, type PlantedBug, applyEdits, storeBugs } from '../src/planted/bugs.js';
+import { applyEdits, controllerBugs, historyBugs, type PlantedBug, storeBugs } from '../src/planted/bugs.js';
 import { importWithBug } from '../src/planted/load.adapter.js';
 
 const bugsByService: readonly (readonly [string, Readonly<Record<string, PlantedBug>>])[] = [
@@ -15,7 +15,8 @@ const bugsByService: readonly (readonly [string, Readonly<Record<string, Planted
 t.test('each edit of each bug matches the compiled code exactly once', async (t) => {
   for (const [name, bugs] of bugsByService)
     for (const [bug, { edits }] of Object.entries(bugs)) {
-      const readCompiledCode = (file: string) => readFileSync(new URL(file, import.meta.resolve(name)), 'utf8');
+      const readCompiledCode = (file: string) =>
+        readFileSync(new URL(file, import.meta.resolve(name)), 'utf8');
       for (const edit of edits) t.doesNotThrow(() => applyEdits(readCompiledCode(edit.file), [edit]), bug);
     }
 });

@@ -15,7 +15,12 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
   const memberNames = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
   const hosts = ['localhost', '127.0.0.1'];
   await ensurePki(world, directory, [
-    ...memberNames.map((name) => ({ name, commonName: name, organizations: ['kubelab:etcd-members'], hosts })),
+    ...memberNames.map((name) => ({
+      name,
+      commonName: name,
+      organizations: ['kubelab:etcd-members'],
+      hosts,
+    })),
     { name: 'api', commonName: 'apiserver-0', organizations: ['kubelab:apiservers'], hosts },
   ]);
   const loadTlsFor = (name: string) =>
@@ -67,7 +72,11 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
     await Promise.all(members.map((member) => member.stop()));
   });
   const put = (value: string) =>
-    store.txn({ compare: [], success: [{ type: 'put', key: toBytes('k'), value: toBytes(value) }], failure: [] });
+    store.txn({
+      compare: [],
+      success: [{ type: 'put', key: toBytes('k'), value: toBytes(value) }],
+      failure: [],
+    });
   const watch = store.watch({ key: toBytes('k'), startRevision: 2 });
   t.equal((await put('1')).header.revision, 2);
   await members.find((member) => member.role() === 'leader')?.stop();

@@ -13,9 +13,9 @@ import {
   blockRangesScript,
   countIcmpErrors,
   createNetworkNamespace,
+  createTwoMachines,
   readProjectFile,
   sysctlCommandsOf,
-  createTwoMachines,
 } from './two-machines.js';
 
 async function testContainerCluster(t: Test) {
@@ -93,7 +93,11 @@ async function testSwarm(t: Test) {
   t.ok(countLeaks('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
   secondMachine.run(`${sysctlCommandsOf('deploy/swarm/stack.yml')}; '${blockRangesScript}'; ip addr add 10.244.2.7 dev lo
     ip route add 10.244.1.0/24 via 192.0.2.1`);
-  t.throws(() => firstMachine.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
+  t.throws(
+    () => firstMachine.run('echo >/dev/tcp/10.244.2.7/9'),
+    /refused/,
+    'pods that are processes are reached',
+  );
 }
 
 async function testDocumentedRoute(t: Test) {
@@ -123,7 +127,8 @@ async function testProcessCluster(t: Test) {
     ipFamilies: 'ipv4,ipv6',
   };
   const sameRangesCluster = { ...cluster, port: 6444 };
-  const listUnreachableRoutes = () => firstMachine.run('ip route show type unreachable; ip -6 route show type unreachable');
+  const listUnreachableRoutes = () =>
+    firstMachine.run('ip route show type unreachable; ip -6 route show type unreachable');
   for (const options of [cluster, sameRangesCluster]) await blockRanges(world, options);
   await unblockRanges(world, sameRangesCluster);
   t.equal(
@@ -147,7 +152,9 @@ async function testProcessCluster(t: Test) {
   for (const options of [hollowCluster, hollowCluster]) await blockRanges(world, options);
   t.equal(countLeaks('10.128.0.2'), 1, 'host programs can still reach the hollow pod range');
   const pod = await createNetworkNamespace(t);
-  firstMachine.run(`ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`);
+  firstMachine.run(
+    `ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`,
+  );
   pod.run(`ip link set eth0 up; ip addr add 10.64.1.2/24 dev eth0; ip route add default via 10.64.1.1
     echo >/dev/tcp/10.64.1.1/9 || :`);
   t.equal(

@@ -15,7 +15,11 @@ function createContext(simulation: Simulation, host: string) {
 }
 
 /** Returns the status or the error that a command receives within this time. */
-async function requestStatusWithin(simulation: Simulation, untilMs: number, containers = false): Promise<unknown> {
+async function requestStatusWithin(
+  simulation: Simulation,
+  untilMs: number,
+  containers = false,
+): Promise<unknown> {
   let outcome: unknown;
   const saveOutcome = (result: unknown) => {
     outcome = result;

@@ -22,7 +22,9 @@ interface ComposeFile {
 }
 
 const topology = topologyOf({ nodes: 2, containers: true });
-const { services }: ComposeFile = parse(readFileSync(join(root, 'docker-compose.yml'), 'utf8'), { merge: true });
+const { services }: ComposeFile = parse(readFileSync(join(root, 'docker-compose.yml'), 'utf8'), {
+  merge: true,
+});
 
 t.test(
   'only the `set-up` container and the supervisor see all private keys; each component gets its own',
@@ -43,7 +45,9 @@ t.test(
       else t.match(keyMounts, [new RegExp(`^pki-${identity}:/(state/)?pki:ro$`)], service);
       const referencedFiles = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
       t.strictSame(
-        referencedFiles.filter((file) => file !== `${identity}.peers.json` && !identities.get(identity)?.includes(file)),
+        referencedFiles.filter(
+          (file) => file !== `${identity}.peers.json` && !identities.get(identity)?.includes(file),
+        ),
         [],
         `${service} has its files`,
       );

@@ -13,7 +13,10 @@ t.test('an oversized output file is truncated, and still shows why the component
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-output-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const realWorld = createRealWorld({ host: 'supervisor' });
-  const timers = { ...realWorld.timers, setInterval: (work: () => void) => realWorld.timers.setInterval(work, 20) };
+  const timers = {
+    ...realWorld.timers,
+    setInterval: (work: () => void) => realWorld.timers.setInterval(work, 20),
+  };
   const entry = join(folder, 'talkative.cjs');
   const script = `process.stderr.write('x'.repeat(3 << 20));
     require('node:fs').writeFileSync('talked', '');
@@ -142,7 +145,8 @@ t.test('an exit because of lost data is recorded with its remedy', async (t) => 
   const { tracer } = silentTelemetry(createRealWorld({ host: 'supervisor' }), 'cli', 'supervisor');
   const stepCalls = t.capture(tracer, 'recordStep');
   const dataLossError = "the log is damaged. 'kubelab replace NAME' makes it a new member";
-  for (const error of [undefined, 'the port is in use', dataLossError]) recordDataLoss(tracer, 'etcd-raft-1', error);
+  for (const error of [undefined, 'the port is in use', dataLossError])
+    recordDataLoss(tracer, 'etcd-raft-1', error);
   t.match(stepCalls.args(), {
     length: 1,
     0: [{ title: 'etcd-raft-1 lost its data', remedy: 'kubelab replace etcd-raft-1' }],

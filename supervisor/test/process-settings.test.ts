@@ -5,7 +5,11 @@ t.test('only components that connect to other servers read the system CA certifi
   const baseEnv = { PATH: '/bin', SSL_CERT_FILE: '/etc/ssl/all.pem' };
   t.strictSame(environmentOf('scheduler', baseEnv), { ...allocatorSettings, PATH: '/bin' });
   t.strictSame(environmentOf('kubelet', baseEnv), { ...allocatorSettings, ...baseEnv });
-  t.strictSame(environmentOf('apiserver', baseEnv), { ...allocatorSettings, MALLOC_ARENA_MAX: '8', ...baseEnv });
+  t.strictSame(environmentOf('apiserver', baseEnv), {
+    ...allocatorSettings,
+    MALLOC_ARENA_MAX: '8',
+    ...baseEnv,
+  });
   const tracingEnv = { ...baseEnv, OTEL_EXPORTER_OTLP_ENDPOINT: 'https://traces.example' };
   t.strictSame(environmentOf('scheduler', tracingEnv), { ...allocatorSettings, ...tracingEnv });
 });

@@ -7,7 +7,11 @@ import type { Change } from '../src/control/reconfigure-contract.js';
 import { SimulatedStore } from './reconfigure-store.js';
 
 const addMember: Change = { action: 'add', kind: 'etcd-raft', own: {} };
-const removeMember = (number: number): Change => ({ action: 'remove', name: `etcd-raft-${number}`, force: false });
+const removeMember = (number: number): Change => ({
+  action: 'remove',
+  name: `etcd-raft-${number}`,
+  force: false,
+});
 const replaceMember = (number: number): Change => ({ action: 'replace', name: `etcd-raft-${number}` });
 const memberNames = (...numbers: number[]) => numbers.map((number) => `etcd-raft-${number}`);
 
@@ -39,7 +43,10 @@ function startWriting(store: SimulatedStore) {
     const expectedKeys = [...acknowledgedKeys];
     const { kvs } = await store.run(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
     const storedKeys = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
-    return { writeCount: expectedKeys.length, lostKeys: expectedKeys.filter((name) => !storedKeys.has(name)) };
+    return {
+      writeCount: expectedKeys.length,
+      lostKeys: expectedKeys.filter((name) => !storedKeys.has(name)),
+    };
   };
 }
 
@@ -52,7 +59,14 @@ t.test(
       const store = await startStore(seed);
       const finishWriting = startWriting(store);
       const { random } = store.simulation.world('killer');
-      for (const change of [addMember, addMember, removeMember(0), replaceMember(1), removeMember(2), replaceMember(4)]) {
+      for (const change of [
+        addMember,
+        addMember,
+        removeMember(0),
+        replaceMember(1),
+        removeMember(2),
+        replaceMember(4),
+      ]) {
         await store.run(store.reconfigurer.accept(change));
         // Mix short and long delays, so that kills happen both during steps (milliseconds) and between them
         // (up to a second).
@@ -60,7 +74,8 @@ t.test(
           await store.advanceTime(
             (change === addMember || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
           );
-          for (const name of ['supervisor', ...(random.int(3) === 0 ? store.memberNames : [])]) store.kill(name);
+          for (const name of ['supervisor', ...(random.int(3) === 0 ? store.memberNames : [])])
+            store.kill(name);
           store.startAll();
         }
         await store.waitForChanges();

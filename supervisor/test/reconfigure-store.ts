@@ -72,7 +72,9 @@ export class SimulatedStore {
   }
 
   waitForChanges(): Promise<void> {
-    return this.runUntil(() => this.memberNames.every((name) => this.storedOptions.own?.[name]?.phase === undefined));
+    return this.runUntil(() =>
+      this.memberNames.every((name) => this.storedOptions.own?.[name]?.phase === undefined),
+    );
   }
 
   /** Starts the supervisor, and the members that do not run. */
@@ -96,7 +98,8 @@ export class SimulatedStore {
       driver,
     });
     for (const name of this.memberNames)
-      if (this.storedOptions.own?.[name]?.phase !== 'joining' || this.#startedMembers.has(name)) this.start(name);
+      if (this.storedOptions.own?.[name]?.phase !== 'joining' || this.#startedMembers.has(name))
+        this.start(name);
   }
 
   start(name: string): void {
@@ -112,7 +115,9 @@ export class SimulatedStore {
       processInfo,
       running: () => undefined,
     });
-    const peers = this.memberNames.filter((other) => other === name || !this.storedOptions.own?.[other]?.phase);
+    const peers = this.memberNames.filter(
+      (other) => other === name || !this.storedOptions.own?.[other]?.phase,
+    );
     startEtcdRaft(context.world, {
       ...context,
       name,

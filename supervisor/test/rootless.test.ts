@@ -32,7 +32,9 @@ t.test('in the user namespace, the user is root and has their ranges from /etc/s
     { inside: 1, outside: 100_000, count: 65_536 },
     { inside: 65_537, outside: 300_000, count: 10 },
   ]);
-  t.strictSame(subordinateMappings('', { name: undefined, id: 1001 }), [{ inside: 0, outside: 1001, count: 1 }]);
+  t.strictSame(subordinateMappings('', { name: undefined, id: 1001 }), [
+    { inside: 0, outside: 1001, count: 1 },
+  ]);
   t.strictSame(subordinateMappings('undefined:1:1', { name: undefined, id: 1 }), [
     { inside: 0, outside: 1, count: 1 },
   ]);
@@ -79,7 +81,11 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
     ['127.0.0.1:30080'],
   );
   // Cluster DNS has one port number for both protocols.
-  const dnsPorts = (['UDP', 'TCP', 'SCTP'] as const).map((protocol) => ({ port: 53, nodePort: 30_053, protocol }));
+  const dnsPorts = (['UDP', 'TCP', 'SCTP'] as const).map((protocol) => ({
+    port: 53,
+    nodePort: 30_053,
+    protocol,
+  }));
   t.strictSame(addressKeys(makeService({ type: 'LoadBalancer', ports: dnsPorts }, [{ ip: '127.160.0.1' }])), [
     '127.0.0.1:30053/UDP',
     '127.160.0.1:53/UDP',
@@ -119,12 +125,20 @@ t.test('a client that closes its sending side first receives the whole response'
   // Like a server that is received over IPC, this server starts without allowHalfOpen.
   const hostSocket = createServer();
   const stopForwarding = forwardHostSocket(world, hostSocket, { host: '127.0.0.1', port });
-  const client = connect({ port: await listenOnFreePort(hostSocket), host: '127.0.0.1', allowHalfOpen: true });
+  const client = connect({
+    port: await listenOnFreePort(hostSocket),
+    host: '127.0.0.1',
+    allowHalfOpen: true,
+  });
   client.end(Buffer.alloc(3_000_000));
   t.equal(await readUntilClose(client), '3000000');
   target.close();
   const refusedClient = connect({ port: listeningPort(hostSocket), host: '127.0.0.1' });
-  t.equal(await readUntilClose(refusedClient), 'ECONNRESET', 'the client is reset if the target is not listening');
+  t.equal(
+    await readUntilClose(refusedClient),
+    'ECONNRESET',
+    'the client is reset if the target is not listening',
+  );
   stopForwarding();
 });
 
@@ -132,7 +146,10 @@ t.test('a connection outlives its published port', async (t) => {
   const target = createServer((socket) => socket.pipe(socket));
   t.teardown(() => target.close());
   const hostSocket = createServer();
-  const stopForwarding = forwardHostSocket(world, hostSocket, { host: '127.0.0.1', port: await listenOnFreePort(target) });
+  const stopForwarding = forwardHostSocket(world, hostSocket, {
+    host: '127.0.0.1',
+    port: await listenOnFreePort(target),
+  });
   const client = connect({ port: await listenOnFreePort(hostSocket), host: '127.0.0.1' });
   await once(target, 'connection');
   stopForwarding();
@@ -148,7 +165,10 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
   const [target, hostSocket] = [await bindUdp(), await bindUdp()];
   target.on('message', (data, { port }) => target.send(`${data}!`, port, '127.0.0.1'));
   const { port } = hostSocket.address();
-  const stopForwarding = forwardHostSocket(world, hostSocket, { host: '127.0.0.1', port: target.address().port });
+  const stopForwarding = forwardHostSocket(world, hostSocket, {
+    host: '127.0.0.1',
+    port: target.address().port,
+  });
   const clients = await Promise.all(['a', 'b'].map(bindUdp));
   const responses = clients.map(async (client, at) => {
     const response = once(client, 'message');

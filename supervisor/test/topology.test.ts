@@ -17,7 +17,9 @@ t.test('clusters with different ports have different addresses', async (t) => {
     [node(2), podCidr(2), serviceCidr, kubernetesService],
     ['127.32.0.2', '127.64.2.0/24', '127.96.0.0/16', '127.96.0.1'],
   );
-  const clusterAddresses = [6443, 7443, 8443, 16_443, 6443 + portSpan + 1].map((port) => loopbackAddresses(port));
+  const clusterAddresses = [6443, 7443, 8443, 16_443, 6443 + portSpan + 1].map((port) =>
+    loopbackAddresses(port),
+  );
   t.equal(new Set(clusterAddresses.map((addresses) => addresses.serviceCidr)).size, clusterAddresses.length);
   for (let port = 1; port < 65_535 - portSpan; port += 97) {
     const secondOctet = Number(loopbackAddresses(port).podCidr(1).split('.')[1]);
@@ -53,7 +55,8 @@ t.test('components that need the network of the machine get the egress socket', 
 t.test('with both IP families, nodes and Services have ranges of each', async (t) => {
   const cluster = { port: defaultPort, nodes: 2, hollowNodes: 0, dataDirectory: '/data' };
   const specs = components({ ...cluster, runtime: 'namespace', ipFamilies: 'ipv4,ipv6' });
-  const argsOf = (componentName: string) => specs.find(({ name }) => name === componentName)?.args.join(' ') ?? '';
+  const argsOf = (componentName: string) =>
+    specs.find(({ name }) => name === componentName)?.args.join(' ') ?? '';
   t.match(argsOf('apiserver-0'), '--service-cluster-ip-range 10.96.0.0/16,fd6b:7562:6500:96::/112 ');
   t.match(argsOf('node-2'), '--node-ip 10.64.2.1,fd6b:7562:6500:2::1 ');
   t.match(argsOf('node-2'), '--pod-cidr 10.64.2.0/24,fd6b:7562:6500:2::/64 ');

@@ -27,7 +27,11 @@ export async function createNetworkNamespace(t: Test) {
  * drops every outbound packet.
  */
 export async function createTwoMachines(t: Test) {
-  const [router, firstMachine, secondMachine] = await Promise.all([createNetworkNamespace(t), createNetworkNamespace(t), createNetworkNamespace(t)]);
+  const [router, firstMachine, secondMachine] = await Promise.all([
+    createNetworkNamespace(t),
+    createNetworkNamespace(t),
+    createNetworkNamespace(t),
+  ]);
   router.run(`ip link add lan up type bridge; ip addr add 192.0.2.254/24 dev lan
     ip link add out up type bridge; ip route add default dev out
     nft 'table ip test { chain out { type filter hook forward priority 0; oifname "out" counter drop; }; }'`);

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';
-import { createTestSite } from './support.js';
 import { eventually, FakeDashboard } from './fake-dashboard.js';
+import { createTestSite } from './support.js';
 
 const site = await createTestSite();
 const streamUrl = (method: string) => `/dashboard/stream?component=chaos-0&method=${method}`;
@@ -48,7 +48,9 @@ async function readEverything(dashboard: FakeDashboard): Promise<string[]> {
     rpcRequest(name, 'debug.decisions', { pod: 'default/solo' }),
   ]);
   await Promise.all([dashboard.call('complete', 'kubectl get pods s'), dashboard.call('pending', 'all')]);
-  const responses = await Promise.all([...readRequests, ...queries].map(([url, body]) => dashboard.fetch(url, body)));
+  const responses = await Promise.all(
+    [...readRequests, ...queries].map(([url, body]) => dashboard.fetch(url, body)),
+  );
   // The standby scheduler is expected to refuse.
   return responses
     .filter(({ status, text }) => status !== 200 && !text.includes('stands by'))
@@ -96,7 +98,11 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
   const moment = await dashboard.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);
   const replayedDashboard = openDashboard(t, moment);
-  t.equal(await replayedDashboard.call('moment'), moment, 'a replay without dashboard reads has the same hash');
+  t.equal(
+    await replayedDashboard.call('moment'),
+    moment,
+    'a replay without dashboard reads has the same hash',
+  );
   t.equal(replayedDashboard.output, dashboard.output);
   t.match(replayedDashboard.phases[0], { type: 'replaying', totalMs: dashboard.elapsedMs });
   t.strictSame(replayedDashboard.phases.at(-1), { type: 'ready' });
@@ -124,7 +130,9 @@ t.test('a lab that waits for the user continues after a reload', async (t) => {
   await eventually(() => events() !== '');
   await dashboard.call('pause');
   const replayedDashboard = openDashboard(t, await dashboard.call('moment'));
-  t.strictSame(await replayedDashboard.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
+  t.strictSame(await replayedDashboard.call('openStreams'), [
+    { component: 'chaos-0', method: 'scenario.run', head },
+  ]);
   const replayedEvents = replayedDashboard.openSocket(streamUrl('scenario.run'), head);
   await eventually(() => replayedEvents() !== '');
   t.equal(replayedEvents(), events());
@@ -142,7 +150,10 @@ t.test('a link from another version shows a notice, and its replay can be stoppe
     encodeMoment({ version: '0.1.2', build: 'older', seed: 1, atUs: 3_600e6, hash: '', inputs: [] }),
   );
   await dashboard.call('stopReplay');
-  t.match(dashboard.phases.at(-1), { type: 'ready', notice: /another version \(kubelab 0.1.2, build older\)/ });
+  t.match(dashboard.phases.at(-1), {
+    type: 'ready',
+    notice: /another version \(kubelab 0.1.2, build older\)/,
+  });
   t.ok(decodeMoment(await dashboard.call('moment')).atUs < 60e6);
 });
 

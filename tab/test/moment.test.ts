@@ -28,7 +28,10 @@ t.test('a moment needs no escapes in a URL, and survives a round trip', async (t
   const text = randomBytes(runLimits.inputBytesMax)
     .toString('base64')
     .slice(0, runLimits.inputBytesMax - 50);
-  const largestMoment: Moment = { ...moment, inputs: [{ atUs: 0, input: { type: 'file', name: 'a', text } }] };
+  const largestMoment: Moment = {
+    ...moment,
+    inputs: [{ atUs: 0, input: { type: 'file', name: 'a', text } }],
+  };
   t.equal(encodeMoment(decodeMoment(encodeMoment(largestMoment))).length, encodeMoment(largestMoment).length);
 });
 

@@ -69,7 +69,8 @@ t.test('a Fault object records its pods, and ignores later label changes', async
     };
     return sh(`echo '${JSON.stringify(fault)}' | kubectl apply -f -; sleep 1`);
   };
-  const getFaultStatus = async (name: string) => JSON.parse(await sh(`kubectl get fault ${name} -o json`)).status;
+  const getFaultStatus = async (name: string) =>
+    JSON.parse(await sh(`kubectl get fault ${name} -o json`)).status;
   await applyFault('primary', 'role=primary');
   await applyFault('nobody', 'role=former');
   await sh('kubectl label pod web role=former --overwrite; kubectl label fault nobody seen=yes; sleep 1');

@@ -18,7 +18,8 @@ export interface OutageCase {
 
 export const applyCommand = (apiVersion: string, kind: string, name: string, fields: object) =>
   `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...fields })}' | K apply -f -`;
-export const patchCommand = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
+export const patchCommand = (object: string, spec: object) =>
+  `K patch ${object} -p '${JSON.stringify({ spec })}'`;
 const patchPodSpec = (spec: object) => patchCommand('deployment web', { template: { spec } });
 const patchContainer = (fields: object) => patchPodSpec({ containers: [{ name: 'web', ...fields }] });
 const applyPolicy = (spec: object) => applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
@@ -88,7 +89,9 @@ export const breakOtherKinds = [
   applyWorkload('StatefulSet', 'undone'),
   applyWorkload('StatefulSet', 'canary', { updateStrategy: { rollingUpdate: { partition: 1 } } }),
   applyWorkload('StatefulSet', 'manual', { updateStrategy: { type: 'OnDelete' } }),
-  applyWorkload('StatefulSet', 'db', { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: pvcSpec }] }),
+  applyWorkload('StatefulSet', 'db', {
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: pvcSpec }],
+  }),
   applyWorkload('DaemonSet', 'agent'),
   applyCommand('v1', 'PersistentVolumeClaim', 'own', { spec: pvcSpec }),
   `K create cronjob report --image=busybox --schedule='0 3 * * *' -- true`,
@@ -173,7 +176,10 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     change: `${applyCommand('v1', 'ResourceQuota', 'none', { spec: { hard: { pods: '0' } } })}; ${deletePods}`,
     expectedTexts: [/create[sd] ResourceQuota quota\/none/, 'spec.hard.pods: "0"'],
   },
-  policy: { change: applyPolicy({ podSelector: {} }), expectedTexts: [/create[sd] NetworkPolicy policy\/deny/] },
+  policy: {
+    change: applyPolicy({ podSelector: {} }),
+    expectedTexts: [/create[sd] NetworkPolicy policy\/deny/],
+  },
   'policy-peer': {
     change: applyPolicy({
       podSelector: {},

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { deployApplication, breakOtherKinds, outageCases } from './outage-cases.js';
+import { breakOtherKinds, deployApplication, outageCases } from './outage-cases.js';
 import { advanceTime, runShell, startRun } from './support.js';
 
 const run = await startRun();
@@ -45,7 +45,8 @@ t.test(
       // The case `two` makes two breaking changes, so its incident count is not checked.
       if (name !== 'two')
         t.equal((await listIncidents(name)).length, Math.min(expectedTexts.length, 1), `${name}: incidents`);
-      for (const text of expectedTexts) for (const output of [whyOutput, report]) t.match(output, text, `${name}: ${text}`);
+      for (const text of expectedTexts)
+        for (const output of [whyOutput, report]) t.match(output, text, `${name}: ${text}`);
       t.notMatch(
         whyOutput + report,
         /swordfish|c3dvcmRmaXNo|HARMLESS|labels\.team/,

@@ -1,7 +1,7 @@
 import { wireAddressOf } from '@kubelab/sim/control-plane';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { runUntilSettled, runShell, startRun } from './support.js';
+import { runShell, runUntilSettled, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await runShell(run, line)).output;

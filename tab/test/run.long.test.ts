@@ -41,7 +41,10 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   t.strictSame(rewoundRun.moment(), momentBefore, 'a rewind reaches the moment before the drop');
   t.ok(rewoundRun.isPrefixOf(run.moment()));
   t.notOk(rewoundRun.isPrefixOf({ ...run.moment(), seed: momentBefore.seed + 1 }));
-  t.notOk(rewoundRun.isPrefixOf(run.momentAt(momentBefore.atUs - 1)), 'a run is not a prefix of an earlier moment');
+  t.notOk(
+    rewoundRun.isPrefixOf(run.momentAt(momentBefore.atUs - 1)),
+    'a run is not a prefix of an earlier moment',
+  );
   t.notOk(
     run.isPrefixOf({ ...run.moment(), inputs: momentBefore.inputs }),
     'a run is not a prefix of a moment that lacks one of its inputs',

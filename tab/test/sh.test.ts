@@ -78,14 +78,19 @@ t.test('openssl makes passwords, and certificates that OpenSSL accepts', async (
     stdout: /^[\da-f]{16}\n\S{6}==\n$/,
   });
   const certificateCommand = 'openssl req -x509 -nodes -days 36500 -subj /CN=shop/C=DE -keyout key';
-  const { stdout } = await simulated(`${certificateCommand} -addext 'subjectAltName = DNS:a.test,DNS:b.test'; cat key`);
+  const { stdout } = await simulated(
+    `${certificateCommand} -addext 'subjectAltName = DNS:a.test,DNS:b.test'; cat key`,
+  );
   const certificate = new X509Certificate(stdout);
   t.equal(certificate.subject, 'CN=shop\nC=DE');
   t.equal(certificate.subjectAltName, 'DNS:a.test, DNS:b.test');
   t.equal(Date.parse(certificate.validTo) - Date.parse(certificate.validFrom), 36_500 * 86_400_000);
   t.ok(certificate.verify(certificate.publicKey));
   t.ok(certificate.checkPrivateKey(createPrivateKey(stdout)));
-  t.match(await simulated(`${certificateCommand} -newkey rsa:99999`), { status: 1, stderr: /only these forms/ });
+  t.match(await simulated(`${certificateCommand} -newkey rsa:99999`), {
+    status: 1,
+    stderr: /only these forms/,
+  });
   t.match(await simulated('openssl rand -hex 999999999'), { status: 1, stderr: /from 1 to 100000/ });
 });
 

@@ -1,7 +1,7 @@
 // Compares the simulated shell, sed, awk and printf with the real programs (docs/reference/browser-shell.md).
 // KUBELAB_SHELL_SEEDS=100 runs more seeds.
 import t from 'tap';
-import { randomAwkScript, mutatedAwkScript } from './shell-subset/awk-grammar.js';
+import { mutatedAwkScript, randomAwkScript } from './shell-subset/awk-grammar.js';
 import { Chooser } from './shell-subset/chooser.js';
 import { mutatedPrintfScript, randomPrintfScript } from './shell-subset/printf-grammar.js';
 import { type ReferenceShell, runReal, runSimulated } from './shell-subset/run-script.js';
@@ -45,9 +45,11 @@ for (const { name, generate, reference = 'bash', isMutated = false } of suites) 
       for (const [index, script] of scripts.entries()) {
         const realResult = realResults[index];
         const simulatedResult = await runSimulated(script, files);
-        const isSame = simulatedResult.stdout === realResult?.stdout && simulatedResult.status === realResult.status;
+        const isSame =
+          simulatedResult.stdout === realResult?.stdout && simulatedResult.status === realResult.status;
         const isRefused = /not supported in the browser|unsupported syntax/.test(simulatedResult.stderr);
-        const isRejectedByBoth = simulatedResult.stderr !== '' && simulatedResult.status !== 0 && realResult?.status !== 0;
+        const isRejectedByBoth =
+          simulatedResult.stderr !== '' && simulatedResult.status !== 0 && realResult?.status !== 0;
         const isAccepted = isMutated ? isSame || isRefused || isRejectedByBoth : isSame && !isRefused;
         if (!isAccepted) differences.push({ script, real: realResult, simulated: simulatedResult });
         if (isSame && simulatedResult.status === 0) successCount += 1;

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { advanceTime, runUntilSettled, runShell, startRun } from './support.js';
+import { advanceTime, runShell, runUntilSettled, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await runShell(run, line)).output;
@@ -14,7 +14,11 @@ function startCommand(line: string, edits: ((text: string) => string)[] = []) {
   const write = (text: string) => void outputChunks.push(text);
   const edit = async (_name: string, text: string) => edits.shift()?.(text);
   const exitCode = run.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
-  return { interrupt, output: () => outputChunks.join(''), waitForExit: () => runUntilSettled(run, exitCode) };
+  return {
+    interrupt,
+    output: () => outputChunks.join(''),
+    waitForExit: () => runUntilSettled(run, exitCode),
+  };
 }
 
 t.test('a Deployment responds through its Service', async (t) => {
@@ -43,7 +47,9 @@ t.test('`kubectl exec` passes input and the exit code, and needs permission', as
 });
 
 t.test('kubectl edit names an unknown field without quoting the object', async (t) => {
-  const command = startCommand('kubectl edit service web', [(text) => text.replace('selector:', 'selektor:')]);
+  const command = startCommand('kubectl edit service web', [
+    (text) => text.replace('selector:', 'selektor:'),
+  ]);
   await command.waitForExit();
   t.match(
     command.output(),

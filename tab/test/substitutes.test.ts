@@ -56,7 +56,8 @@ t.test('compressed data has the formats of Node.js', async (t) => {
 
 t.test('RE2 accepts every pattern that passes the quick validity check', async (t) => {
   const parts = ['', ...'a^$.|+*?()', '\\.', '[+-]', '[9-0]', '[a-c-e]', '(?='];
-  const appendEachPart = (patterns: string[]) => patterns.flatMap((start) => parts.map((part) => start + part));
+  const appendEachPart = (patterns: string[]) =>
+    patterns.flatMap((start) => parts.map((part) => start + part));
   const simplePatterns = appendEachPart(appendEachPart(parts)).filter(isPlainlyValid);
   t.ok(simplePatterns.length > 500);
   t.doesNotThrow(() => simplePatterns.map((pattern) => compilePattern(pattern)));

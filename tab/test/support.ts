@@ -66,7 +66,12 @@ export async function sendInput(run: Run, input: Input): Promise<string[]> {
   return texts;
 }
 
-export async function callComponent<T>(run: Run, component: string, method: string, head: object = {}): Promise<T> {
+export async function callComponent<T>(
+  run: Run,
+  component: string,
+  method: string,
+  head: object = {},
+): Promise<T> {
   return JSON.parse((await sendInput(run, { type: 'call', component, method, head })).join('')).answer;
 }
 

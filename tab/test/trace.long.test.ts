@@ -3,7 +3,7 @@ import type { TraceList } from '@kubelab/history/changes';
 import type { OpenedMessage } from '@kubelab/telemetry/contents';
 import { noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { advanceTime, runUntilSettled, runShell, startRun } from './support.js';
+import { advanceTime, runShell, runUntilSettled, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await runShell(run, line)).output;
@@ -188,7 +188,10 @@ t.test('elections and the last messages of a component can still be traced after
   await sh('kubelab stop etcd-raft apiserver');
   await advanceTime(run, 1_000);
   t.strictSame((await readTraceLines('--kind RequestVote')).slice(0, elections.length), elections);
-  t.strictSame(await readTraceLines(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`), lastMessage);
+  t.strictSame(
+    await readTraceLines(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`),
+    lastMessage,
+  );
   t.match(await sh('kubelab trace --from apiserver --kind "watch pods"'), / watch pods MODIFIED {2}Pod\//);
 });
 

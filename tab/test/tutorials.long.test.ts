@@ -1,6 +1,6 @@
 import t from 'tap';
 import { exampleUrls } from '../src/shell/documented-examples.js';
-import { advanceTime, runShell, startRun, advanceUntil } from './support.js';
+import { advanceTime, advanceUntil, runShell, startRun } from './support.js';
 
 const run = await startRun();
 let terminalOutput = '';
@@ -101,7 +101,10 @@ t.test('port-forward is authorized as the user of the kubeconfig context', async
   );
   await sh('k config set-credentials ann --token=$(k create token ann)');
   t.match(await sh('k config set-context ann --user=ann && k config get-contexts'), /ann\s+\*\s+kubelab/);
-  t.match(await runShell(run, 'k --context ann port-forward web 80'), { code: 1, output: /pods\/portforward/ });
+  t.match(await runShell(run, 'k --context ann port-forward web 80'), {
+    code: 1,
+    output: /pods\/portforward/,
+  });
 });
 
 t.test('the built-in k8s.io examples are valid, and other URLs fail with a workaround', async (t) => {

@@ -97,7 +97,8 @@ const twoTierSetUp = [
 const setExternalName = (externalName: string) =>
   patchCommand('service web', { type: 'ExternalName', externalName, clusterIP: null, clusterIPs: null });
 const setIngressAddress = `K patch ingress web --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}'`;
-const applyQuota = (hard: object) => `${applyCommand('v1', 'ResourceQuota', 'small', { spec: { hard } })} && sleep 1`;
+const applyQuota = (hard: object) =>
+  `${applyCommand('v1', 'ResourceQuota', 'small', { spec: { hard } })} && sleep 1`;
 const applyWorkload = (kind: string, spec: object, podSpec: object = {}) =>
   applyCommand(kind === 'Job' ? 'batch/v1' : 'apps/v1', kind, 'web', {
     spec: {
@@ -144,7 +145,9 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   'client-without-dns': {
     setUp: [...serverSetUp, runClient()],
-    change: [applyPolicy({ podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
+    change: [
+      applyPolicy({ podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] }),
+    ],
     whyArgs: 'client --to service/web:80',
     expectedOutput: /cannot connect.*cannot be resolved, because .*denied DNS queries/s,
   },
@@ -250,7 +253,10 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     incident: /exit code 1/,
   },
   'secret-in-log': {
-    setUp: [createSecret, applyDeployment('web', { envFrom, ...scriptContainer('echo "login with $PW failed"; exit 1') })],
+    setUp: [
+      createSecret,
+      applyDeployment('web', { envFrom, ...scriptContainer('echo "login with $PW failed"; exit 1') }),
+    ],
     whyArgs: 'deployment/web',
     expectedOutput: /Last log line: login with .* failed/,
     forbiddenOutput: /swordfish/,
@@ -296,7 +302,8 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: callChainSetUp,
     change: ['K scale deployment db --replicas=0'],
     whyArgs: 'pod/client',
-    expectedOutput: /connects to Service \S+web.*connects to Service \S+db.*has no ready pod.*replicas: 1 -> 0/s,
+    expectedOutput:
+      /connects to Service \S+web.*connects to Service \S+db.*has no ready pod.*replicas: 1 -> 0/s,
   },
   'changed-settings': {
     setUp: callChainSetUp,

@@ -48,7 +48,10 @@ t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
 async function runWhyWithinSecond(t: Test, whyArgs: string): Promise<{ code: number; output: string }> {
   const startedAtUs = run.nowUs;
   const result = await sh(`kubelab why ${whyArgs} -n chain`);
-  t.ok(run.nowUs - startedAtUs < 1e6, `why ${whyArgs} takes ${Math.round((run.nowUs - startedAtUs) / 1e3)} ms`);
+  t.ok(
+    run.nowUs - startedAtUs < 1e6,
+    `why ${whyArgs} takes ${Math.round((run.nowUs - startedAtUs) / 1e3)} ms`,
+  );
   return result;
 }
 
@@ -99,7 +102,10 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
   await advanceTime(run, 13_000);
   for (const [name, { change = ['true'] }] of cases) await runOrThrow(change.join(' && '), name);
   await advanceTime(run, 20_000);
-  for (const [name, { whyArgs = 'service/web', expectedOutput, forbiddenOutput, incident, isHealthy }] of cases) {
+  for (const [
+    name,
+    { whyArgs = 'service/web', expectedOutput, forbiddenOutput, incident, isHealthy },
+  ] of cases) {
     const { code, output } = await sh(`kubelab why ${whyArgs} -n ${name}`);
     t.match(output, expectedOutput, name);
     t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
@@ -130,7 +136,8 @@ async function testRecoveryNeedsTraffic(t: Test): Promise<void> {
   t.strictSame(await incidentStates(), ['resolved']);
 }
 
-if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count as recovery', testRecoveryNeedsTraffic);
+if (process.env.KUBELAB_BRIEF !== '1')
+  t.test('a lack of traffic does not count as recovery', testRecoveryNeedsTraffic);
 
 t.test('`kubelab why` reports faults and failed components', async (t) => {
   await runOrThrow(`${serverSetUp.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);

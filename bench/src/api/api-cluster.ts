@@ -64,11 +64,23 @@ export class ApiCluster {
     ]);
     const readPkiFile = (name: string) => readFileSync(join(pkiDirectory, name), 'utf8');
     for (const kind of controllerKinds) {
-      const pems = { caPem: readPkiFile('ca.crt'), certPem: readPkiFile(`${kind}-0.crt`), keyPem: readPkiFile(`${kind}-0.key`) };
-      const contextFields = { server: `https://127.0.0.1:${httpsPort}`, clusterName: 'bench', userName: kind };
+      const pems = {
+        caPem: readPkiFile('ca.crt'),
+        certPem: readPkiFile(`${kind}-0.crt`),
+        keyPem: readPkiFile(`${kind}-0.key`),
+      };
+      const contextFields = {
+        server: `https://127.0.0.1:${httpsPort}`,
+        clusterName: 'bench',
+        userName: kind,
+      };
       writeFileSync(join(pkiDirectory, `${kind}.conf`), kubeconfig({ ...pems, ...contextFields }));
     }
-    const tls = { ca: readPkiFile('ca.crt'), cert: readPkiFile('driver.crt'), key: readPkiFile('driver.key') };
+    const tls = {
+      ca: readPkiFile('ca.crt'),
+      cert: readPkiFile('driver.crt'),
+      key: readPkiFile('driver.key'),
+    };
     return new ApiCluster(options, tls);
   }
 
@@ -116,7 +128,8 @@ export class ApiCluster {
     const startedAtMs = performance.now();
     while (!(await probe().catch(() => false))) {
       const hasExited = this.#processes.some(({ exitCode }) => exitCode !== null);
-      if (hasExited || performance.now() - startedAtMs > 60_000) throw new Error(`not ready:\n${this.#readLogTails()}`);
+      if (hasExited || performance.now() - startedAtMs > 60_000)
+        throw new Error(`not ready:\n${this.#readLogTails()}`);
       await sleep(20);
     }
   }
@@ -180,7 +193,10 @@ export class ApiCluster {
     const apiserver = this.#processes[1];
     const status = readFileSync(`/proc/${apiserver?.pid}/status`, 'utf8');
     const residentKiB = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0);
-    return { lagMs: lagSeconds === undefined ? undefined : Number(lagSeconds) * 1000, residentMiB: residentKiB / 1024 };
+    return {
+      lagMs: lagSeconds === undefined ? undefined : Number(lagSeconds) * 1000,
+      residentMiB: residentKiB / 1024,
+    };
   }
 
   /** User and system time of the apiserver. Linux counts it in hundredths of a second. */

@@ -108,7 +108,9 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
               apiVersion: { type: 'string' },
               kind: { type: 'string' },
               metadata: { type: 'object' },
-              spec: hasDescriptions ? generateSchema(nodeCount) : withoutDescriptions(generateSchema(nodeCount)),
+              spec: hasDescriptions
+                ? generateSchema(nodeCount)
+                : withoutDescriptions(generateSchema(nodeCount)),
               status: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
             },
           },

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeMachine } from '../machine.js';
-import { type ApiMeasurement, type ApiRow, apiRows } from './rows.js';
 import { ApiCluster, cpuMsOf } from './api-cluster.js';
+import { type ApiMeasurement, type ApiRow, apiRows } from './rows.js';
 
 export interface ApiBenchOptions {
   readonly root: string;
@@ -139,10 +139,20 @@ export function describeServers({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeAp
   return `kube-apiserver ${readVersion(kubeApiserver)}, one member of etcd ${readVersion('etcd')}`;
 }
 
-function printReport(options: ApiBenchOptions, startupTimes: StartupTimes, results: readonly RowResult[]): void {
-  const runInfo = { ...describeMachine(options.root), servers: describeServers(options), seconds: options.seconds };
+function printReport(
+  options: ApiBenchOptions,
+  startupTimes: StartupTimes,
+  results: readonly RowResult[],
+): void {
+  const runInfo = {
+    ...describeMachine(options.root),
+    servers: describeServers(options),
+    seconds: options.seconds,
+  };
   if (options.json) {
-    process.stdout.write(`${JSON.stringify({ name: 'api', ...runInfo, ...startupTimes, results }, undefined, 2)}\n`);
+    process.stdout.write(
+      `${JSON.stringify({ name: 'api', ...runInfo, ...startupTimes, results }, undefined, 2)}\n`,
+    );
     return;
   }
   const table = [

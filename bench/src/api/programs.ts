@@ -61,7 +61,11 @@ export function kubelabPrograms(options: {
     env: { ...allocatorSettings, ...allocatorOverrides(kind), ...process.env },
   });
   const buildController = (kind: ControllerKind, extraFlags: Record<string, string> = {}) => {
-    const flags = { '--listen': loopbackAddress(controllerPorts[kind]), '--apiserver': loopbackAddress(internalPort), ...extraFlags };
+    const flags = {
+      '--listen': loopbackAddress(controllerPorts[kind]),
+      '--apiserver': loopbackAddress(internalPort),
+      ...extraFlags,
+    };
     return buildComponent(kind, join(root, `dist/${kind}.mjs`), flagArgs(flags));
   };
   return {

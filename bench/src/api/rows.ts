@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@kubelab/e2e';
-import { type Bundle, generateBundleObjects, bundles } from './bundles.js';
-import type { HttpResult } from './http-client.js';
 import type { ApiCluster } from './api-cluster.js';
+import { type Bundle, bundles, generateBundleObjects } from './bundles.js';
+import type { HttpResult } from './http-client.js';
 import { webhookLabel, withWebhook } from './webhook.js';
 
 export interface ApiMeasurement {
@@ -49,7 +49,11 @@ function buildPod(name: string): object {
   };
 }
 
-async function timeRequest(request: Promise<HttpResult>, latencies: number[], expectedCode = 200): Promise<HttpResult> {
+async function timeRequest(
+  request: Promise<HttpResult>,
+  latencies: number[],
+  expectedCode = 200,
+): Promise<HttpResult> {
   const startedAtMs = performance.now();
   const response = await request;
   latencies.push(performance.now() - startedAtMs);
@@ -60,7 +64,8 @@ async function timeRequest(request: Promise<HttpResult>, latencies: number[], ex
 
 function summarizeLatencies(latencies: readonly number[], elapsedMs: number, note?: string): ApiMeasurement {
   const sortedLatencies = [...latencies].sort((a, b) => a - b);
-  const quantile = (fraction: number) => sortedLatencies[Math.min(sortedLatencies.length - 1, Math.floor(sortedLatencies.length * fraction))] ?? 0;
+  const quantile = (fraction: number) =>
+    sortedLatencies[Math.min(sortedLatencies.length - 1, Math.floor(sortedLatencies.length * fraction))] ?? 0;
   const perSecond = (latencies.length * 1000) / elapsedMs;
   return {
     count: latencies.length,
@@ -71,7 +76,9 @@ function summarizeLatencies(latencies: readonly number[], elapsedMs: number, not
   };
 }
 
-/** Runs `clientCount` clients, each with one call at a time, until the time is up or `count` calls were made. */
+/**
+ * Runs `clientCount` clients, each with one call at a time, until the time is up or `count` calls were made.
+ */
 export async function runLoad(
   clientCount: number,
   limit: { readonly seconds?: number; readonly count?: number },
@@ -161,7 +168,10 @@ export const apiRows: readonly ApiRow[] = [
       name: `list 10,000 pods as ${format}, 1 client`,
       measure: (cluster, seconds) =>
         runLoad(1, { seconds }, (_n, latencies) =>
-          timeRequest(cluster.call('GET', podsPath, undefined, { accept: `application/${format}` }), latencies),
+          timeRequest(
+            cluster.call('GET', podsPath, undefined, { accept: `application/${format}` }),
+            latencies,
+          ),
         ),
     }),
   ),
@@ -234,11 +244,17 @@ async function createLabelledPods(cluster: ApiCluster): Promise<ApiMeasurement> 
   await until(
     'the webhook is called',
     async () =>
-      (await cluster.call('POST', `${warmPodsPath}?dryRun=All`, buildPod('trial'))).body.includes(webhookLabel),
+      (await cluster.call('POST', `${warmPodsPath}?dryRun=All`, buildPod('trial'))).body.includes(
+        webhookLabel,
+      ),
     { timeoutMs: 10_000, everyMs: 20 },
   );
   return runLoad(16, { count: 1_000 }, async (n, latencies) => {
-    const { body } = await timeRequest(cluster.call('POST', warmPodsPath, buildPod(`labelled-${n}`)), latencies, 201);
+    const { body } = await timeRequest(
+      cluster.call('POST', warmPodsPath, buildPod(`labelled-${n}`)),
+      latencies,
+      201,
+    );
     if (!body.includes(webhookLabel)) throw new Error('a pod was created without the webhook');
   });
 }

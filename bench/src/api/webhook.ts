@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { webhookPort } from './programs.js';
 import type { ApiCluster } from './api-cluster.js';
+import { webhookPort } from './programs.js';
 
 const configurationsPath = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
 const webhookName = 'label.bench.kubelab.dev';

@@ -36,7 +36,14 @@ export async function benchContainers({ root, directory = root, json }: Containe
     }
     await sleep(settleMs);
     const idleCpu = await measureIdleCpu(project);
-    printReport(json, { ...describeMachine(root), imageBytes, buildSeconds, processSeconds, composeSeconds, ...idleCpu });
+    printReport(json, {
+      ...describeMachine(root),
+      imageBytes,
+      buildSeconds,
+      processSeconds,
+      composeSeconds,
+      ...idleCpu,
+    });
   } finally {
     project.down();
   }
@@ -79,7 +86,8 @@ function printReport(json: boolean, metrics: Metrics): void {
   }
   const formatSeconds = (value: number) => `${value.toFixed(0)} s`;
   const formatPercent = (value: number) => `${value.toFixed(1)} %`;
-  const formatRounds = (values: readonly number[]) => values.map((value) => `${value.toFixed(1)} s`).join(', ');
+  const formatRounds = (values: readonly number[]) =>
+    values.map((value) => `${value.toFixed(1)} s`).join(', ');
   const { processSeconds, composeSeconds } = metrics;
   const rows: readonly (readonly [string, string])[] = [
     ['image', `${(metrics.imageBytes / 1e6).toFixed(0)} MB`],

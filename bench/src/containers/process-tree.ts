@@ -56,7 +56,8 @@ export function readDockerCpuSeconds(containerIds: readonly string[]): DockerCpu
     if (isShim || /^\S*(dockerd|containerd|docker-proxy)( |$)/.test(command)) engine += cpuSeconds;
   }
   const descendsFromShim = (entry: ProcessEntry | undefined): boolean =>
-    entry !== undefined && (shimPids.has(entry.parentPid) || descendsFromShim(processesByPid.get(entry.parentPid)));
+    entry !== undefined &&
+    (shimPids.has(entry.parentPid) || descendsFromShim(processesByPid.get(entry.parentPid)));
   const containers = [...processesByPid.values()]
     .filter((entry) => !shimPids.has(entry.pid) && descendsFromShim(entry))
     .reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);

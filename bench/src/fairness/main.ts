@@ -143,5 +143,7 @@ function printReport({ json, root, seconds }: FairnessOptions, results: readonly
       `${name.padEnd(28)} p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms (${requests} requests; ${listsPerSecond.toFixed(1)} lists/s)`,
   );
   const description = `one client gets single objects while another runs ${parallelLists} lists of ${objectCount} objects at a time`;
-  process.stdout.write(`${[description, `${runInfo.machine}, commit ${runInfo.commit}`, ...lines].join('\n')}\n`);
+  process.stdout.write(
+    `${[description, `${runInfo.machine}, commit ${runInfo.commit}`, ...lines].join('\n')}\n`,
+  );
 }

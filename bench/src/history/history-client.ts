@@ -14,7 +14,10 @@ export class HistoryClient {
     this.#client = client;
   }
 
-  static async withClient<T>(cluster: BenchCluster, work: (history: HistoryClient) => Promise<T>): Promise<T> {
+  static async withClient<T>(
+    cluster: BenchCluster,
+    work: (history: HistoryClient) => Promise<T>,
+  ): Promise<T> {
     const { context, tls } = await cluster.loadWireCredentials('admin');
     const { address } = await cluster.component('history-0');
     const client = dialWire(context, { addresses: [address], tls, to: 'history-0' });

@@ -71,7 +71,11 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   const machineInfo = describeMachine(root);
   const lines = json
     ? [JSON.stringify({ name: 'history', ...machineInfo, flood, results }, undefined, 2)]
-    : [`${machineInfo.machine}, commit ${machineInfo.commit}`, ...formatFlood(flood), ...results.flatMap(formatSearches)];
+    : [
+        `${machineInfo.machine}, commit ${machineInfo.commit}`,
+        ...formatFlood(flood),
+        ...results.flatMap(formatSearches),
+      ];
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 

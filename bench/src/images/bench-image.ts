@@ -53,13 +53,18 @@ export async function withBenchImage<T>(
   }
 }
 
-async function buildAndPublish(folder: string, registry: MockRegistry, options: ImageOptions): Promise<BenchImage> {
+async function buildAndPublish(
+  folder: string,
+  registry: MockRegistry,
+  options: ImageOptions,
+): Promise<BenchImage> {
   const workDirectory = join(folder, 'work');
   await mkdir(workDirectory);
   const layers = await (options.archive === undefined
     ? generateLayers(workDirectory, options.megabytes)
     : extractLayers(workDirectory, options.archive));
-  const openLayer = (layer: string) => createReadStream(join(workDirectory, layer), { highWaterMark: 2 ** 20 });
+  const openLayer = (layer: string) =>
+    createReadStream(join(workDirectory, layer), { highWaterMark: 2 ** 20 });
   const diffIds = layers.map(async (layer) => {
     const hash = createHash('sha256');
     for await (const chunk of openLayer(layer)) hash.update(chunk);

@@ -21,7 +21,11 @@ export async function runCommand(
   return (await promisify(execFile)(command, args, options)).stdout;
 }
 
-export function runKubelab(checkout: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<string> {
+export function runKubelab(
+  checkout: string,
+  args: readonly string[],
+  env?: NodeJS.ProcessEnv,
+): Promise<string> {
   return runCommand(process.execPath, [join(checkout, 'dist/kubelab.mjs'), ...args], env);
 }
 

@@ -30,12 +30,25 @@ export async function measureDocker({ archive, references, sources }: BenchImage
  * Takes the same measurement for containerd. Starts a separate containerd daemon, which needs root. Its
  * containers get no network.
  */
-export async function measureContainerd({ folder, archive, references, sources }: BenchImage): Promise<Metrics> {
+export async function measureContainerd({
+  folder,
+  archive,
+  references,
+  sources,
+}: BenchImage): Promise<Metrics> {
   const daemonDirectory = await mkdtemp(join(folder, 'containerd-'));
   const addressFlag = `--address=${daemonDirectory}/socket`;
   const disabledPlugins = ['io.containerd.grpc.v1.cri', 'io.containerd.internal.v1.opt'];
-  await writeFile(`${daemonDirectory}/config.toml`, `version = 2\ndisabled_plugins = ${JSON.stringify(disabledPlugins)}\n`);
-  const flags = [addressFlag, `--config=${daemonDirectory}/config.toml`, `--root=${daemonDirectory}/root`, `--state=${daemonDirectory}/state`];
+  await writeFile(
+    `${daemonDirectory}/config.toml`,
+    `version = 2\ndisabled_plugins = ${JSON.stringify(disabledPlugins)}\n`,
+  );
+  const flags = [
+    addressFlag,
+    `--config=${daemonDirectory}/config.toml`,
+    `--root=${daemonDirectory}/root`,
+    `--state=${daemonDirectory}/state`,
+  ];
   const daemon = spawn('containerd', flags, { stdio: 'ignore' });
   await once(daemon, 'spawn');
   const ctr = (...args: string[]) => runCommand('ctr', [addressFlag, '--connect-timeout=60s', ...args]);
@@ -43,7 +56,8 @@ export async function measureContainerd({ folder, archive, references, sources }
   try {
     await ctr('version');
     for (const source of sources) {
-      const fetchArgs = source === 'archive' ? ['import', archive] : ['pull', '--plain-http', references.registry];
+      const fetchArgs =
+        source === 'archive' ? ['import', archive] : ['pull', '--plain-http', references.registry];
       const seconds = await measureSeconds(async () => {
         await ctr('images', ...fetchArgs);
         await ctr('run', '--detach', '--null-io', references[source], containerName);

@@ -9,7 +9,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import type { BenchImage } from './bench-image.js';
-import { runKubelab, type Metrics, measureSeconds, runCommand } from './commands.js';
+import { type Metrics, measureSeconds, runCommand, runKubelab } from './commands.js';
 
 export const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const pollMs = 50;
@@ -28,7 +28,10 @@ const parsePeakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(
 export async function measureFirstUse(checkout: string, image: BenchImage): Promise<Metrics> {
   const dataDirectory = join(image.folder, 'data');
   const configPath = join(image.folder, 'config.json');
-  await writeFile(configPath, JSON.stringify({ ...lightCluster, nodes: 1, runtime: 'namespace', port: 26_443 }));
+  await writeFile(
+    configPath,
+    JSON.stringify({ ...lightCluster, nodes: 1, runtime: 'namespace', port: 26_443 }),
+  );
   const runCli = (...args: string[]) => runKubelab(checkout, ['--data', dataDirectory, ...args]);
   try {
     await runCli('up', '--detach', '--config', configPath, '--until-exit-of', String(process.pid));
@@ -36,7 +39,9 @@ export async function measureFirstUse(checkout: string, image: BenchImage): Prom
     const knownCluster = await loadKnownCluster(world, dataDirectory);
     if (knownCluster === undefined) throw new Error(`expected a cluster in ${dataDirectory}`);
     const context = { world, telemetry: silentTelemetry(world, 'bench', 'bench'), links: createLinks() };
-    return await withApiClient(context, knownCluster, (api) => measureSources(api, image, { checkout, data: dataDirectory }));
+    return await withApiClient(context, knownCluster, (api) =>
+      measureSources(api, image, { checkout, data: dataDirectory }),
+    );
   } finally {
     await runCli('down', '--wipe');
   }
@@ -50,7 +55,9 @@ async function measureSources(
   // Runs an unmeasured pod first, because a node's first container also has to start the log writer process.
   await runPod(api, { name: 'warm-up', image: 'kubelab/echo' });
   const readySince = await readNodeReadySince(api);
-  const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await readKubeletPeakMiB(dataDirectory)]]);
+  const metrics: Metrics = new Map([
+    ['peak of the kubelet before, MiB', await readKubeletPeakMiB(dataDirectory)],
+  ]);
   for (const source of image.sources) {
     const seconds = await measureSeconds(async () => {
       if (source === 'archive') {
@@ -90,7 +97,8 @@ async function runPod(api: Client, container: Record<'name' | 'image', string>):
 async function readNodeReadySince(api: Client): Promise<string> {
   const { status } = await api.for<Node>(nodeKind).get(undefined, 'node-1');
   const readyCondition = status?.conditions?.find(({ type }) => type === 'Ready');
-  if (readyCondition?.status !== 'True' || !readyCondition.lastTransitionTime) throw new Error('the node is not Ready');
+  if (readyCondition?.status !== 'True' || !readyCondition.lastTransitionTime)
+    throw new Error('the node is not Ready');
   return readyCondition.lastTransitionTime;
 }
 

@@ -2,9 +2,9 @@ import { resolve } from 'node:path';
 import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { type BenchImage, type ImageOptions, imageSources, withBenchImage } from './bench-image.js';
-import { runKubelab, type Metrics, runCommand } from './commands.js';
-import { measureFirstUse } from './first-use.js';
+import { type Metrics, runCommand, runKubelab } from './commands.js';
 import { measureContainerd, measureDocker } from './docker-containerd.js';
+import { measureFirstUse } from './first-use.js';
 import { cacheEnvironment, measureRerun } from './rerun.js';
 
 const benchmarks = ['first-use', 'docker', 'containerd', 'rerun'] as const;
@@ -39,9 +39,12 @@ interface Row {
 export async function benchImages(options: Options): Promise<void> {
   const filters = options.only?.split(',') ?? [];
   const validFilters: readonly string[] = [...benchmarks, ...imageSources];
-  if (!filters.every((name) => validFilters.includes(name))) throw new Error(`--only takes ${validFilters.join(', ')}`);
+  if (!filters.every((name) => validFilters.includes(name)))
+    throw new Error(`--only takes ${validFilters.join(', ')}`);
   const selectByFilter = <T extends string>(choices: readonly T[], defaults = choices): readonly T[] =>
-    choices.some((name) => filters.includes(name)) ? choices.filter((name) => filters.includes(name)) : defaults;
+    choices.some((name) => filters.includes(name))
+      ? choices.filter((name) => filters.includes(name))
+      : defaults;
   const rows = await withBenchImage({ ...options, sources: selectByFilter(imageSources) }, async (image) => {
     try {
       const candidates: Candidate[] = [];

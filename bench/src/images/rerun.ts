@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BenchImage, ImageSource } from './bench-image.js';
-import { runKubelab, type Metrics } from './commands.js';
+import { type Metrics, runKubelab } from './commands.js';
 import { lightCluster } from './first-use.js';
 
 export const cacheEnvironment = ({ folder }: BenchImage) => ({ KUBELAB_IMAGE_CACHE: join(folder, 'cache') });
@@ -36,9 +36,15 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
  * Writes a minimal `kubelab test` scenario and returns its path. The cluster is that of a test with a client,
  * but the client is omitted, because only setup and cleanup are measured.
  */
-async function writeScenario({ folder, archive, references }: BenchImage, source: ImageSource): Promise<string> {
+async function writeScenario(
+  { folder, archive, references }: BenchImage,
+  source: ImageSource,
+): Promise<string> {
   const labels = { app: 'bench' };
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: references[source] }] } };
+  const template = {
+    metadata: { labels },
+    spec: { containers: [{ name: 'main', image: references[source] }] },
+  };
   const spec = { replicas: 2, selector: { matchLabels: labels }, template };
   const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'bench' }, spec };
   const scenario = {

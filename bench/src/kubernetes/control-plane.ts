@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@kubelab/e2e';
-import { runLoad } from '../api/rows.js';
 import type { ApiCluster } from '../api/api-cluster.js';
+import { runLoad } from '../api/rows.js';
 import { watchBoundPods } from './bound-pods.js';
 import { type Measurement, measureMemory, type Suite } from './measurement.js';
 
@@ -62,7 +62,11 @@ function elapsedMeasurement(startedAtMs: number, name: string): Measurement {
   return { name, value: (performance.now() - startedAtMs) / 1000, unit: ' s' };
 }
 
-async function measureDuration(cluster: ApiCluster, name: string, work: () => Promise<void>): Promise<Measurement> {
+async function measureDuration(
+  cluster: ApiCluster,
+  name: string,
+  work: () => Promise<void>,
+): Promise<Measurement> {
   await waitUntilIdle(cluster);
   const startedAtMs = performance.now();
   await work();

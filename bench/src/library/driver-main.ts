@@ -18,7 +18,12 @@ function awaitResponse(cluster: Cluster): Promise<void> {
   return new Promise((resolve, reject) => {
     request(
       `${cluster.url}/api/v1/namespaces/default`,
-      { ca: cluster.caPem, cert: decodeBase64(user?.certData), key: decodeBase64(user?.keyData), agent: false },
+      {
+        ca: cluster.caPem,
+        cert: decodeBase64(user?.certData),
+        key: decodeBase64(user?.keyData),
+        agent: false,
+      },
       (response) => {
         response.resume();
         if (response.statusCode !== 200) reject(new Error(`answered ${response.statusCode}`));
@@ -63,7 +68,9 @@ function measureRetainedBytes(): number {
 async function measureConcurrentStarts() {
   const bytesBefore = measureRetainedBytes();
   const startedAtMs = performance.now();
-  const startedClusters = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
+  const startedClusters = await Promise.all(
+    Array.from({ length: concurrentClusters }, () => timeToFirstResponse()),
+  );
   const sideBySideMs = performance.now() - startedAtMs;
   const memoryBytes = (measureRetainedBytes() - bytesBefore) / concurrentClusters;
   const cpuBefore = process.cpuUsage();

@@ -54,7 +54,10 @@ function formatReport(
   const rows: readonly (readonly [string, string])[] = [
     ["import 'kubelab'", formatMs(metrics.importMs)],
     ['startCluster() to the first response, first in a process (p50 of 10)', formatMs(metrics.coldMs)],
-    ['the same, later ones (p50 of 10; longest)', `${formatMs(metrics.warmMs)}; ${formatMs(metrics.warmMaxMs)}`],
+    [
+      'the same, later ones (p50 of 10; longest)',
+      `${formatMs(metrics.warmMs)}; ${formatMs(metrics.warmMaxMs)}`,
+    ],
     ['stop() (p50 of 10)', formatMs(metrics.stopMs)],
     ['10 side by side, until all have responded', formatMs(metrics.sideBySideMs)],
     ['memory a cluster, of 10 (heap and buffers)', `${(metrics.memoryBytes / 2 ** 20).toFixed(1)} MiB`],

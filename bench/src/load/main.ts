@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event, Pod, Service } from '@kubelab/api';
 import { describeMachine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { type AdminCredentials, JsonApiClient, isAdminCredentials, getOnNewConnection } from './requests.js';
+import { type AdminCredentials, getOnNewConnection, isAdminCredentials, JsonApiClient } from './requests.js';
 
 const replicas = 6;
 const pauseMs = 100;
@@ -52,7 +52,12 @@ export async function benchLoad(options: LoadOptions): Promise<void> {
   ].filter(({ name }) => options.only === undefined || name.includes(options.only));
   for (const { name, run } of clusterKinds) {
     const metrics = await run(options);
-    const runInfo = { name, busy: options.busyProcessCount, seconds: options.seconds, ...describeMachine(options.root) };
+    const runInfo = {
+      name,
+      busy: options.busyProcessCount,
+      seconds: options.seconds,
+      ...describeMachine(options.root),
+    };
     process.stdout.write(
       options.json ? `${JSON.stringify({ ...runInfo, ...metrics })}\n` : formatReport(runInfo, metrics),
     );
@@ -60,7 +65,12 @@ export async function benchLoad(options: LoadOptions): Promise<void> {
 }
 
 function formatReport(
-  runInfo: { readonly name: string; readonly busy: number; readonly seconds: number; readonly machine: string },
+  runInfo: {
+    readonly name: string;
+    readonly busy: number;
+    readonly seconds: number;
+    readonly machine: string;
+  },
   metrics: Metrics,
 ): string {
   const { requests, failed, slowestMs, nodesNotReady, evictions, podsReplaced, restarts } = metrics;
@@ -78,8 +88,14 @@ async function measureProcessCluster(options: LoadOptions): Promise<Metrics> {
   const cluster = new BenchCluster(options.root);
   try {
     await cluster.up(2, 0);
-    const readPkiFile = (file: string) => readFileSync(join(cluster.processes.dataDirectory, 'pki', file), 'utf8');
-    const credentials = { url: cluster.url, ca: readPkiFile('ca.crt'), cert: readPkiFile('admin.crt'), key: readPkiFile('admin.key') };
+    const readPkiFile = (file: string) =>
+      readFileSync(join(cluster.processes.dataDirectory, 'pki', file), 'utf8');
+    const credentials = {
+      url: cluster.url,
+      ca: readPkiFile('ca.crt'),
+      cert: readPkiFile('admin.crt'),
+      key: readPkiFile('admin.key'),
+    };
     return await measureUnderLoad(credentials, options);
   } finally {
     await cluster.remove();

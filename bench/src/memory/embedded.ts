@@ -57,7 +57,10 @@ export async function benchEmbeddedMemory({ root, json }: { root: string; json: 
   );
 }
 
-function formatTable(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
+function formatTable(
+  rows: readonly Row[],
+  machineInfo: { readonly machine: string; readonly commit: string },
+): string {
   const formatMiB = (bytes: number) => (bytes / 2 ** 20).toFixed(0).padStart(10);
   const lines = rows.map(
     ({ when, heldBytes, residentBytes }) => when.padEnd(14) + formatMiB(heldBytes) + formatMiB(residentBytes),

@@ -57,7 +57,10 @@ export function sumBytesByRetainer(snapshot: HeapSnapshot): Census {
     graph.forEachEdge(node, (type, name, target) => {
       if (type === 'weak' || pathsByNode.has(target)) return;
       const pathSegment = type === 'context' ? name : type === 'property' && graph.fieldName(node, name);
-      pathsByNode.set(target, pathSegment && !path.includes(pathSegment) ? [...path, pathSegment].slice(-pathLengthMax) : path);
+      pathsByNode.set(
+        target,
+        pathSegment && !path.includes(pathSegment) ? [...path, pathSegment].slice(-pathLengthMax) : path,
+      );
     });
   }
   return census;
@@ -102,7 +105,11 @@ class HeapGraph {
     const end = this.#edgeOffsets[node + 1] ?? 0;
     for (let edgeOffset = this.#edgeOffsets[node] ?? end; edgeOffset < end; edgeOffset += this.#edgeWidth) {
       const type = snapshot.meta.edge_types[0][edges[edgeOffset] ?? 0] ?? '';
-      visit(type, strings[edges[edgeOffset + 1] ?? 0] ?? '', (edges[edgeOffset + 2] ?? 0) / this.#nodeFields.length);
+      visit(
+        type,
+        strings[edges[edgeOffset + 1] ?? 0] ?? '',
+        (edges[edgeOffset + 2] ?? 0) / this.#nodeFields.length,
+      );
     }
   }
 

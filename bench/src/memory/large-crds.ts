@@ -19,7 +19,10 @@ function generateCrd(index: number, bytes: number): CustomResourceDefinition {
   const sectionBytes = JSON.stringify(generateSection(index, 0)).length;
   const sectionCount = Math.max(1, Math.round(bytes / sectionBytes));
   const properties = Object.fromEntries(
-    Array.from({ length: sectionCount }, (_, sectionIndex) => [`section${sectionIndex}`, generateSection(index, sectionIndex)]),
+    Array.from({ length: sectionCount }, (_, sectionIndex) => [
+      `section${sectionIndex}`,
+      generateSection(index, sectionIndex),
+    ]),
   );
   return {
     apiVersion: 'apiextensions.k8s.io/v1',

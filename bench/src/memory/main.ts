@@ -47,9 +47,7 @@ export async function benchCrdMemory({ root, json }: { root: string; json: boole
   const recordMemory = (when: string) => {
     const metrics = cluster.pids.map(readProcessMetrics);
     const [storeBytes = 0, apiserverBytes = 0] = metrics.map(({ ownBytes }) => ownBytes);
-    const [storeResidentBytes = 0, apiserverResidentBytes = 0] = metrics.map(
-      (usage) => usage.residentBytes,
-    );
+    const [storeResidentBytes = 0, apiserverResidentBytes = 0] = metrics.map((usage) => usage.residentBytes);
     rows.push({ when, storeBytes, apiserverBytes, storeResidentBytes, apiserverResidentBytes });
   };
   try {
@@ -68,7 +66,10 @@ export async function benchCrdMemory({ root, json }: { root: string; json: boole
   else process.stdout.write(formatTable(rows, machineInfo));
 }
 
-function formatTable(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
+function formatTable(
+  rows: readonly Row[],
+  machineInfo: { readonly machine: string; readonly commit: string },
+): string {
   const formatRow = (name: string, cells: readonly string[]) =>
     name.padEnd(12) + cells.map((cell) => cell.padStart(15)).join('');
   const lines = rows.map((row) => {

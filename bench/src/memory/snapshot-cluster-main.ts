@@ -15,13 +15,17 @@ const roundsPerHalf = Math.ceil((seconds * 1000) / roundMs / 2);
 const cluster = new BenchCluster(root, port);
 const probe = new HeapProbe();
 
-const snapshotPath = (component: string, phase: string) => join(directory, `${component}.${phase}.heapsnapshot`);
+const snapshotPath = (component: string, phase: string) =>
+  join(directory, `${component}.${phase}.heapsnapshot`);
 const warn = (operation: string, error: unknown) =>
   process.stderr.write(`${operation} failed in the cluster for heap snapshots: ${messageOf(error)}\n`);
 
 async function runHalf(workload: SteadyWorkload, firstRound: number): Promise<void> {
   for (let round = firstRound; round < firstRound + roundsPerHalf; round += 1) {
-    await Promise.all([workload.runRound(round).catch((error) => warn(`round ${round}`, error)), sleep(roundMs)]);
+    await Promise.all([
+      workload.runRound(round).catch((error) => warn(`round ${round}`, error)),
+      sleep(roundMs),
+    ]);
   }
 }
 

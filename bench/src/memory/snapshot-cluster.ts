@@ -36,7 +36,10 @@ export async function runSnapshotCluster(run: SnapshotRun, signal: AbortSignal):
   copyFileSync(process.execPath, nodePath);
   try {
     const scriptPath = fileURLToPath(new URL('./snapshot-cluster-main.js', import.meta.url));
-    const child = spawn(nodePath, [scriptPath, JSON.stringify(run)], { signal, stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(nodePath, [scriptPath, JSON.stringify(run)], {
+      signal,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     const [output, [exitCode]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
     if (exitCode !== 0) throw new Error(`the cluster for heap snapshots failed with exit code ${exitCode}`);
     return JSON.parse(output);

@@ -36,7 +36,10 @@ export class SteadyReport {
     this.#print({ when, usage, diskBytes }, [when, headerRow, ...rows, '']);
   }
 
-  printSummary(phases: SamplesByPhase, machineInfo: { readonly machine: string; readonly commit: string }): void {
+  printSummary(
+    phases: SamplesByPhase,
+    machineInfo: { readonly machine: string; readonly commit: string },
+  ): void {
     const { fresh, middle, threeQuarters, end, idle } = phases;
     const formatGrowthTable = (title: string, earlierSample: Sample) => [
       formatRow(title, ['proportional', 'anonymous']),
@@ -47,7 +50,10 @@ export class SteadyReport {
     this.#print({ ...machineInfo, ...phases }, [
       ...formatGrowthTable('growth in the second half', middle),
       ...formatGrowthTable('growth in the last quarter', threeQuarters),
-      formatRow('MiB at the end of the work', [formatMiB(totalUsage?.proportionalBytes), formatMiB(totalUsage?.anonymousBytes)]),
+      formatRow('MiB at the end of the work', [
+        formatMiB(totalUsage?.proportionalBytes),
+        formatMiB(totalUsage?.anonymousBytes),
+      ]),
       formatRow('idle, above the new cluster', formatGrowth(fresh.get('all'), idle.get('all'))),
       `${machineInfo.machine}, commit ${machineInfo.commit}`,
     ]);

@@ -45,7 +45,10 @@ export class SteadyWorkload {
 
   /** Restarts the Deployment and runs a Job. Every tenth round ends by killing the etcd leader. */
   async runRound(roundNumber: number): Promise<void> {
-    for (const result of await Promise.allSettled([this.#restartDeployment(), this.#runJob(`round-${roundNumber}`)]))
+    for (const result of await Promise.allSettled([
+      this.#restartDeployment(),
+      this.#runJob(`round-${roundNumber}`),
+    ]))
       if (result.status === 'rejected') throw result.reason;
     if (roundNumber % roundsPerKill !== 0) return;
     const { pid } = await this.#cluster.waitForRole('etcd-raft', 'leader');
@@ -66,7 +69,8 @@ export class SteadyWorkload {
       const { metadata, status } = await deployments.get(webDeployment.namespace, webDeployment.name);
       const replicaCounts = [status?.replicas, status?.updatedReplicas, status?.availableReplicas];
       return (
-        status?.observedGeneration === metadata.generation && replicaCounts.every((count) => count === replicas)
+        status?.observedGeneration === metadata.generation &&
+        replicaCounts.every((count) => count === replicas)
       );
     };
     await until('the Deployment is restarted', isRolledOut, waitOptions);

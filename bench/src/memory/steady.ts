@@ -4,12 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@kubelab/world/helpers';
 import { describeMachine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { sumBytesByRetainer, computeHeapGrowth } from './heap-census.js';
+import { computeHeapGrowth, sumBytesByRetainer } from './heap-census.js';
 import { HeapProbe } from './heap-probe.js';
 import { runSnapshotCluster } from './snapshot-cluster.js';
 import { SteadyReport } from './steady-report.js';
 import { roundMs, SteadyWorkload } from './steady-workload.js';
-import { measureDiskBytes, averageSamples, type Sample, createUsageSampler } from './usage.js';
+import { averageSamples, createUsageSampler, measureDiskBytes, type Sample } from './usage.js';
 
 /** Time for the startup garbage to be collected. */
 const settleMs = 60_000;

@@ -122,7 +122,11 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
     directory,
   ];
   const haproxyAddress = `${nodeIp}:${haproxyPort}`;
-  const haproxy = ['haproxy', '-f', writeConfig('haproxy.cfg', haproxyConfig(haproxyAddress, `${serverIp}:80`))];
+  const haproxy = [
+    'haproxy',
+    '-f',
+    writeConfig('haproxy.cfg', haproxyConfig(haproxyAddress, `${serverIp}:80`)),
+  ];
   children.push(spawn('nsenter', [`--net=/proc/${serverPid}/ns/net`, ...nginxCommand], { stdio: 'ignore' }));
   children.push(spawn('nsenter', [...nodeNetnsArgs, ...haproxy], { stdio: 'ignore' }));
   await applyRules(nodeNetnsArgs);

@@ -40,7 +40,11 @@ export async function startServers(root: string, directory: string): Promise<Ser
     ]),
     spawnServer('haproxy', [
       '-f',
-      writeConfig(directory, 'haproxy.cfg', haproxyConfig(`127.0.0.1:${haproxyPort}`, `127.0.0.1:${nginxPort}`)),
+      writeConfig(
+        directory,
+        'haproxy.cfg',
+        haproxyConfig(`127.0.0.1:${haproxyPort}`, `127.0.0.1:${nginxPort}`),
+      ),
     ]),
     spawnServer(
       process.execPath,
@@ -140,7 +144,13 @@ const nodeFlags = [
  * Returns the command line of endpoint.mjs, a TCP forwarder. It stands in for kube-proxy here, because it has
  * the same data plane and needs no cluster.
  */
-async function endpointArgs({ root, directory, debugPort, listenPort, targetPort }: EndpointOptions): Promise<string[]> {
+async function endpointArgs({
+  root,
+  directory,
+  debugPort,
+  listenPort,
+  targetPort,
+}: EndpointOptions): Promise<string[]> {
   const pkiDirectory = join(directory, 'pki');
   const name = 'endpoint-0';
   await ensurePki(createRealWorld({ host: 'bench' }), pkiDirectory, [

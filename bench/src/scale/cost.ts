@@ -36,5 +36,10 @@ export async function measureCost(
   const readHistoryUsage = historyPid === undefined ? undefined : startUsageMeter(historyPid);
   const startedAtMs = performance.now();
   const client = await work();
-  return { name, ms: performance.now() - startedAtMs, client, ...(readHistoryUsage && { history: readHistoryUsage() }) };
+  return {
+    name,
+    ms: performance.now() - startedAtMs,
+    client,
+    ...(readHistoryUsage && { history: readHistoryUsage() }),
+  };
 }

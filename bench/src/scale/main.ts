@@ -85,7 +85,10 @@ async function* measureAtSize(root: string, pods: number): AsyncGenerator<{ hour
  * Causes a rollout, a leader crash and a node failure, then stops history-0 and copies its data. One
  * scheduler stays down, because queries cost most while an incident is open.
  */
-async function recordEpisode({ kubelab, dataDirectory }: TestCluster, application: Application): Promise<Recording> {
+async function recordEpisode(
+  { kubelab, dataDirectory }: TestCluster,
+  application: Application,
+): Promise<Recording> {
   await kubelab('stop', 'scheduler-1');
   await application.deploy();
   const episodeFromMs = Date.now();
@@ -120,6 +123,7 @@ async function measureCommand(
 
 function formatCost({ name, ms, client, history }: Cost): string {
   const formatNumber = (value: number) => value.toFixed(0).padStart(5);
-  const formatUsage = ({ cpuMs, peakMiB }: Usage) => `${formatNumber(cpuMs)} ms CPU ${formatNumber(peakMiB)} MiB`;
+  const formatUsage = ({ cpuMs, peakMiB }: Usage) =>
+    `${formatNumber(cpuMs)} ms CPU ${formatNumber(peakMiB)} MiB`;
   return `  ${name.padEnd(39)}${formatNumber(ms)} ms | client ${formatUsage(client)}${history ? ` | history-0 ${formatUsage(history)}` : ''}`;
 }

@@ -97,7 +97,9 @@ function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, his
   const timeOf = (order: number) => episodeFromMs - historyMs + Math.floor((order * historyMs) / blockCount);
   for (let firstBlock = 0; firstBlock < blockCount; firstBlock += blocksPerSegment) {
     const length = Math.min(blocksPerSegment, blockCount - firstBlock);
-    const blocks = Array.from({ length }, (_, index) => buildLogBlock(firstBlock + index, timeOf(firstBlock + index), pods));
+    const blocks = Array.from({ length }, (_, index) =>
+      buildLogBlock(firstBlock + index, timeOf(firstBlock + index), pods),
+    );
     const segmentNumber = String(firstBlock / blocksPerSegment + 1).padStart(10, '0');
     const name = `${segmentNumber}-${timeOf(firstBlock)}-${timeOf(firstBlock + length - 1)}.segment`;
     writeFileSync(`${directory}/${name}`, Buffer.concat(blocks.flat()));

@@ -63,7 +63,8 @@ async function measureWorkload(workload: Workload, options: SchedulerBenchOption
   const cpuBefore = process.cpuUsage();
   for (const pod of pods) api.put('pods', pod);
   const countBoundPods = () => api.writeCount('POST pods/binding');
-  while (countBoundPods() < pods.length && performance.now() - startedAtMs < timeoutMs) await waitForNextPoll();
+  while (countBoundPods() < pods.length && performance.now() - startedAtMs < timeoutMs)
+    await waitForNextPoll();
   const seconds = (performance.now() - startedAtMs) / 1_000;
   const cpuUsed = process.cpuUsage(cpuBefore);
   abortController.abort();

@@ -29,7 +29,12 @@ export function buildHollowNode(index: number): Node {
 
 type PodSpecOverrides = Partial<NonNullable<Pod['spec']>>;
 
-function buildPod(name: string, labels: Record<string, string>, spec: PodSpecOverrides = {}, cpu = '100m'): Pod {
+function buildPod(
+  name: string,
+  labels: Record<string, string>,
+  spec: PodSpecOverrides = {},
+  cpu = '100m',
+): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -71,7 +76,8 @@ function buildPod(name: string, labels: Record<string, string>, spec: PodSpecOve
 
 const generatePods = (count: number, createPod: (index: number) => Pod) =>
   Array.from({ length: count }, (_, index) => createPod(index));
-const generatePlainPods = (count: number) => generatePods(count, (index) => buildPod(`pod-${index}`, { app: 'bench' }));
+const generatePlainPods = (count: number) =>
+  generatePods(count, (index) => buildPod(`pod-${index}`, { app: 'bench' }));
 const replicaSet = {
   resource: 'replicasets',
   object: {
@@ -97,7 +103,9 @@ export const workloads: readonly Workload[] = [
     pendingPods: (count) =>
       generatePods(count, (index) => {
         const group = `g${index % 10}`;
-        const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(zoneLabel, group)] };
+        const podAffinity = {
+          requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(zoneLabel, group)],
+        };
         return buildPod(`pod-${index}`, { group }, { affinity: { podAffinity } });
       }),
     objects: [],

@@ -55,24 +55,35 @@ export function benchShake(options: Options): void {
     const matchingRows = rows.filter(({ variant }) => (variant === 'correct') === isCorrect);
     return `${matchingRows.filter(({ findings }) => findings.length > 0).length} of ${matchingRows.length}`;
   };
-  print(`mistakes found: ${formatFindingRate(false)}; searches of correct operators with a finding: ${formatFindingRate(true)}`);
-  if (json) process.stdout.write(`${JSON.stringify({ ...describeMachine(root), jobs: Number(jobs), rows })}\n`);
+  print(
+    `mistakes found: ${formatFindingRate(false)}; searches of correct operators with a finding: ${formatFindingRate(true)}`,
+  );
+  if (json)
+    process.stdout.write(`${JSON.stringify({ ...describeMachine(root), jobs: Number(jobs), rows })}\n`);
 }
 
 function runSearch({ root, jobs }: Options, { operator, variant }: { operator: string; variant: string }) {
   const cwd = join(root, 'examples/shake');
   const shakeArgs = ['shake', '--crds', 'crds.yaml', '--jobs', jobs, '-o', 'json', `${operator}.yaml`];
-  const operatorCommand = [...(operatorCommands[operator] ?? []), ...(variant === 'correct' ? [] : [variant])];
-  const result = spawnSync(process.execPath, [join(root, 'cli/dist/src/main.js'), ...shakeArgs, '--', ...operatorCommand], {
-    cwd,
-    env: { ...process.env, INIT_CWD: cwd },
-    encoding: 'utf8',
-  });
+  const operatorCommand = [
+    ...(operatorCommands[operator] ?? []),
+    ...(variant === 'correct' ? [] : [variant]),
+  ];
+  const result = spawnSync(
+    process.execPath,
+    [join(root, 'cli/dist/src/main.js'), ...shakeArgs, '--', ...operatorCommand],
+    {
+      cwd,
+      env: { ...process.env, INIT_CWD: cwd },
+      encoding: 'utf8',
+    },
+  );
   if (result.stdout === '') throw new Error(`the search failed: ${result.stderr}`);
   const { seconds, plans, findings }: Report = JSON.parse(result.stdout);
   const outcomes: Record<string, number> = {};
   for (const { outcome } of plans) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   const executedPlans = plans.filter(({ outcome }) => outcome !== 'notRun');
-  const secondsPerPlan = executedPlans.reduce((sum, plan) => sum + plan.seconds, 0) / Math.max(1, executedPlans.length);
+  const secondsPerPlan =
+    executedPlans.reduce((sum, plan) => sum + plan.seconds, 0) / Math.max(1, executedPlans.length);
   return { operator, variant, outcomes, secondsPerPlan, seconds, findings };
 }

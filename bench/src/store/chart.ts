@@ -28,7 +28,10 @@ export function drawChart(
   );
   const bars = results.map((result, index) => {
     const y = marginTop + index * rowHeight;
-    const [barLeft, barRight] = [Math.min(ratioToX(1), ratioToX(result.ratio)), Math.max(ratioToX(1), ratioToX(result.ratio))];
+    const [barLeft, barRight] = [
+      Math.min(ratioToX(1), ratioToX(result.ratio)),
+      Math.max(ratioToX(1), ratioToX(result.ratio)),
+    ];
     const barClass = result.ratio >= result.goal ? 'good' : result.ratio >= 1 ? 'fair' : 'poor';
     const unit = result.unit === '/s' ? '/s' : ` ${result.unit}`;
     const valueLabels = [result.kubelab, result.etcd].map(({ value }) =>

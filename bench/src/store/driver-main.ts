@@ -147,7 +147,8 @@ class Driver {
     let warmUpEvents: number | undefined;
     for (let puts = 0; clock.monotonicMs() < untilMs; puts += 1) {
       if (clock.monotonicMs() > fromMs) warmUpEvents ??= receivedEvents;
-      while (puts - receivedEvents / clients > writerLeadMax && clock.monotonicMs() < untilMs) await timers.sleep(0);
+      while (puts - receivedEvents / clients > writerLeadMax && clock.monotonicMs() < untilMs)
+        await timers.sleep(0);
       await this.#storeForClient(0).txn(this.#putRequest(toBytes(`watched/${puts % 100}`)));
     }
     const operations = receivedEvents - (warmUpEvents ?? 0);

@@ -5,7 +5,13 @@ import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import { describeMachine } from '../machine.js';
 import { drawChart } from './chart.js';
-import { type StoreCluster, buildEtcdDriver, EtcdCluster, KubelabCluster, type TlsFiles } from './clusters.js';
+import {
+  buildEtcdDriver,
+  EtcdCluster,
+  KubelabCluster,
+  type StoreCluster,
+  type TlsFiles,
+} from './clusters.js';
 import {
   failoverRow,
   fillStore,
@@ -113,7 +119,8 @@ async function compareRow(
     measurements.etcd.push(await row.measure(etcd, options));
   }
   const [kubelabMedian, etcdMedian] = [median(measurements.kubelab), median(measurements.etcd)];
-  const ratio = row.unit === '/s' ? kubelabMedian.value / etcdMedian.value : etcdMedian.value / kubelabMedian.value;
+  const ratio =
+    row.unit === '/s' ? kubelabMedian.value / etcdMedian.value : etcdMedian.value / kubelabMedian.value;
   const { name, unit, goal } = row;
   const result = { name, unit, goal, kubelab: kubelabMedian, etcd: etcdMedian, ratio };
   process.stderr.write(`${formatResult(result)}\n`);
@@ -145,7 +152,12 @@ function printReport(
   clusters: readonly StoreCluster[],
 ): void {
   const versions = clusters.map(({ name, version }) => `${name} (${version})`).join(' and ');
-  const runInfo = { ...describeMachine(options.root), versions, rounds: options.rounds, seconds: options.seconds };
+  const runInfo = {
+    ...describeMachine(options.root),
+    versions,
+    rounds: options.rounds,
+    seconds: options.seconds,
+  };
   if (options.chart !== undefined) writeFileSync(options.chart, drawChart(results, runInfo));
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ name: 'store', ...runInfo, results }, undefined, 2)}\n`);

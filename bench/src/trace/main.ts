@@ -81,7 +81,9 @@ export async function benchTrace(requestedOptions: TraceBenchOptions): Promise<v
     const measurements: Measurement[] = [];
     for (const row of rows)
       if (!abortController.signal.aborted)
-        measurements.push(...(await measureRow(cluster, row, { rounds: options.rounds, stop: abortController.signal })));
+        measurements.push(
+          ...(await measureRow(cluster, row, { rounds: options.rounds, stop: abortController.signal })),
+        );
     printReport(options, measurements);
   } finally {
     await cluster.stop();
@@ -114,7 +116,9 @@ async function measureRow(
     rounds: cpuUs.length,
     perSecond: median(perSecond),
     cpuUs: median(cpuUs),
-    morePercent: medianWithInterval(cpuUs.map((us, round) => 100 * (us / (baselineSamples?.cpuUs[round] ?? us) - 1))),
+    morePercent: medianWithInterval(
+      cpuUs.map((us, round) => 100 * (us / (baselineSamples?.cpuUs[round] ?? us) - 1)),
+    ),
   }));
 }
 

@@ -28,7 +28,13 @@ export class BenchCluster {
     hollowNodeCount: number,
     runtimeFlags: readonly string[] = ['--runtime', 'process'],
   ): Promise<void> {
-    await this.processes.up('--nodes', String(nodeCount), '--hollow-nodes', String(hollowNodeCount), ...runtimeFlags);
+    await this.processes.up(
+      '--nodes',
+      String(nodeCount),
+      '--hollow-nodes',
+      String(hollowNodeCount),
+      ...runtimeFlags,
+    );
   }
 
   /** Returns a component's process ID and address. `pid` is 0 if the component is not running. */
@@ -39,7 +45,9 @@ export class BenchCluster {
   }
 
   /** Prepares connections of the wire protocol with the certificate of a component or of `admin`. */
-  async loadWireCredentials(name: string): Promise<{ readonly context: WireContext; readonly tls: TlsMaterial }> {
+  async loadWireCredentials(
+    name: string,
+  ): Promise<{ readonly context: WireContext; readonly tls: TlsMaterial }> {
     const world = createRealWorld({ host: 'bench' });
     const telemetry = silentTelemetry(world, 'bench', 'bench');
     const pkiDirectory = join(this.processes.dataDirectory, 'pki');

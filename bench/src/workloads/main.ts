@@ -66,14 +66,20 @@ type MetricsByComponent = ReadonlyMap<
 >;
 
 /** CPU seconds by kind of component. Other work on the machine changes them only slightly. */
-function cpuSecondsByKind(metrics: MetricsByComponent): { readonly cpuSeconds: Readonly<Record<string, number>> } {
+function cpuSecondsByKind(metrics: MetricsByComponent): {
+  readonly cpuSeconds: Readonly<Record<string, number>>;
+} {
   const cpuSeconds: Record<string, number> = {};
   for (const { kind, usedSeconds } of metrics.values())
     cpuSeconds[kind] = Number(((cpuSeconds[kind] ?? 0) + usedSeconds).toFixed(2));
   return { cpuSeconds };
 }
 
-function formatPodResults(name: string, podTimes: PodTimes | undefined, metrics: MetricsByComponent): string[] {
+function formatPodResults(
+  name: string,
+  podTimes: PodTimes | undefined,
+  metrics: MetricsByComponent,
+): string[] {
   const { allReadyMs = 0, p50Ms = 0, p99Ms = 0 } = podTimes ?? {};
   const secondsByKind = Object.entries(cpuSecondsByKind(metrics).cpuSeconds).sort(([, a], [, b]) => b - a);
   const total = secondsByKind.reduce((sum, [, seconds]) => sum + seconds, 0);
@@ -107,11 +113,16 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
   printMemoryReport(options, idleUsage, loadedUsage);
 }
 
-export async function measureComponents(cluster: BenchCluster, work: () => Promise<void>): Promise<MetricsByComponent> {
+export async function measureComponents(
+  cluster: BenchCluster,
+  work: () => Promise<void>,
+): Promise<MetricsByComponent> {
   const runningComponents = (await cluster.processes.components()).flatMap(({ name, kind, pid }) =>
     pid === null ? [] : [{ name, kind, pid }],
   );
-  const cpuSecondsBefore = new Map(runningComponents.map(({ name, pid }) => [name, readProcessMetrics(pid).cpuSeconds]));
+  const cpuSecondsBefore = new Map(
+    runningComponents.map(({ name, pid }) => [name, readProcessMetrics(pid).cpuSeconds]),
+  );
   const startedAtMs = performance.now();
   await work();
   const seconds = (performance.now() - startedAtMs) / 1000;
@@ -140,7 +151,12 @@ function printMemoryReport(
     return;
   }
   const formatMiB = (bytes = 0) => (bytes / 2 ** 20).toFixed(0).padStart(5);
-  const formatRow = (name: string, whileIdle: ProcessMetrics, underLoad: ProcessMetrics | undefined, cpuPercents: readonly number[]) =>
+  const formatRow = (
+    name: string,
+    whileIdle: ProcessMetrics,
+    underLoad: ProcessMetrics | undefined,
+    cpuPercents: readonly number[],
+  ) =>
     [
       name.padEnd(22),
       ...[whileIdle.residentBytes, whileIdle.proportionalBytes, whileIdle.ownBytes].map(formatMiB),

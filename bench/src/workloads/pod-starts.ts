@@ -67,7 +67,12 @@ export async function measurePodStarts(node: StartedNode, manyPods: number): Pro
   const cpuSecondsPerPod = ((await readNodeCpuSeconds(node)) - secondsBefore) / manyPods;
   const bytesPerPod = ((await readPodMemoryBytes(node)) - bytesBefore) / manyPods;
   const batchMetrics = { manyPods, manyReadyMs: batchTimes.allReadyMs, bytesPerPod, cpuSecondsPerPod };
-  return { oneReadyMs: median(probedTimesMs), oneStartedMs: median(unprobedTimesMs), ...batchMetrics, execMs };
+  return {
+    oneReadyMs: median(probedTimesMs),
+    oneStartedMs: median(unprobedTimesMs),
+    ...batchMetrics,
+    execMs,
+  };
 }
 
 async function deleteDeployments(client: Client): Promise<void> {
@@ -88,7 +93,10 @@ async function measureExec(cluster: BenchCluster, client: Client): Promise<numbe
   };
   const timeKubectl = (...args: readonly string[]) =>
     Array.from({ length: execRounds }, () => timeOneCall(...args)).flatMap((ms) => ms ?? []);
-  const [execTimesMs, getTimesMs] = [timeKubectl('exec', name, '--', 'true'), timeKubectl('get', 'pod', name)];
+  const [execTimesMs, getTimesMs] = [
+    timeKubectl('exec', name, '--', 'true'),
+    timeKubectl('get', 'pod', name),
+  ];
   return execTimesMs.length === 0 ? undefined : Math.max(0, median(execTimesMs) - median(getTimesMs));
 }
 

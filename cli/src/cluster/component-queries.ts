@@ -72,8 +72,11 @@ export class ComponentQueries {
   }
 
   async #isDown(name: string): Promise<boolean> {
-    const result = await queryComponent(this.#context.world, this.getTarget(this.supervisor), (client, callOptions) =>
-      client.request(supervisorMethods.isDown, { head: { name }, payload: noBytes }, callOptions),
+    const result = await queryComponent(
+      this.#context.world,
+      this.getTarget(this.supervisor),
+      (client, callOptions) =>
+        client.request(supervisorMethods.isDown, { head: { name }, payload: noBytes }, callOptions),
     );
     return 'value' in result && result.value.head === true;
   }

@@ -19,7 +19,10 @@ export function defaultDataDirectory(installation: {
   if (modulesIndex === -1) return join(root, '.kubelab');
   const projectDirectory = root.slice(0, modulesIndex);
   const isNpxCache = dirname(projectDirectory).endsWith('/_npx');
-  return join(exists(join(projectDirectory, 'package.json')) && !isNpxCache ? projectDirectory : home, '.kubelab');
+  return join(
+    exists(join(projectDirectory, 'package.json')) && !isNpxCache ? projectDirectory : home,
+    '.kubelab',
+  );
 }
 
 /** The data directory when the kubelab CLI runs inside a Docker Compose container. */

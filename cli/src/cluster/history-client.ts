@@ -55,7 +55,9 @@ export async function withHistory<T>(
       throw Object.assign(failure, { cause: error });
     };
     const readyCheck = request('debug.ready', {}, responseDeadlineMs);
-    await (options.busyTimeoutMs === undefined ? readyCheck : withWaitNotice(host, historySpec.name, readyCheck));
+    await (options.busyTimeoutMs === undefined
+      ? readyCheck
+      : withWaitNotice(host, historySpec.name, readyCheck));
     return work({
       query: async (method, fields = {}, deadlineMs = responseDeadlineMs) => {
         // The round trip through JSON drops undefined fields.

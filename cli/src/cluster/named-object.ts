@@ -54,7 +54,9 @@ async function resolveKind(context: WireContext, cluster: KnownCluster, kindName
     );
     if (!('value' in probe)) throw statusErrors.serviceUnavailable('none responds in time');
     // resourceVersion=0 reads from the apiserver's watch cache, which works without an etcd quorum.
-    const customKind = await findCustomKind(client, (kind) => isKindNamed(kind, kindName), { resourceVersion: '0' });
+    const customKind = await findCustomKind(client, (kind) => isKindNamed(kind, kindName), {
+      resourceVersion: '0',
+    });
     if (customKind !== undefined) return customKind;
     throw new UsageError(`unknown kind '${kindName}'; 'kubectl api-resources' lists all kinds`, 2);
   }).catch((error: unknown) => {

@@ -9,10 +9,10 @@ import {
   loadKnownCluster,
 } from '@kubelab/supervisor/cluster';
 import {
-  probeForFailure,
   containersDownAdvice,
   isSupervisorListening,
   NoSupervisor,
+  probeForFailure,
 } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
@@ -56,7 +56,9 @@ export async function findRunningComposeCluster(
   dataDirectory: string,
 ): Promise<KnownCluster | undefined> {
   const knownCluster = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
-  return knownCluster !== undefined && (await isSupervisorRunning(world, knownCluster)) ? knownCluster : undefined;
+  return knownCluster !== undefined && (await isSupervisorRunning(world, knownCluster))
+    ? knownCluster
+    : undefined;
 }
 
 /**
@@ -69,8 +71,11 @@ export async function selectCluster(world: World, dataDirectory: string): Promis
   const composeCluster = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
   if (processCluster === undefined || composeCluster === undefined) return processCluster ?? composeCluster;
   if (await isSupervisorRunning(world, processCluster)) return processCluster;
-  const isComposeNewer = (composeCluster.cluster.startedAtMs ?? 0) > (processCluster.cluster.startedAtMs ?? 0);
-  return isComposeNewer || (await isSupervisorRunning(world, composeCluster)) ? composeCluster : processCluster;
+  const isComposeNewer =
+    (composeCluster.cluster.startedAtMs ?? 0) > (processCluster.cluster.startedAtMs ?? 0);
+  return isComposeNewer || (await isSupervisorRunning(world, composeCluster))
+    ? composeCluster
+    : processCluster;
 }
 
 /** Like `selectCluster`, but throws an error that explains how to create a cluster if there is none. */

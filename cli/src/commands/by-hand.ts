@@ -23,7 +23,11 @@ export const addByHandCommand: AddCommand = (program, host, getDataDirectory, wi
     )
     .addHelpText('after', byHandExamples('certificates --port 10443'))
     .action(async ({ port }: { port?: number }) => {
-      await (await import('../actions/by-hand/certificates.js')).createCertificates(host, getDataDirectory(), port);
+      await (await import('../actions/by-hand/certificates.js')).createCertificates(
+        host,
+        getDataDirectory(),
+        port,
+      );
     });
   byHand
     .command('check')
@@ -38,7 +42,9 @@ export const addByHandCommand: AddCommand = (program, host, getDataDirectory, wi
     .command('binding')
     .description('print a Binding that assigns the first unscheduled pod to node-1')
     .addHelpText('after', byHandExamples('binding | kubelab --name hand kubectl create -f -'))
-    .action(async () => (await import('../actions/by-hand/binding.js')).printBinding(host, getDataDirectory()));
+    .action(async () =>
+      (await import('../actions/by-hand/binding.js')).printBinding(host, getDataDirectory()),
+    );
   byHand
     .command('static')
     .description('run control plane components as static pods on node-1')
@@ -92,7 +98,12 @@ function addProcessCommands(byHand: Command, host: CommandHost, getDataDirectory
       .argument('<name...>')
       .addHelpText('after', byHandExamples(`${action} scheduler-0`))
       .action(async (names: string[]) =>
-        (await import('../actions/by-hand/kill-or-stop.js')).killOrStop(host, getDataDirectory(), action, names),
+        (await import('../actions/by-hand/kill-or-stop.js')).killOrStop(
+          host,
+          getDataDirectory(),
+          action,
+          names,
+        ),
       );
 }
 

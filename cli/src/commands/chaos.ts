@@ -57,7 +57,9 @@ function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: 
   const faultKindNames = faultTypes.map((type) => type.command.commandName ?? toKebabCase(type.kind));
   // Deduplicates, because all process faults share one set of arguments.
   const faultSyntaxes = [...new Set(faultTypes.map((type) => type.command))];
-  const exampleLines = faultSyntaxes.flatMap((syntax) => syntax.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
+  const exampleLines = faultSyntaxes
+    .flatMap((syntax) => syntax.examples ?? [])
+    .map((line) => `kubelab chaos inject ${line}`);
   const injectCommand = command
     .command('inject')
     .description(

@@ -4,7 +4,11 @@ import { outputOption } from '../flags/help.js';
 import type { CommandHost } from '../host/command-host.js';
 
 /** Adds the options and action shared by `kubelab images` and `kubelab image ls`. */
-export function configureImageList(command: Command, host: CommandHost, getDataDirectory: () => string): void {
+export function configureImageList(
+  command: Command,
+  host: CommandHost,
+  getDataDirectory: () => string,
+): void {
   command
     .addOption(outputOption('table'))
     .option('--cache', 'show the directory and size of the image cache of failover tests')

@@ -63,11 +63,27 @@ export function commandGroups(exit: (code: number) => void): readonly CommandGro
         addDashboardCommand,
       ],
     },
-    { title: 'Break and observe it', commands: [addKillCommand, addChaosCommand, addIncidentsCommand, addWhyCommand, addTraceCommand, addLogsCommand] },
+    {
+      title: 'Break and observe it',
+      commands: [
+        addKillCommand,
+        addChaosCommand,
+        addIncidentsCommand,
+        addWhyCommand,
+        addTraceCommand,
+        addLogsCommand,
+      ],
+    },
     { title: 'Test an application', commands: [addTestCommand, addScenarioCommand] },
-    { title: 'Deploy applications', commands: [addServicesCommand, addImageCommand, addImagesCommand, addAddonsCommand, addEnvCommand] },
+    {
+      title: 'Deploy applications',
+      commands: [addServicesCommand, addImageCommand, addImagesCommand, addAddonsCommand, addEnvCommand],
+    },
     { title: 'Control components', commands: otherControlCommands },
-    { title: 'Inspect components', commands: [addWhichCommand, addMetricsCommand, addHistoryCommand, addVerdictCommand, addCheckCommand] },
+    {
+      title: 'Inspect components',
+      commands: [addWhichCommand, addMetricsCommand, addHistoryCommand, addVerdictCommand, addCheckCommand],
+    },
     { title: 'Learn and teach', commands: [addExerciseCommand, addByHandCommand, addSiteCommand] },
     {
       title: 'Change the cluster',

@@ -50,7 +50,8 @@ export const defineScenarioCommand =
           requireAppOrScenario(runCommand, scenario);
           if (runWithTests !== undefined && (scenario ?? runCommand.getOptionValue('app')) !== undefined)
             return withExitCode(runWithTests({ ...options, scenario }));
-          if (scenario === undefined) return runCommand.error("error: missing required argument 'file-or-lab'");
+          if (scenario === undefined)
+            return runCommand.error("error: missing required argument 'file-or-lab'");
           const { runScenario } = host.actions ?? (await import('../actions/faults/scenario.js'));
           await withExitCode(runScenario(host, getDataDirectory(), { ...options, scenario }));
         },

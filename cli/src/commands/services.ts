@@ -20,7 +20,12 @@ export const addServicesCommand: AddCommand = (program, host, getDataDirectory, 
         const { printServiceUrls } = await import('../actions/access/services.js');
         const objectNames =
           name === undefined || options.allNamespaces ? [] : [`service/${name}`, `ingress/${name}`];
-        const namespace = await resolveObjectNamespace(host, getDataDirectory(), options.namespace, objectNames);
+        const namespace = await resolveObjectNamespace(
+          host,
+          getDataDirectory(),
+          options.namespace,
+          objectNames,
+        );
         await withExitCode(printServiceUrls(host, getDataDirectory(), { ...options, name, namespace }));
       },
     );

@@ -5,7 +5,7 @@ import { parsePlan } from '../features/shake/plan-text.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { addClusterFlags } from '../flags/cluster-options.js';
 import { examples, outputOption } from '../flags/help.js';
-import { duration, numberWithin, collectValues, parseWholeNumber } from '../host/option-values.js';
+import { collectValues, duration, numberWithin, parseWholeNumber } from '../host/option-values.js';
 
 const jobsMax = 32;
 /**
@@ -40,7 +40,11 @@ export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, wi
       numberWithin({ min: 1, max: jobsMax }),
       1,
     )
-    .option('--kinds <list>', `run only these kinds of fault plans, from ${planKinds.join(',')}`, parsePlanKinds)
+    .option(
+      '--kinds <list>',
+      `run only these kinds of fault plans, from ${planKinds.join(',')}`,
+      parsePlanKinds,
+    )
     .option('--plan <plan>', 'run only this fault plan, named as in the report; can be repeated', collectPlan)
     .option('--steps <list>', 'run only these steps of the scenario, such as 1,3', (text: string) =>
       text.split(',').map(parseWholeNumber),

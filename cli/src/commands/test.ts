@@ -86,9 +86,11 @@ export const addTestCommand: AddCommand = (program, host, _getDataDirectory, wit
 };
 
 function requireCompatibleArguments(testCommand: Command, isFailoverTest: boolean): void {
-  if (!isFailoverTest && testCommand.args.length === 0) testCommand.error("error: missing required argument 'command'");
+  if (!isFailoverTest && testCommand.args.length === 0)
+    testCommand.error("error: missing required argument 'command'");
   const modeFlag = testCommand.getOptionValue('app') === undefined ? '--scenario' : '--app';
-  if (isFailoverTest && testCommand.args.length > 0) throw new UsageError(`specify either ${modeFlag} or a command`, 2);
+  if (isFailoverTest && testCommand.args.length > 0)
+    throw new UsageError(`specify either ${modeFlag} or a command`, 2);
   for (const option of testCommand.options) {
     const name = option.attributeName();
     const isApplicable = sharedFlags.includes(name) || failoverFlags.includes(name) === isFailoverTest;

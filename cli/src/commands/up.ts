@@ -46,7 +46,11 @@ export function addUpCommand(
       `omit a component (${optionalKinds.join(', ')}) until you run 'kubelab add KIND'; can be repeated`,
       (text: string, earlierKinds: readonly string[] = []) => [...earlierKinds, ...text.split(',')],
     )
-    .option('--hollow-nodes <n>', 'number of extra simulated nodes, whose pods run no processes', parseWholeNumber)
+    .option(
+      '--hollow-nodes <n>',
+      'number of extra simulated nodes, whose pods run no processes',
+      parseWholeNumber,
+    )
     .addOption(
       new Option(
         '--runtime <name>',
@@ -96,7 +100,11 @@ export function addUpCommand(
       "add a context to your own kubeconfig and select it; 'kubelab down' removes it",
       false,
     )
-    .option('--until-exit-of <pid>', 'stop the cluster when the process with this PID exits', parseWholeNumber)
+    .option(
+      '--until-exit-of <pid>',
+      'stop the cluster when the process with this PID exits',
+      parseWholeNumber,
+    )
     .option('--detach', 'return when the cluster is ready and leave it running in the background', false)
     .addOption(new Option('--prepared').hideHelp())
     .addOption(new Option('--placement <placement>').choices(placements).hideHelp())
@@ -133,7 +141,9 @@ async function runUp(host: CommandHost, dataDirectory: string, command: Command)
   const parsedConfig = config === undefined ? undefined : await readConfigInto(host, command, config);
   const unavailableFeatures: string[] = [];
   const options = { ...command.opts<UpFlags>(), parsedConfig, startedAtMs, unavailableFeatures };
-  const cluster = await clusterOf(host, dataDirectory, options, (feature) => unavailableFeatures.push(feature));
+  const cluster = await clusterOf(host, dataDirectory, options, (feature) =>
+    unavailableFeatures.push(feature),
+  );
   if (options.detach) await upDetached(host, cluster, options);
   else await (await up(host, cluster, options)).done;
   return !options.detach;

@@ -19,9 +19,17 @@ export const addVerdictCommand: AddCommand<ActionHost> = (program, host, getData
     .description(
       'check that etcd is linearizable, watches miss no events and controllers converge in the running cluster; exits with 1 on a violation, or 2 if inconclusive',
     )
-    .argument('[action]', 'start or stop the background checks (default: print the results so far)', parseAction)
+    .argument(
+      '[action]',
+      'start or stop the background checks (default: print the results so far)',
+      parseAction,
+    )
     .option('-f, --follow', 'print new results until a guarantee is violated', false)
-    .option('--clients <n>', 'number of test clients, in addition to one client per etcd member', parseWholeNumber)
+    .option(
+      '--clients <n>',
+      'number of test clients, in addition to one client per etcd member',
+      parseWholeNumber,
+    )
     .option(
       '--picture <file>',
       'HTML file for the diagram of a violation, if one is found',
@@ -32,11 +40,13 @@ export const addVerdictCommand: AddCommand<ActionHost> = (program, host, getData
       'after',
       examples('kubelab verdict start --follow', 'kubelab verdict -o json', 'kubelab verdict stop'),
     )
-    .action(async (requestedAction: 'start' | 'stop' | undefined, { picture, clients, ...flags }: VerdictFlags) => {
-      const { verdict } = host.actions ?? (await import('../actions/faults/verdict.js'));
-      const options = { ...flags, action: requestedAction, clients, picture: host.resolvePath(picture) };
-      await withExitCode(verdict(host, getDataDirectory(), options));
-    });
+    .action(
+      async (requestedAction: 'start' | 'stop' | undefined, { picture, clients, ...flags }: VerdictFlags) => {
+        const { verdict } = host.actions ?? (await import('../actions/faults/verdict.js'));
+        const options = { ...flags, action: requestedAction, clients, picture: host.resolvePath(picture) };
+        await withExitCode(verdict(host, getDataDirectory(), options));
+      },
+    );
 };
 
 function parseAction(text: string): 'start' | 'stop' {

@@ -1,14 +1,18 @@
 import { newestVersion, oldestVersion } from '@kubelab/api/version';
 import { type Command, Option } from 'commander';
 import { logLevels, nodesMax, simulatedNodesMax } from 'kubelab/options';
-import { duration, numberWithin, collectValues } from '../host/option-values.js';
+import { collectValues, duration, numberWithin } from '../host/option-values.js';
 import { versionOption } from './version-option.js';
 
 /** Adds a flag for each option of startCluster() except `name`: `--name` is a flag of all commands. */
 export function addClusterFlags(command: Command): Command {
   return command
     .addOption(versionOption(`1.${oldestVersion.minor}; 1.${newestVersion.minor} in a failover test`))
-    .option('--crds <path>', 'file or directory with CustomResourceDefinitions; can be repeated', collectValues)
+    .option(
+      '--crds <path>',
+      'file or directory with CustomResourceDefinitions; can be repeated',
+      collectValues,
+    )
     .option('--manifests <path>', 'file or directory with objects to apply; can be repeated', collectValues)
     .option(
       '--simulated-nodes <n>',

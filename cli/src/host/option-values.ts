@@ -28,7 +28,10 @@ export function duration(text: string): number {
 }
 
 /** Collects the values of an option that may be given several times. */
-export const collectValues = (text: string, previousValues: readonly string[] = []): string[] => [...previousValues, text];
+export const collectValues = (text: string, previousValues: readonly string[] = []): string[] => [
+  ...previousValues,
+  text,
+];
 
 export function choice<T extends string>(allowedValues: readonly T[]): (text: string) => T {
   return (text) => {

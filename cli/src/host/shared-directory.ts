@@ -22,19 +22,28 @@ export interface SharedDirectory {
  * path, so that the path is valid both in the container and, when printed in a message, on the host. Throws
  * UsageError for a file that is not mounted.
  */
-export function toContainerPath({ hostDirectory, workingDirectory }: SharedDirectory, userPath: string): string {
+export function toContainerPath(
+  { hostDirectory, workingDirectory }: SharedDirectory,
+  userPath: string,
+): string {
   // The Compose service's entry point passes /state, which must not be translated even if the mounted
   // directory is the host's root.
   if (userPath === '/state') return userPath;
   const isWindows = /^[a-z]:/i.test(hostDirectory);
   // Git Bash writes C:\Users as /c/Users.
-  const normalizedPath = isWindows ? userPath.replaceAll('\\', '/').replace(/^\/([a-z])\//i, '$1:/') : userPath;
+  const normalizedPath = isWindows
+    ? userPath.replaceAll('\\', '/').replace(/^\/([a-z])\//i, '$1:/')
+    : userPath;
   const isAbsolute = normalizedPath.startsWith('/') || (isWindows && /^[a-z]:/i.test(normalizedPath));
   const hostWorkingDirectory = posix.join(hostDirectory, posix.relative(mountPoint, workingDirectory));
-  const hostPath = isAbsolute ? posix.normalize(normalizedPath) : posix.join(hostWorkingDirectory, normalizedPath);
+  const hostPath = isAbsolute
+    ? posix.normalize(normalizedPath)
+    : posix.join(hostWorkingDirectory, normalizedPath);
   const comparablePath = (path: string) => posix.join(isWindows ? path.toLowerCase() : path, '/');
   if (comparablePath(hostPath).startsWith(comparablePath(hostDirectory)))
-    return posix.relative(workingDirectory, posix.join(mountPoint, hostPath.slice(hostDirectory.length))) || '.';
+    return (
+      posix.relative(workingDirectory, posix.join(mountPoint, hostPath.slice(hostDirectory.length))) || '.'
+    );
   const containerPath = posix.resolve(workingDirectory, normalizedPath);
   if (containerLocalPath.test(containerPath)) return containerPath;
   throw new UsageError(

@@ -101,7 +101,8 @@ function setProcessListeners(method: 'on' | 'off'): void {
 
 function handleSignal(signal: NodeJS.Signals): void {
   if (handlers.size === 0) exitWithSignal(signal);
-  const isSecondInterrupt = interruptedAtMs !== undefined && performance.now() - interruptedAtMs >= sameInterruptMs;
+  const isSecondInterrupt =
+    interruptedAtMs !== undefined && performance.now() - interruptedAtMs >= sameInterruptMs;
   // When a terminal closes, both the shell and the kernel send SIGHUP.
   if (isSecondInterrupt && signal !== 'SIGHUP') process.exit(130);
   interrupt(signal);

@@ -9,7 +9,10 @@ export async function withWaitNotice<T>(
   description: string,
   work: Promise<T>,
 ): Promise<T> {
-  const timer = world.timers.setTimeout(() => terminal.progress(`waiting for ${description} ...`), noticeDelayMs);
+  const timer = world.timers.setTimeout(
+    () => terminal.progress(`waiting for ${description} ...`),
+    noticeDelayMs,
+  );
   try {
     return await work;
   } finally {

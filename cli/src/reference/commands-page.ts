@@ -33,13 +33,20 @@ export function renderCommandsPage(program: Command): string {
     commandLinks.join(',\n'),
     '## Global flags',
     ...renderTable(['flag', 'meaning'], flagRows(help, program)),
-    ...subcommandsOf(help, program).flatMap((command) => renderSection(help, command, [program.name()], tables)),
+    ...subcommandsOf(help, program).flatMap((command) =>
+      renderSection(help, command, [program.name()], tables),
+    ),
   ];
   return `${blocks.join('\n\n')}\n`;
 }
 
 /** Returns the Markdown blocks of a command, followed by those of its subcommands. */
-function renderSection(help: Help, command: Command, parents: readonly string[], tables: FlagTables): string[] {
+function renderSection(
+  help: Help,
+  command: Command,
+  parents: readonly string[],
+  tables: FlagTables,
+): string[] {
   const path = [...parents, command.name()];
   const argumentRows = help
     .visibleArguments(command)
@@ -61,7 +68,9 @@ function flagBlocks(command: string, rows: readonly string[][], tables: FlagTabl
   const references: string[] = [];
   let remainingRows = rows;
   for (const [earlierCommand, earlierRows] of tables) {
-    const sharedRows = remainingRows.filter((row) => earlierRows.some((other) => other.join() === row.join()));
+    const sharedRows = remainingRows.filter((row) =>
+      earlierRows.some((other) => other.join() === row.join()),
+    );
     if (sharedRows.length < sharedFlagsMin) continue;
     remainingRows = remainingRows.filter((row) => !sharedRows.includes(row));
     const link = `[\`${earlierCommand}\`](#${earlierCommand.replaceAll(' ', '-')})`;

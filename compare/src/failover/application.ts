@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Deployment, KubeObject, Node, Pod, Service } from '@kubelab/api';
 import { type Connection, patchTypes, versionPath } from '@kubelab/e2e/connection';
-import { renderApplication, applyPatches } from '@kubelab/e2e/corpus';
+import { applyPatches, renderApplication } from '@kubelab/e2e/corpus';
 import { until } from '@kubelab/e2e/run';
 import type { Side } from './contract.js';
 
@@ -43,7 +43,9 @@ export class Application {
       matchFields: [{ key: 'metadata.name', operator: 'In', values: [this.#side.victimNode] }],
     };
     const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
-    const { objects } = applyPatches(renderApplication(this.name), { 'pod/web': { affinity: { nodeAffinity } } });
+    const { objects } = applyPatches(renderApplication(this.name), {
+      'pod/web': { affinity: { nodeAffinity } },
+    });
     await this.#api.callOrThrow('POST', '/api/v1/namespaces', {
       body: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.name } },
     });
@@ -57,7 +59,10 @@ export class Application {
    * has neither DNS nor the probe image.
    */
   async #startClient(): Promise<void> {
-    const { spec } = (await this.#api.callOrThrow('GET', `/api/v1/namespaces/${this.name}/services/web`)) as Service;
+    const { spec } = (await this.#api.callOrThrow(
+      'GET',
+      `/api/v1/namespaces/${this.name}/services/web`,
+    )) as Service;
     const probeSettings = { url: `http://${spec?.clusterIP}/`, rate: 10, timeoutMs: 2_000, keepAlive: false };
     const name = 'client';
     const container = {
@@ -142,7 +147,8 @@ export class Application {
   async evict({ metadata: { name } }: Pod): Promise<boolean> {
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
     return (
-      (await this.#api.callOrThrow('POST', `${this.#podsPath}/${name}/eviction`, { body }, [429])) !== undefined
+      (await this.#api.callOrThrow('POST', `${this.#podsPath}/${name}/eviction`, { body }, [429])) !==
+      undefined
     );
   }
 }

@@ -63,7 +63,10 @@ function requireOneOf<T extends string>(knownNames: readonly T[], name: string):
 }
 
 /** Selects all if no name is given, and preserves the order of `knownNames`. */
-function selectNames<T extends string>(knownNames: readonly T[], requestedNames: readonly string[] = []): T[] {
+function selectNames<T extends string>(
+  knownNames: readonly T[],
+  requestedNames: readonly string[] = [],
+): T[] {
   const selected = requestedNames.map((name) => requireOneOf(knownNames, name));
   return knownNames.filter((name) => requestedNames.length === 0 || selected.includes(name));
 }
@@ -75,7 +78,10 @@ export async function compareFailover(args: string[], print: (...lines: string[]
     print(helpText);
     return 0;
   }
-  const { side: requestedSides = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'], 'proxy-mode': proxyMode } = values;
+  const {
+    side: requestedSides = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'],
+    'proxy-mode': proxyMode,
+  } = values;
   const sides = values.table ? [] : requestedSides.map((name) => requireOneOf(sideNames, name));
   const applicationNames =
     positionals.length > 0
@@ -90,7 +96,9 @@ export async function compareFailover(args: string[], print: (...lines: string[]
   if (KUBELAB_COMPARE_SIDE !== undefined && Object.keys(networkInterfaces()).length === 0) {
     const name = requireOneOf(sideNames, KUBELAB_COMPARE_SIDE);
     const runFile = join(runsFolder, `${name}-${Date.now()}.json`);
-    const side: Side = await (name === 'kubernetes' ? startKubernetes(binaryFolder) : startKubelab(proxyMode));
+    const side: Side = await (name === 'kubernetes'
+      ? startKubernetes(binaryFolder)
+      : startKubelab(proxyMode));
     process.once('SIGINT', () => side.stop().then(() => process.exit(130)));
     try {
       for await (const run of runFaults(side, applicationNames, faults)) {

@@ -25,7 +25,10 @@ export async function* runFaults(
     const rows: Row[] = [];
     for (const fault of faultNames) {
       rows.push(...(await measureFault({ side, api, applications }, fault)));
-      const logs = applications.map(async (application) => [application.name, await application.readClientLog()]);
+      const logs = applications.map(async (application) => [
+        application.name,
+        await application.readClientLog(),
+      ]);
       yield { rows, logs: Object.fromEntries(await Promise.all(logs)) };
     }
   } finally {
@@ -53,5 +56,7 @@ async function measureFault(testBed: TestBed, fault: FaultName): Promise<Row[]> 
 }
 
 async function readReplicaStates(application: Application): Promise<string> {
-  return (await application.listPods()).map((pod) => [pod.metadata.uid, restartsOf(pod), isReady(pod)]).join();
+  return (await application.listPods())
+    .map((pod) => [pod.metadata.uid, restartsOf(pod), isReady(pod)])
+    .join();
 }

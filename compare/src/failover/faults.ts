@@ -28,7 +28,10 @@ export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Pr
   'rolling-restart': (testBed) =>
     injectStaggered(
       testBed,
-      async (application) => [await timeOperation(application.restart()), await timeOperation(application.restart())],
+      async (application) => [
+        await timeOperation(application.restart()),
+        await timeOperation(application.restart()),
+      ],
       staggerMs.rollout,
     ),
   'pod-deletion': (testBed) =>
@@ -46,7 +49,9 @@ export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Pr
       return [{ fromMs, toMs: Date.now() }];
     }),
   freeze: (testBed) =>
-    injectStaggered(testBed, async (_, pod) => [await healAfter(await testBed.side.freeze(pod), durationsMs.freeze)]),
+    injectStaggered(testBed, async (_, pod) => [
+      await healAfter(await testBed.side.freeze(pod), durationsMs.freeze),
+    ]),
   isolation: (testBed) => failNode(testBed, testBed.side.isolate),
   'power-off': (testBed) => failNode(testBed, testBed.side.powerOff),
   drain: async (testBed) => {

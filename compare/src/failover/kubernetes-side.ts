@@ -5,7 +5,8 @@ import type { ActiveFault, Side } from './contract.js';
 const ctr = 'ctr -n k8s.io';
 
 /**
- * Starts the real Kubernetes cluster of the failover comparison. `binaryFolder` contains kubelet and kube-proxy.
+ * Starts the real Kubernetes cluster of the failover comparison. `binaryFolder` contains kubelet and
+ * kube-proxy.
  */
 export async function startKubernetes(binaryFolder: string): Promise<Side> {
   const { kubeconfig, controlPlane, nodes, stop } = await startRealCluster(binaryFolder, {
@@ -30,7 +31,10 @@ export async function startKubernetes(binaryFolder: string): Promise<Side> {
     victimNode: victim.name,
     clientNode: client.name,
     crash: (pod) => sendSignal(pod, 'SIGKILL'),
-    freeze: async (pod) => ({ fromMs: await sendSignal(pod, 'SIGSTOP'), heal: () => sendSignal(pod, 'SIGCONT') }),
+    freeze: async (pod) => ({
+      fromMs: await sendSignal(pod, 'SIGSTOP'),
+      heal: () => sendSignal(pod, 'SIGCONT'),
+    }),
     isolate,
     powerOff: async () => {
       // The node is disconnected first, so that no peer sees its connections close.

@@ -2,7 +2,12 @@
  * Computes metrics and verdicts from saved failover runs, and checks whether kubelab's results lie within the
  * range that was measured on Kubernetes.
  */
-import { ClientLog, judgeOperations, computeClientMetrics, recoveredAfterMs } from '@kubelab/cli/failover-rules';
+import {
+  ClientLog,
+  computeClientMetrics,
+  judgeOperations,
+  recoveredAfterMs,
+} from '@kubelab/cli/failover-rules';
 import { faultKinds, type Row, type Run, type SideName, sideNames } from './contract.js';
 
 /**
@@ -59,7 +64,8 @@ function findDifferences(kubernetesResults: readonly Result[], kubelabResults: r
       result[metric] <= Math.max(max * (1 + tolerance.fraction), max + tolerance[metric])
     );
   };
-  const matchesReference = ({ verdict }: Result) => kubernetesResults.some((referenceResult) => referenceResult.verdict === verdict);
+  const matchesReference = ({ verdict }: Result) =>
+    kubernetesResults.some((referenceResult) => referenceResult.verdict === verdict);
   return [
     ...(kubelabResults.every(matchesReference) ? [] : ['verdict']),
     ...(['errors', 'recovery'] as const).filter(
@@ -70,7 +76,8 @@ function findDifferences(kubernetesResults: readonly Result[], kubelabResults: r
 
 function formatRange<K extends string>(results: readonly Record<K, number>[], metric: K): string {
   const values = results.map((result) => result[metric]);
-  const formatValue = (value: number) => (Number.isFinite(value) ? String(Number(value.toFixed(1))) : 'never');
+  const formatValue = (value: number) =>
+    Number.isFinite(value) ? String(Number(value.toFixed(1))) : 'never';
   return values.length === 0
     ? '-'
     : [...new Set([Math.min(...values), Math.max(...values)].map(formatValue))].join('–');
@@ -94,7 +101,9 @@ export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: b
       resultsOf(side).filter((result) => keyOf(result) === key),
     );
     const differences =
-      kubernetesResults.length > 0 && kubelabResults.length > 0 ? findDifferences(kubernetesResults, kubelabResults) : undefined;
+      kubernetesResults.length > 0 && kubelabResults.length > 0
+        ? findDifferences(kubernetesResults, kubelabResults)
+        : undefined;
     const cells = [kubernetesResults, kubelabResults].flatMap((side) => [
       formatVerdict(side),
       formatRange(side, 'errors'),
@@ -105,7 +114,9 @@ export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: b
       line: `| ${[key, ...cells, differences?.join(', ') ?? 'not compared'].join(' | ')} |`,
     };
   });
-  const differencesPerRow = rows.flatMap(({ differences }) => (differences === undefined ? [] : [differences]));
+  const differencesPerRow = rows.flatMap(({ differences }) =>
+    differences === undefined ? [] : [differences],
+  );
   const matchCounts = ['verdict', 'errors', 'recovery'].map(
     (name) => `${name} ${differencesPerRow.filter((differences) => !differences.includes(name)).length}`,
   );

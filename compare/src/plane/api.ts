@@ -41,7 +41,11 @@ export class Api {
   }
 
   async send(request: Request): Promise<ApiResult> {
-    const response = await this.connection.call(request.method ?? 'GET', request.path, callOptionsOf(request));
+    const response = await this.connection.call(
+      request.method ?? 'GET',
+      request.path,
+      callOptionsOf(request),
+    );
     const isJson = response.headers['content-type']?.startsWith('application/json') === true;
     return {
       code: response.code,
@@ -52,15 +56,22 @@ export class Api {
   }
 
   /** Returns undefined for the `toleratedCodes` codes, and throws for other failures. */
-  async sendOrThrow<T = KubeObject>(request: Request, toleratedCodes: readonly number[] = []): Promise<T | undefined> {
+  async sendOrThrow<T = KubeObject>(
+    request: Request,
+    toleratedCodes: readonly number[] = [],
+  ): Promise<T | undefined> {
     const { method = 'GET', path } = request;
-    return (await this.connection.callOrThrow(method, path, callOptionsOf(request), toleratedCodes)) as T | undefined;
+    return (await this.connection.callOrThrow(method, path, callOptionsOf(request), toleratedCodes)) as
+      | T
+      | undefined;
   }
 
   /** Returns all resources, with the preferred version of each first. */
   async discover(): Promise<readonly ServedResource[]> {
     const headers = { accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList' };
-    const discoveryLists = await Promise.all(['/api', '/apis'].map((path) => this.sendOrThrow<Discovery>({ path, headers })));
+    const discoveryLists = await Promise.all(
+      ['/api', '/apis'].map((path) => this.sendOrThrow<Discovery>({ path, headers })),
+    );
     this.#resources = discoveryLists.flatMap((list) => list?.items ?? []).flatMap(resourcesOf);
     return this.#resources;
   }

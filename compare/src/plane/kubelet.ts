@@ -5,7 +5,7 @@ import { patchTypes } from '@kubelab/e2e/connection';
 import { type Kubelet, podStates } from '../contract.js';
 import type { Api } from './api.js';
 import type { Mirror } from './mirror.js';
-import { buildDefaultNode, buildNodeConditions, type PodReport, buildPodStatus } from './statuses.js';
+import { buildDefaultNode, buildNodeConditions, buildPodStatus, type PodReport } from './statuses.js';
 
 /**
  * Like a real kubelet, the fake kubelet reacts more slowly than the controllers. The delay keeps the order of
@@ -137,7 +137,10 @@ export class ScriptedKubelet {
     if (!this.#liveNodes.has(pod.spec?.nodeName ?? '')) return false;
     if (deletionTimestamp === undefined)
       return pod.status?.startTime === undefined && pod.status?.phase === 'Pending';
-    return !this.#namespacesHoldingTermination.has(namespace) && (deletionGracePeriodSeconds !== 0 || !isFinished(pod));
+    return (
+      !this.#namespacesHoldingTermination.has(namespace) &&
+      (deletionGracePeriodSeconds !== 0 || !isFinished(pod))
+    );
   }
 
   #enqueueForPod(metadata: Pod['metadata'], task: (pod: Pod) => Promise<void>): Promise<void> {
@@ -174,6 +177,9 @@ export class ScriptedKubelet {
     const address =
       pod.status?.podIP ?? `10.244.${(this.#addressCount >> 7) % 256}.${(this.#addressCount % 128) + 1}`;
     const body = { status: buildPodStatus(pod, report, address) };
-    await this.#api.sendOrThrow({ ...patchRequest, path: `${podPath(pod.metadata)}/status`, body }, staleCodes);
+    await this.#api.sendOrThrow(
+      { ...patchRequest, path: `${podPath(pod.metadata)}/status`, body },
+      staleCodes,
+    );
   }
 }

@@ -62,7 +62,10 @@ export class Mirror {
     const path = pathOf(resource);
     // Listing a custom resource fails if its CRD was deleted, is still loading, or has a failing conversion
     // webhook. The next refresh retries.
-    const list = await this.#api.sendOrThrow<KubeObject & { items: KubeObject[] }>({ path }, [404, 429, 500, 503]);
+    const list = await this.#api.sendOrThrow<KubeObject & { items: KubeObject[] }>(
+      { path },
+      [404, 429, 500, 503],
+    );
     if (list === undefined) return forgetResource();
     const { apiVersion, kind } = resource;
     for (const item of list.items) this.#applyEvent(objects, 'ADDED', { ...item, apiVersion, kind });

@@ -61,11 +61,17 @@ export function buildPodStatus(pod: Pod, report: PodReport, podIP: string): obje
   const isReady = report.state === 'ready';
   const buildCondition = (type: string, isTrue: boolean) => {
     const status = isTrue ? 'True' : 'False';
-    const unchangedCondition = pod.status?.conditions?.find((old) => old.type === type && old.status === status);
+    const unchangedCondition = pod.status?.conditions?.find(
+      (old) => old.type === type && old.status === status,
+    );
     return { type, status, lastTransitionTime: unchangedCondition?.lastTransitionTime ?? now };
   };
   const buildInitStatus = (container: Container) =>
-    buildContainerStatus(container, container.restartPolicy === 'Always' ? report : { state: 'succeeded' }, now);
+    buildContainerStatus(
+      container,
+      container.restartPolicy === 'Always' ? report : { state: 'succeeded' },
+      now,
+    );
   return {
     phase: phaseByState[report.state],
     hostIP,

@@ -1,5 +1,11 @@
 import { thingsPath } from '../scenarios/api/custom.js';
-import { freeFormSchema, createCrd, joinSteps, headerOfThing, crdVersion } from '../scenarios/registry/script-fragments.js';
+import {
+  crdVersion,
+  createCrd,
+  freeFormSchema,
+  headerOfThing,
+  joinSteps,
+} from '../scenarios/registry/script-fragments.js';
 import type { RandomChoice } from './pick.js';
 
 /*
@@ -36,8 +42,10 @@ export function generatePatchScript(pick: RandomChoice): string {
 }
 
 export function generateSelectorScript(pick: RandomChoice): string {
-  const pickWord = () => pick('a', 'b', '1', '01', '', '', 'in', '-1', 'a b', '99999999999999999999', '\u00a0');
-  const pickStrayCharacter = () => pick('', '', '', '', ' ', pick('!', '(', ')', ',', '=', '\\', '\\,', '\t'));
+  const pickWord = () =>
+    pick('a', 'b', '1', '01', '', '', 'in', '-1', 'a b', '99999999999999999999', '\u00a0');
+  const pickStrayCharacter = () =>
+    pick('', '', '', '', ' ', pick('!', '(', ')', ',', '=', '\\', '\\,', '\t'));
   const pickLabelTerm = () =>
     pick('a', 'a', 'b', '!a', 'a.io/c', pickWord()) +
     pick(

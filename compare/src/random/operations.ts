@@ -77,7 +77,9 @@ const workloads: readonly [ObjectGenerator, ...ObjectGenerator[]] = [
         ),
       }),
     makeSpecPatch: (pick) =>
-      pick<object>(pickImagePatch(pick), { template: { spec: { nodeSelector: pick(null, { disk: 'fast' }) } } }),
+      pick<object>(pickImagePatch(pick), {
+        template: { spec: { nodeSelector: pick(null, { disk: 'fast' }) } },
+      }),
   },
   {
     target: 'jobs/app',
@@ -139,10 +141,16 @@ export function randomOperations(pick: RandomChoice, length: number): Operation[
   };
   const recreateObject = () => {
     const generator = pick(mainWorkload, companion);
-    return [deleteOperation(generator.target, pick('Background', 'Orphan')), createOperation(generator.makeObject(pick))];
+    return [
+      deleteOperation(generator.target, pick('Background', 'Orphan')),
+      createOperation(generator.makeObject(pick)),
+    ];
   };
   const changePod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
-  const operations = [createOperation(mainWorkload.makeObject(pick)), createOperation(companion.makeObject(pick))];
+  const operations = [
+    createOperation(mainWorkload.makeObject(pick)),
+    createOperation(companion.makeObject(pick)),
+  ];
   while (operations.length < length) {
     const makeNextOperation = pick<() => Operation | Operation[]>(
       specChangerFor(mainWorkload),

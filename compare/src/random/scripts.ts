@@ -5,15 +5,15 @@ import { thingsPath } from '../scenarios/api/custom.js';
 import { idleSpec } from '../scenarios/api/script.js';
 import {
   crdPath,
+  crdVersion,
   createCrd,
   deleteCrd,
+  headerOfThing,
   joinSteps,
   patchCrd,
   renameAddress,
   setStorageVersion,
   specPointer,
-  headerOfThing,
-  crdVersion,
   webhookConversion,
 } from '../scenarios/registry/script-fragments.js';
 import { header } from '../scenarios/usage/script-fragments.js';
@@ -32,7 +32,11 @@ export interface ScriptGenerator {
   readonly respond?: Parameters<typeof webhookScenario>[1];
 }
 
-export function buildScriptScenario(name: string, generator: ScriptGenerator, steps: readonly string[]): Scenario {
+export function buildScriptScenario(
+  name: string,
+  generator: ScriptGenerator,
+  steps: readonly string[],
+): Scenario {
   const { setupSteps = [], cleanupSteps = [], respond = () => ({}) } = generator;
   const numberedSteps = steps.flatMap((step, index) => [step, `step ${index + 1}`]);
   return webhookScenario(name, respond, joinSteps(['', setupSteps, numberedSteps, cleanupSteps].flat()));
@@ -83,7 +87,13 @@ export function crdScript(pick: RandomChoice): ScriptGenerator {
     ]),
     nextStep: () =>
       joinSteps([
-        pick(pickSchemaChange(), pickSchemaChange(), pickSchemaChange(), setStorageVersion(pick('v1', 'v2')), pick(pickWriteStep(), migrationSteps)),
+        pick(
+          pickSchemaChange(),
+          pickSchemaChange(),
+          pickSchemaChange(),
+          setStorageVersion(pick('v1', 'v2')),
+          pick(pickWriteStep(), migrationSteps),
+        ),
         pickWriteStep(),
         forBothObjects((name) => `GET $NS.io/v2/things/${name}`),
       ]),
@@ -127,7 +137,8 @@ export function webhookScript(pick: RandomChoice): ScriptGenerator {
   };
   return {
     setupSteps: 'POST v1/secrets {metadata: {name: a}}',
-    nextStep: () => joinSteps([pickConfigStep(), 'settle', pickWriteStep(), pickWriteStep(), pickWriteStep()]),
+    nextStep: () =>
+      joinSteps([pickConfigStep(), 'settle', pickWriteStep(), pickWriteStep(), pickWriteStep()]),
     respond: ({ object }) => {
       const { answer = '', calls = '0' } = object?.metadata.labels ?? {};
       const responses: Record<string, object> = {
@@ -201,7 +212,10 @@ export function managerScript(pick: RandomChoice): ScriptGenerator {
     );
     // managedFields entries are sorted by a timestamp in whole seconds, so wait for over a second after each
     // write.
-    return joinSteps([`${verb} v1/podtemplates/a?fieldManager=${pick('a', 'b', 'c')}${force} ${body}`, 'settle']);
+    return joinSteps([
+      `${verb} v1/podtemplates/a?fieldManager=${pick('a', 'b', 'c')}${force} ${body}`,
+      'settle',
+    ]);
   };
   return { nextStep };
 }

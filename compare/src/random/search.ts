@@ -9,11 +9,11 @@ import { generatePatchScript, generateSelectorScript } from './inputs.js';
 import { type Operation, randomOperations } from './operations.js';
 import { type RandomChoice, seededChoice } from './pick.js';
 import {
+  buildScriptScenario,
   classScript,
   crdScript,
   managerScript,
   type ScriptGenerator,
-  buildScriptScenario,
   webhookScript,
 } from './scripts.js';
 
@@ -109,7 +109,10 @@ export async function searchSeed(
     const candidateRun = await runSteps([...rest, ...shortestRun.neededSteps.slice(-1)]);
     if (candidateRun.neededSteps.length > 0) shortestRun = candidateRun;
   }
-  return { outcome: shortestRun.outcome, steps: stepTexts.filter((_, index) => shortestRun.neededSteps.includes(index)) };
+  return {
+    outcome: shortestRun.outcome,
+    steps: stepTexts.filter((_, index) => shortestRun.neededSteps.includes(index)),
+  };
 }
 
 function buildWorkloadScenario(name: string, operations: readonly Operation[]): Scenario {
@@ -133,7 +136,8 @@ function firstDifferingStep({ expected, differences: [firstDifference] }: Outcom
   if (firstDifference === undefined) return 0;
   const labels = Object.keys(expected);
   return (
-    labels.slice(0, labels.indexOf(firstDifference.path[0] ?? '')).filter((label) => label.startsWith('step ')).length +
-    1
+    labels
+      .slice(0, labels.indexOf(firstDifference.path[0] ?? ''))
+      .filter((label) => label.startsWith('step ')).length + 1
   );
 }

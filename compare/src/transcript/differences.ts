@@ -19,7 +19,11 @@ export interface Difference {
   readonly actual: unknown;
 }
 
-export function findDifferences(expected: unknown, actual: unknown, path: readonly string[] = []): Difference[] {
+export function findDifferences(
+  expected: unknown,
+  actual: unknown,
+  path: readonly string[] = [],
+): Difference[] {
   if (deepEqual(expected, actual)) return [];
   if (isObject(expected) && isObject(actual)) {
     const fieldNames = new Set([...Object.keys(expected), ...Object.keys(actual)]);

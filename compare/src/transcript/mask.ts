@@ -83,7 +83,10 @@ export class Mask {
     }
     if (!isObject(value)) return value;
     return Object.fromEntries(
-      Object.entries(value).map(([name, fieldValue]) => [this.maskText(name), this.maskValue(fieldValue, name)]),
+      Object.entries(value).map(([name, fieldValue]) => [
+        this.maskText(name),
+        this.maskValue(fieldValue, name),
+      ]),
     );
   }
 
@@ -138,7 +141,8 @@ function sortUnorderedRows(lines: readonly string[]): string[] {
   const sortedLines: string[] = [];
   const unorderedRows: string[] = [];
   for (const line of lines) {
-    if (hasRandomName(line) || eventRowPattern.test(line) || limitRowPattern.test(line)) unorderedRows.push(line);
+    if (hasRandomName(line) || eventRowPattern.test(line) || limitRowPattern.test(line))
+      unorderedRows.push(line);
     else sortedLines.push(...unorderedRows.splice(0).sort(), line);
   }
   return [...sortedLines, ...unorderedRows.sort()];

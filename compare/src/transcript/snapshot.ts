@@ -27,11 +27,13 @@ export function buildSnapshot(
       .filter((path) => path.startsWith(`${kind}.`))
       .map((path) => path.slice(kind.length + 1));
     const copy = structuredClone(object);
-    for (const path of isWarning ? [...ignoredPaths, ...repeatCountFields] : ignoredPaths) removeField(copy, path);
+    for (const path of isWarning ? [...ignoredPaths, ...repeatCountFields] : ignoredPaths)
+      removeField(copy, path);
     const maskedObject = mask.maskValue(copy);
     const key = mask.maskText(keyOf(object));
     const group = objectsByKey.get(key) ?? [];
-    if (!isWarning || !group.some((other) => deepEqual(other, maskedObject))) objectsByKey.set(key, [...group, maskedObject]);
+    if (!isWarning || !group.some((other) => deepEqual(other, maskedObject)))
+      objectsByKey.set(key, [...group, maskedObject]);
   }
   const entries = [...objectsByKey].flatMap(([key, group]) =>
     sortedByContent(group).map((value, index): [string, unknown] => [

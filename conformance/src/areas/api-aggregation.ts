@@ -1,8 +1,8 @@
 // Conformance check for API aggregation. Flunder is the example kind of Kubernetes' sample-apiserver.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { fieldAt, expect, including } from '../match.js';
+import { expect, fieldAt, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
 import { createCredentials } from '../webhook-server.js';
 

@@ -2,11 +2,18 @@
 // test custom resource.
 
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { anySchema, crdManifest, installCrd, groupOf, objectSchema, untilEstablished } from '../custom-resources.js';
+import type { ApiObject } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import {
+  anySchema,
+  crdManifest,
+  groupOf,
+  installCrd,
+  objectSchema,
+  untilEstablished,
+} from '../custom-resources.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
-import type { ApiObject } from '../api-object.js';
 import { testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('api-machinery');
@@ -46,7 +53,9 @@ export const customResourceChecks: readonly Behaviour[] = [
     expect(await lab.read(crds, name, subresource), withCondition);
     const changedCondition = { ...testCondition, message: 'patched' };
     const type = 'json' as const;
-    const patch = [{ op: 'add', path: '/status/conditions/-', value: { ...changedCondition, type: 'LabPatched' } }];
+    const patch = [
+      { op: 'add', path: '/status/conditions/-', value: { ...changedCondition, type: 'LabPatched' } },
+    ];
     expect(await lab.patch(crds, name, patch, { ...subresource, type }), {
       status: { conditions: including({ type: 'LabPatched', message: 'patched' }) },
     });

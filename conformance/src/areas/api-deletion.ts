@@ -1,11 +1,11 @@
 // Conformance checks for garbage collection and namespaces. Each check receives a `Lab`: an API client with a
 // separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, including } from '../match.js';
-import { idleContainer, podTemplate, makeWorkload } from '../samples.js';
 import type { ApiObject } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import type { Lab } from '../lab.js';
+import { absent, expect, fieldAt, including } from '../match.js';
+import { idleContainer, makeWorkload, podTemplate } from '../samples.js';
 import { testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('api-machinery');
@@ -90,7 +90,9 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
     for (const [index, { metadata }] of pods.entries()) {
       const previousPod = pods[(index + 2) % 3];
       if (previousPod !== undefined)
-        await lab.patch('pods', metadata.name, { metadata: { ownerReferences: [ownerReferenceTo(previousPod)] } });
+        await lab.patch('pods', metadata.name, {
+          metadata: { ownerReferences: [ownerReferenceTo(previousPod)] },
+        });
     }
     await lab.remove('pods', 'a');
     await lab.untilList('pods', appSelector, []);
@@ -99,7 +101,10 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
     const deletedOwner = await createController(lab, 'goes', 1);
     const remainingOwner = await createController(lab, 'stays', 0);
     const blocking = { blockOwnerDeletion: true };
-    await createPod(lab, 'shared', [ownerReferenceTo(deletedOwner, blocking), ownerReferenceTo(remainingOwner)]);
+    await createPod(lab, 'shared', [
+      ownerReferenceTo(deletedOwner, blocking),
+      ownerReferenceTo(remainingOwner),
+    ]);
     await lab.remove('replicationcontrollers', 'goes', { propagationPolicy: 'Foreground' });
     await lab.untilGone('replicationcontrollers', 'goes');
     expect(await lab.read('pods', 'shared'), {
@@ -139,7 +144,10 @@ export const namespaceChecks: readonly Behaviour[] = [
   }),
   check('a namespace is labelled by PUT', async (lab) => {
     const metadata = { labels: { step: 'put' } };
-    const withLabels = (current: ApiObject) => ({ ...current, metadata: { ...current.metadata, ...metadata } });
+    const withLabels = (current: ApiObject) => ({
+      ...current,
+      metadata: { ...current.metadata, ...metadata },
+    });
     expect(await lab.replace('namespaces', lab.id, withLabels), { metadata });
   }),
   check('a namespace is labelled by PATCH', async (lab) => {

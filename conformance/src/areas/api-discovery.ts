@@ -1,13 +1,13 @@
 // Conformance checks for API discovery and paginated lists. Each check receives a `Lab`: an API client with a
 // separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { installCrd, groupOf } from '../custom-resources.js';
+import type { ApiObjectList } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { groupOf, installCrd } from '../custom-resources.js';
 import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, including } from '../match.js';
+import { absent, expect, fieldAt, including } from '../match.js';
 import { resourceOf } from '../resources.js';
 import { podTemplate } from '../samples.js';
-import type { ApiObjectList } from '../api-object.js';
 
 const check = checkFactoryFor('api-machinery');
 const aggregatedAccept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
@@ -79,7 +79,9 @@ export const discoveryChecks: readonly Behaviour[] = [
       expect(list, hasResource(group, version, plural), plural);
     }
   }),
-  check('aggregated discovery has a new custom resource', (lab) => checkCrdIsDiscovered(lab, aggregatedAccept)),
+  check('aggregated discovery has a new custom resource', (lab) =>
+    checkCrdIsDiscovered(lab, aggregatedAccept),
+  ),
   check('definitions of custom resources are in discovery', async (lab) => {
     expect(await listGroups(lab), including({ name: 'apiextensions.k8s.io' }));
     expect(await lab.request('GET', '/apis/apiextensions.k8s.io'), {

@@ -1,8 +1,8 @@
 // Conformance checks for the OpenAPI schemas of CRDs. `lab` is the check's API client, and `labs` is the test
 // custom resource.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { anySchema, installCrd, groupOf, objectSchema } from '../custom-resources.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { anySchema, groupOf, installCrd, objectSchema } from '../custom-resources.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { expect, formatValue } from '../match.js';
@@ -42,7 +42,8 @@ async function expectAccepted(lab: Lab, fields: object): Promise<void> {
 
 async function expectRefused(lab: Lab, fields: object, messagePattern: RegExp): Promise<void> {
   const { code, stderr } = await kubectl(lab, ['create', '-f', '-'], makeLabManifest(lab, fields));
-  if (code === 0 || !messagePattern.test(stderr)) throw new Error(`kubectl takes ${formatValue(fields)}: ${stderr}`);
+  if (code === 0 || !messagePattern.test(stderr))
+    throw new Error(`kubectl takes ${formatValue(fields)}: ${stderr}`);
 }
 
 const explainTimeoutMs = 6_000;
@@ -77,7 +78,9 @@ export const openApiChecks: readonly Behaviour[] = [
   check(
     'kubectl takes any field where the root preserves them',
     async (lab) => {
-      await installCrd(lab, [{ name: 'v1', schema: { ...anySchema, properties: { spec: { type: 'object' } } } }]);
+      await installCrd(lab, [
+        { name: 'v1', schema: { ...anySchema, properties: { spec: { type: 'object' } } } },
+      ]);
       await expectAccepted(lab, { any: { thing: 1 } });
       await untilExplained(lab, `labs.${groupOf(lab)}`, [/KIND:\s+Lab/]);
     },

@@ -1,15 +1,20 @@
 // Conformance checks for admission policies and webhook matchConditions. Each check receives a `Lab`: an API
 // client with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import type { Manifest } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { makeWorkload } from '../samples.js';
-import type { Manifest } from '../api-object.js';
 
 const check = checkFactoryFor('api-machinery');
 
-const deploymentCreateRule = { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] };
+const deploymentCreateRule = {
+  apiGroups: ['apps'],
+  apiVersions: ['v1'],
+  operations: ['CREATE'],
+  resources: ['deployments'],
+};
 
 function makeDeployment(name: string, replicas: number): Manifest {
   const { spec } = makeWorkload('web', { replicas }, { schedulerName: 'none' });
@@ -87,10 +92,16 @@ const matchConditionChecks = webhookKinds.flatMap((kind) => [
   check(`${kind} webhooks keep their matchConditions`, async (lab) => {
     const plural = `${kind}webhookconfigurations`;
     const initialConditions = [{ name: 'first', expression: "object.metadata.name != 'a'" }];
-    const updatedConditions = [...initialConditions, { name: 'second', expression: "request.operation == 'CREATE'" }];
+    const updatedConditions = [
+      ...initialConditions,
+      { name: 'second', expression: "request.operation == 'CREATE'" },
+    ];
     await lab.create(plural, makeWebhookConfig(lab, initialConditions));
     expect(await lab.read(plural), { webhooks: [{ matchConditions: initialConditions }] });
-    await lab.replace(plural, lab.id, (current) => ({ ...current, ...makeWebhookConfig(lab, updatedConditions) }));
+    await lab.replace(plural, lab.id, (current) => ({
+      ...current,
+      ...makeWebhookConfig(lab, updatedConditions),
+    }));
     expect(await lab.read(plural), { webhooks: [{ matchConditions: updatedConditions }] });
   }),
   check(`${kind} webhooks with a matchCondition that does not compile are refused`, async (lab) => {
@@ -111,7 +122,11 @@ export const policyChecks: readonly Behaviour[] = [
       validations: [{ expression: 'variables.replicas > 1' }, { expression: 'variables.isOdd' }],
     });
     await untilRefused(lab, makeDeployment('even', 2), /variables\.isOdd/);
-    await lab.expectRejected(422, /variables\.replicas > 1/, lab.create('deployments', makeDeployment('one', 1)));
+    await lab.expectRejected(
+      422,
+      /variables\.replicas > 1/,
+      lab.create('deployments', makeDeployment('one', 1)),
+    );
     await lab.create('deployments', makeDeployment('three', 3));
   }),
   check('a policy refuses with the message that it computes', async (lab) => {

@@ -2,11 +2,11 @@
 // namespace.
 
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import type { Manifest } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
-import { idleContainer, sampleFor, makeWorkload } from '../samples.js';
-import type { Manifest } from '../api-object.js';
+import { idleContainer, makeWorkload, sampleFor } from '../samples.js';
 
 const check = checkFactoryFor('api-machinery');
 
@@ -101,7 +101,10 @@ export const quotaChecks: readonly Behaviour[] = [
     });
     await untilUsed(lab, { pods: '0' });
     const withResources = (cpu: string) => ({
-      resources: { requests: { cpu, memory: '60Mi', [extendedResource]: '2' }, limits: { [extendedResource]: '2' } },
+      resources: {
+        requests: { cpu, memory: '60Mi', [extendedResource]: '2' },
+        limits: { [extendedResource]: '2' },
+      },
     });
     await lab.create('pods', unscheduledPod('fits', withResources('300m')));
     await untilUsed(lab, {
@@ -110,8 +113,15 @@ export const quotaChecks: readonly Behaviour[] = [
       'requests.memory': '60Mi',
       [`requests.${extendedResource}`]: '2',
     });
-    await lab.expectRejected(403, /exceeded quota/, lab.create('pods', unscheduledPod('more', withResources('300m'))));
-    const raiseCpuRequest = (pod: object) => ({ ...pod, spec: unscheduledPod('fits', withResources('400m')).spec });
+    await lab.expectRejected(
+      403,
+      /exceeded quota/,
+      lab.create('pods', unscheduledPod('more', withResources('300m'))),
+    );
+    const raiseCpuRequest = (pod: object) => ({
+      ...pod,
+      spec: unscheduledPod('fits', withResources('400m')).spec,
+    });
     await lab.expectRejected(422, /./, lab.replace('pods', 'fits', raiseCpuRequest));
     await lab.remove('pods', 'fits');
     await untilUsed(lab, {

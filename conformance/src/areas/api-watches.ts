@@ -1,6 +1,6 @@
 // Conformance checks for watches. Each check receives a `Lab`: an API client with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 

@@ -4,16 +4,16 @@
 import { listOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import {
   type AdmissionRequest,
-  patchAdding,
   createConfigMap,
   type HookKind,
   installWebhooks,
+  patchAdding,
   refuse,
   untilAdmittedWith,
   type Verdict,
 } from '../admission.js';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { crdManifest, installCrd, groupOf, objectSchema, useVersion } from '../custom-resources.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { crdManifest, groupOf, installCrd, objectSchema, useVersion } from '../custom-resources.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
@@ -24,7 +24,10 @@ const needs = ['webhooks'] as const;
 const baseCheck = checkFactoryFor('api-machinery');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs });
 
-const responseByKind = { mutating: () => patchAdding('/data/hooked', 'yes'), validating: () => refuse() } as const;
+const responseByKind = {
+  mutating: () => patchAdding('/data/hooked', 'yes'),
+  validating: () => refuse(),
+} as const;
 
 /** Waits until the webhook starts or stops (`shouldApply`) mutating or denying new ConfigMaps. */
 async function untilWebhookApplies(lab: Lab, kind: HookKind, shouldApply: boolean): Promise<void> {
@@ -50,7 +53,9 @@ const configurationChecks = (['mutating', 'validating'] as const).flatMap((kind)
       const labels = { lab: lab.id };
       const configNames = Array.from({ length: 10 }, (_, index) => `${lab.id}-${index}`);
       await Promise.all(
-        configNames.map((name) => installWebhooks(lab, kind, [{ respond: responseByKind[kind] }], { name, labels })),
+        configNames.map((name) =>
+          installWebhooks(lab, kind, [{ respond: responseByKind[kind] }], { name, labels }),
+        ),
       );
       const labelSelector = `lab=${lab.id}`;
       expect((await lab.list(plural, { labelSelector })).items.length, 10);
@@ -111,7 +116,9 @@ const denialChecks: readonly Behaviour[] = [
       return (request.object ?? request.oldObject)?.refuse === request.operation ? refuse() : {};
     };
     const operations = ['CREATE', 'UPDATE', 'DELETE'];
-    await installWebhooks(lab, 'validating', [{ respond, operations, resources: [`${groupOf(lab)}/v1/labs`] }]);
+    await installWebhooks(lab, 'validating', [
+      { respond, operations, resources: [`${groupOf(lab)}/v1/labs`] },
+    ]);
     const create = (name: string, value: string) => lab.create('labs', { metadata: { name }, refuse: value });
     await create('two', 'DELETE');
     const denialPattern = /the lab refuses this/;
@@ -134,13 +141,23 @@ const denialChecks: readonly Behaviour[] = [
     };
     const resources = ['/v1/pods', '/v1/configmaps'];
     const operations = ['CREATE', 'UPDATE'];
-    await installWebhooks(lab, 'validating', [{ respond, resources, operations, extraFields: { timeoutSeconds: 1 } }]);
+    await installWebhooks(lab, 'validating', [
+      { respond, resources, operations, extraFields: { timeoutSeconds: 1 } },
+    ]);
     const denialPattern = /the lab refuses this/;
     await lab.expectRejected(isErrorCode, denialPattern, lab.create('pods', makePod('bad')));
-    await lab.expectRejected(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
+    await lab.expectRejected(
+      isErrorCode,
+      /timeout|deadline|timed out/i,
+      lab.create('pods', makePod('hangs')),
+    );
     await lab.untilGone('pods', 'hangs');
     await createConfigMap(lab, 'good');
-    await lab.expectRejected(isErrorCode, denialPattern, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
+    await lab.expectRejected(
+      isErrorCode,
+      denialPattern,
+      lab.patch('configmaps', 'good', { data: { bad: 'yes' } }),
+    );
     const put = lab.replace('configmaps', 'good', (current) => ({ ...current, data: { bad: 'yes' } }));
     await lab.expectRejected(isErrorCode, denialPattern, put);
     const namespace = `${lab.id}-free`;
@@ -153,7 +170,9 @@ const denialChecks: readonly Behaviour[] = [
       await startPod(lab);
       await untilRunning(lab);
       const resources = ['/v1/pods/attach'];
-      await installWebhooks(lab, 'validating', [{ respond: () => refuse(), resources, operations: ['CONNECT'] }]);
+      await installWebhooks(lab, 'validating', [
+        { respond: () => refuse(), resources, operations: ['CONNECT'] },
+      ]);
       const { code, stderr } = await kubectl(lab, ['attach', 'pod', '--pod-running-timeout=5s']);
       expect([code === 0, stderr], [false, /the lab refuses this/]);
     },
@@ -245,7 +264,9 @@ const mutationChecks: readonly Behaviour[] = [
     await lab.create('labs', { metadata: { name: 'old' } });
     const resources = [`${groupOf(lab)}/v1/labs`, `${groupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
-    await installWebhooks(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources, operations }]);
+    await installWebhooks(lab, 'mutating', [
+      { respond: () => patchAdding('/hooked', 'yes'), resources, operations },
+    ]);
     const setStorage = (index: number, value: boolean) => ({
       op: 'replace',
       path: `/spec/versions/${index}/storage`,
@@ -268,7 +289,9 @@ const mutationChecks: readonly Behaviour[] = [
   }),
   check('matchConditions exempt a ConfigMap by its name', async (lab) => {
     const matchConditions = [{ name: 'skip', expression: "object.metadata.name != 'skip-me'" }];
-    await installWebhooks(lab, 'mutating', [{ respond: responseByKind.mutating, extraFields: { matchConditions } }]);
+    await installWebhooks(lab, 'mutating', [
+      { respond: responseByKind.mutating, extraFields: { matchConditions } },
+    ]);
     expect(await createConfigMap(lab, 'one'), { data: { hooked: 'yes' } });
     expect(await createConfigMap(lab, 'skip-me'), { data: { hooked: absent } });
   }),
@@ -312,7 +335,10 @@ function startConversionWebhook(lab: Lab): object {
 
 function makeTwoVersions(more: object = {}, v2Fields: object = {}) {
   const v1Version = { name: 'v1', schema: objectSchema({ size: stringSchema }), ...more };
-  return [v1Version, { name: 'v2', schema: objectSchema({ spec: objectSchema({ size: stringSchema }) }), ...v2Fields }];
+  return [
+    v1Version,
+    { name: 'v2', schema: objectSchema({ spec: objectSchema({ size: stringSchema }) }), ...v2Fields },
+  ];
 }
 
 const conversionChecks: readonly Behaviour[] = [

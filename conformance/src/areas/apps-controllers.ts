@@ -1,11 +1,11 @@
 // Conformance checks for ReplicaSets, ReplicationControllers, Deployments and DaemonSets. Each check receives
 // a `Lab`: an API client with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, including } from '../match.js';
-import { idleContainer, podTemplate, makeWorkload } from '../samples.js';
 import type { ApiObject, Manifest } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import type { Lab } from '../lab.js';
+import { absent, expect, fieldAt, including } from '../match.js';
+import { idleContainer, makeWorkload, podTemplate } from '../samples.js';
 import { checkStatus, testStatus } from '../verbs.js';
 
 const check = checkFactoryFor('apps');
@@ -19,7 +19,12 @@ function hasLength(expectedLength: number) {
   return (items: unknown) => Array.isArray(items) && items.length === expectedLength;
 }
 
-function createWorkload(lab: Lab, plural: string, spec: object = {}, podSpec: object = {}): Promise<ApiObject> {
+function createWorkload(
+  lab: Lab,
+  plural: string,
+  spec: object = {},
+  podSpec: object = {},
+): Promise<ApiObject> {
   return lab.create(plural, {
     metadata: { name: 'web', labels: { lab: lab.id } },
     ...makeWorkload('web', spec, podSpec),
@@ -55,7 +60,12 @@ async function checkScale(lab: Lab, plural: string): Promise<void> {
 }
 
 /** A pod with the controller's labels is adopted; a pod that loses them is released and replaced. */
-async function checkAdoption(lab: Lab, plural: string, manifest: Manifest, shouldCheckRelease: boolean): Promise<void> {
+async function checkAdoption(
+  lab: Lab,
+  plural: string,
+  manifest: Manifest,
+  shouldCheckRelease: boolean,
+): Promise<void> {
   const spec = { ...unscheduledSpec, terminationGracePeriodSeconds: 0, containers: [idleContainer] };
   await lab.create('pods', { metadata: { name: 'orphan', labels: { app: 'web' } }, spec });
   const { metadata } = await lab.create(plural, manifest);
@@ -134,7 +144,9 @@ export const replicaChecks: readonly Behaviour[] = [
 /** Waits until the Deployment's ReplicaSets have these desired replica counts, in ascending order. */
 async function untilReplicaCounts(lab: Lab, expectedCounts: readonly number[]): Promise<void> {
   await lab.untilList('replicasets', 'app=web', (items: unknown) => {
-    const actualCounts = (items as ApiObject[]).map((set) => Number(fieldAt(set, 'spec.replicas'))).sort((a, b) => a - b);
+    const actualCounts = (items as ApiObject[])
+      .map((set) => Number(fieldAt(set, 'spec.replicas')))
+      .sort((a, b) => a - b);
     return actualCounts.join() === expectedCounts.join();
   });
 }
@@ -256,7 +268,11 @@ function createDaemonSet(lab: Lab, podSpec: object = {}): Promise<ApiObject> {
 
 async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<ApiObject> {
   const set = await lab.until('daemonsets', 'web', {
-    status: { desiredNumberScheduled: (nodeCount: number) => nodeCount > 0, numberUnavailable: absent, ...extraStatus },
+    status: {
+      desiredNumberScheduled: (nodeCount: number) => nodeCount > 0,
+      numberUnavailable: absent,
+      ...extraStatus,
+    },
   });
   const nodes = Number(fieldAt(set, 'status.desiredNumberScheduled'));
   return lab.until('daemonsets', 'web', { status: { numberReady: nodes, updatedNumberScheduled: nodes } });
@@ -360,7 +376,11 @@ export const daemonSetChecks: readonly Behaviour[] = [
       { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'web', uid: metadata.uid, controller: true },
     ];
     const secondMetadata = { name: 'second', labels: { app: 'web' }, ownerReferences };
-    await lab.create('controllerrevisions', { metadata: secondMetadata, revision: 2, data: firstRevision?.data });
+    await lab.create('controllerrevisions', {
+      metadata: secondMetadata,
+      revision: 2,
+      data: firstRevision?.data,
+    });
     await setTemplate(lab, 'daemonsets', stepEnvPatch('two'));
     await lab.untilList('controllerrevisions', 'app=web', including({ revision: 3 }));
     await lab.remove('controllerrevisions', 'second').catch(() => undefined);

@@ -2,15 +2,16 @@
 // namespace.
 
 import { propertiesOf } from '@kubelab/world/helpers';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, including } from '../match.js';
-import { busybox, podTemplate } from '../samples.js';
 import type { ApiObject, Manifest } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import type { Lab } from '../lab.js';
+import { absent, expect, fieldAt, including } from '../match.js';
+import { busybox, podTemplate } from '../samples.js';
 import { checkStatus, testStatus } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('apps');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
+const check = (title: string, run: (lab: Lab) => Promise<void>) =>
+  baseCheck(title, run, { needs: ['nodes'] });
 
 function makeJob(script: string, spec: object = {}, podSpec: object = {}): Manifest {
   const containers = [{ name: 'main', image: busybox, command: ['sh', '-c', script] }];
@@ -50,7 +51,10 @@ const exitCodePolicy = (action: string, values = [3]) => ({
 async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndexZero): Promise<void> {
   await createIndexedJob(lab, script, 2, { successPolicy: { rules: [rule] } });
   const completedJob = await untilJobStatus(lab, finishedStatus('Complete', 'SuccessPolicy'));
-  expect(fieldAt(completedJob, 'status.conditions'), including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }));
+  expect(
+    fieldAt(completedJob, 'status.conditions'),
+    including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }),
+  );
   await lab.untilList(
     'pods',
     'app=job',
@@ -89,7 +93,10 @@ export const jobChecks: readonly Behaviour[] = [
     await untilJobStatus(lab, { active: 1, failed: absent, conditions: absent });
   }),
   check('a Job fails at once on a chosen exit code', async (lab) => {
-    await lab.create('jobs', makeJob('exit 3', { backoffLimit: 6, podFailurePolicy: exitCodePolicy('FailJob') }));
+    await lab.create(
+      'jobs',
+      makeJob('exit 3', { backoffLimit: 6, podFailurePolicy: exitCodePolicy('FailJob') }),
+    );
     await untilJobStatus(lab, { ...finishedStatus('Failed', 'PodFailurePolicy'), failed: 1 });
   }),
   baseCheck('Jobs take conditions and annotations at /status', async (lab) => {

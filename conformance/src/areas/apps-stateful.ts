@@ -2,16 +2,17 @@
 // an API client with a separate namespace.
 
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import type { ApiObject } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, including } from '../match.js';
+import { absent, expect, fieldAt, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
 import { busybox, makeWorkload } from '../samples.js';
-import type { ApiObject } from '../api-object.js';
 import { startServer } from './network.js';
 
 const baseCheck = checkFactoryFor('apps');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
+const check = (title: string, run: (lab: Lab) => Promise<void>) =>
+  baseCheck(title, run, { needs: ['nodes'] });
 
 /** Pods are ready while the file /lab/ready exists. */
 const fileReadinessSpec = {
@@ -54,7 +55,9 @@ function untilReady(replicas: number, extraFields: object = {}, timeoutMs = 45_0
  */
 function setStep(lab: Lab, value: string | null, extraFields: object = {}): Promise<ApiObject> {
   const annotations = { step: value };
-  return lab.patch('statefulsets', 'web', { spec: { template: { metadata: { annotations } }, ...extraFields } });
+  return lab.patch('statefulsets', 'web', {
+    spec: { template: { metadata: { annotations } }, ...extraFields },
+  });
 }
 
 async function readPodSteps(lab: Lab): Promise<unknown[]> {
@@ -146,7 +149,9 @@ const statefulSetChecks: readonly Behaviour[] = [
     const firstRevision = fieldAt(status, 'currentRevision');
     await setStep(lab, 'two');
     await untilSteps(lab, ['two', 'two', 'two']);
-    const updatedSet = await untilReady(3, { currentRevision: (revision: unknown) => revision !== firstRevision })(lab);
+    const updatedSet = await untilReady(3, {
+      currentRevision: (revision: unknown) => revision !== firstRevision,
+    })(lab);
     expect(fieldAt(updatedSet, 'status.updateRevision'), fieldAt(updatedSet, 'status.currentRevision'));
     await setStep(lab, null);
     await untilSteps(lab, [undefined, undefined, undefined]);
@@ -237,4 +242,8 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
   ),
 );
 
-export const statefulAppChecks: readonly Behaviour[] = [...statefulSetChecks, ...budgetChecks, ...proxyChecks];
+export const statefulAppChecks: readonly Behaviour[] = [
+  ...statefulSetChecks,
+  ...budgetChecks,
+  ...proxyChecks,
+];

@@ -3,11 +3,11 @@
 
 import { createPublicKey, type JsonWebKey, verify } from 'node:crypto';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, formatValue, including } from '../match.js';
-import { createUnscheduledPod, exec, runInPod, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import type { Lab } from '../lab.js';
+import { absent, expect, fieldAt, formatValue, including } from '../match.js';
+import { createUnscheduledPod, exec, runInPod, startPod, untilRunning } from '../pods.js';
 import { testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('auth');
@@ -22,7 +22,9 @@ async function requestToken(lab: Lab, spec: object = {}): Promise<string> {
   const { apiVersion, kind } = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest' };
   await lab.until('serviceaccounts', 'default', {});
   const path = lab.path('serviceaccounts', 'default', { sub: 'token' });
-  return String(fieldAt(await lab.request('POST', path, { body: { apiVersion, kind, spec } }), 'status.token'));
+  return String(
+    fieldAt(await lab.request('POST', path, { body: { apiVersion, kind, spec } }), 'status.token'),
+  );
 }
 
 function decodeJwtPart(token: string, index: number): unknown {
@@ -136,10 +138,13 @@ export const authChecks: readonly Behaviour[] = [
     async (lab) => {
       await startPod(lab);
       await untilRunning(lab);
-      const readMountedFile = async (file: string) => (await exec(lab, ['cat', `${tokenFolder}/${file}`])).out;
+      const readMountedFile = async (file: string) =>
+        (await exec(lab, ['cat', `${tokenFolder}/${file}`])).out;
       expect(await readMountedFile('namespace'), lab.id);
       expect(await readMountedFile('ca.crt'), /BEGIN CERTIFICATE/);
-      expect(decodeJwtPart(await readMountedFile('token'), 1), { sub: `system:serviceaccount:${lab.id}:default` });
+      expect(decodeJwtPart(await readMountedFile('token'), 1), {
+        sub: `system:serviceaccount:${lab.id}:default`,
+      });
     },
     { needs },
   ),
@@ -177,9 +182,13 @@ export const authChecks: readonly Behaviour[] = [
       const isExpected = (value: unknown) => Boolean(fieldAt(value, 'status.allowed')) === isAllowed;
       const path = `/apis/authorization.k8s.io/v1/namespaces/${lab.id}/localsubjectaccessreviews`;
       await lab.wait(async () => {
-        const clusterReview = await postReview(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });
+        const clusterReview = await postReview(lab, 'authorization', 'subjectaccessreviews', {
+          spec: body.spec,
+        });
         const localReview = await lab.request('POST', path, { body });
-        return isExpected(clusterReview) && isExpected(localReview) ? undefined : `${resource}: not ${formatValue(expectedReview)}`;
+        return isExpected(clusterReview) && isExpected(localReview)
+          ? undefined
+          : `${resource}: not ${formatValue(expectedReview)}`;
       }, 'the reviews');
       const headers = { 'Impersonate-User': user };
       const { code } = await lab.call('GET', lab.path(resource), { headers });

@@ -6,15 +6,16 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, formatValue, nslookupAddress } from '../match.js';
+import { absent, expect, fieldAt, formatValue, nslookupAddress } from '../match.js';
 import { createUnscheduledPod, runInPod, startPod, untilRunning } from '../pods.js';
 import { podTemplate } from '../samples.js';
 
 const baseCheck = checkFactoryFor('cli');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['kubectl'] });
+const check = (title: string, run: (lab: Lab) => Promise<void>) =>
+  baseCheck(title, run, { needs: ['kubectl'] });
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['kubectl', 'nodes'] });
 

@@ -1,4 +1,4 @@
-import { checkFactoryFor, type Behaviour, type BehaviourOptions } from '../contract.js';
+import { type Behaviour, type BehaviourOptions, checkFactoryFor } from '../contract.js';
 import { sampleFor } from '../samples.js';
 import { checkDeleteCollection, checkEveryVerb } from '../verbs.js';
 

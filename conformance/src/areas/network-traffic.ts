@@ -1,11 +1,11 @@
 // Conformance checks for TCP and UDP traffic to pods, host ports and node ports. Each check receives a `Lab`:
 // an API client with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, including } from '../match.js';
-import { runInPod, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import type { Lab } from '../lab.js';
+import { absent, expect, fieldAt, including } from '../match.js';
+import { runInPod, startPod, untilRunning } from '../pods.js';
 import { collectResponders, createService, startServer, untilEndpoints, untilResponds } from './network.js';
 
 const baseCheck = checkFactoryFor('network');
@@ -19,7 +19,12 @@ const udpEchoScript = `const socket = require('dgram').createSocket('udp4');
 socket.on('message', (_, from) => socket.send(process.env.NAME, from.port, from.address));
 socket.bind(8080, process.env.POD_IP, () => console.log('listens'));`;
 
-async function startUdpServer(lab: Lab, name: string, spec: object, portFields: object = {}): Promise<ApiObject> {
+async function startUdpServer(
+  lab: Lab,
+  name: string,
+  spec: object,
+  portFields: object = {},
+): Promise<ApiObject> {
   const env = [{ name: 'NAME', value: name }];
   const ports = [{ containerPort: 8_080, protocol: 'UDP', ...portFields }];
   await startPod(lab, {
@@ -34,7 +39,12 @@ async function startUdpServer(lab: Lab, name: string, spec: object, portFields: 
  * Sends datagrams from a pod until one gets a response. Returns that response, or the string 'nothing' after
  * 5 s.
  */
-async function queryUdp(lab: Lab, clientName: string, destination: string, spec: object = {}): Promise<string> {
+async function queryUdp(
+  lab: Lab,
+  clientName: string,
+  destination: string,
+  spec: object = {},
+): Promise<string> {
   const script = `const [host, port] = process.argv[1].split(':');
 const socket = require('dgram').createSocket('udp4');
 const end = (text) => { console.log(text); process.exit(0); };
@@ -56,12 +66,19 @@ async function listReadyNodes(lab: Lab): Promise<ApiObject[]> {
 }
 
 function internalIpOf(node: ApiObject | undefined): string {
-  const addresses = fieldAt(node, 'status.addresses') as { readonly type: string; readonly address: string }[];
+  const addresses = fieldAt(node, 'status.addresses') as {
+    readonly type: string;
+    readonly address: string;
+  }[];
   return addresses.find(({ type }) => type === 'InternalIP')?.address ?? '';
 }
 
 /** Checks that a client pod on the first node reaches a pod on every node. */
-async function checkReachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', extraClientSpec: object): Promise<void> {
+async function checkReachesEveryNode(
+  lab: Lab,
+  protocol: 'HTTP' | 'UDP',
+  extraClientSpec: object,
+): Promise<void> {
   const nodes = (await listReadyNodes(lab)).slice(0, 3);
   const clientSpec = { nodeName: nodes[0]?.metadata.name, ...extraClientSpec };
   const checkNode = async ({ metadata }: ApiObject, index: number) => {
@@ -107,7 +124,10 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
     port: 80,
     targetPort: 8_080,
   });
-  const webService = await createService(lab, { selector: { app: 'both' }, ports: [makeServicePort('TCP'), makeServicePort('UDP')] });
+  const webService = await createService(lab, {
+    selector: { app: 'both' },
+    ports: [makeServicePort('TCP'), makeServicePort('UDP')],
+  });
   await startPod(lab, {
     name: 'both',
     container: {
@@ -137,7 +157,10 @@ async function checkNamedPorts(lab: Lab): Promise<void> {
   const webService = await createService(lab, { selector: { side: 'server' }, ports });
   const startWithPort = (name: string, port: string, containerPort: number) =>
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
-  const pods = await Promise.all([startWithPort('first', 'one', 8_080), startWithPort('second', 'two', 8_081)]);
+  const pods = await Promise.all([
+    startWithPort('first', 'one', 8_080),
+    startWithPort('second', 'two', 8_081),
+  ]);
   const [firstPodIp, secondPodIp] = pods.map((pod) => fieldAt(pod, 'status.podIP'));
   const hasSubset = (ip: unknown, name: string, port: number) =>
     including({ addresses: [{ ip }], ports: [{ name, port }] });

@@ -2,12 +2,12 @@
 // API client with a separate namespace.
 
 import { propertiesOf } from '@kubelab/world/helpers';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import type { ApiObject } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, formatValue, including, nslookupAddress } from '../match.js';
+import { absent, expect, fieldAt, formatValue, including, nslookupAddress } from '../match.js';
 import { runInPod, startPod, untilRunning } from '../pods.js';
 import { sampleFor } from '../samples.js';
-import type { ApiObject } from '../api-object.js';
 import { checkDeleteCollection, checkStatus, testCondition } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('network');
@@ -78,7 +78,11 @@ const ask = () => fetch(process.argv[1], { signal: AbortSignal.timeout(2000) }).
   .then((text) => { if (!wanted.test(text)) throw new Error(text); console.log('answered'); })
   .catch((error) => { if (Date.now() > until) { console.log(String(error)); process.exit(1); } setTimeout(ask, 100); });
 ask();`;
-  const container = { image: 'node:22-alpine', command: undefined, args: ['-e', script, url, expectedPattern.source] };
+  const container = {
+    image: 'node:22-alpine',
+    command: undefined,
+    args: ['-e', script, url, expectedPattern.source],
+  };
   expect(await runInPod(lab, [], { name, container, spec }), 'answered\n');
 }
 
@@ -224,10 +228,14 @@ const routingChecks: readonly Behaviour[] = [
     needs: ['nodes'],
     since: 34,
   }),
-  baseCheck('slices made by hand lead to two ports of a pod', (lab) => checkManualSlices(lab, ['web', 'web']), {
-    needs: ['nodes'],
-    since: 34,
-  }),
+  baseCheck(
+    'slices made by hand lead to two ports of a pod',
+    (lab) => checkManualSlices(lab, ['web', 'web']),
+    {
+      needs: ['nodes'],
+      since: 34,
+    },
+  ),
   checkOnNodes('the proxy relays every method', async (lab) => {
     await checkProxy(lab, '/');
     const { code, headers } = await lab.call('GET', lab.path('pods', 'web:8080', { sub: 'proxy' }));
@@ -289,25 +297,36 @@ export async function collectResponders(lab: Lab, address: unknown, name: string
   return new Set((await runInPod(lab, [], { name, container })).trim().split('\n'));
 }
 
-const sessionAffinityCheck = checkOnNodes('a Service keeps a client at one pod while it is asked to', async (lab) => {
-  const spec = {
-    selector: { app: 'web' },
-    ports: [{ port: 80, targetPort: 8_080 }],
-    sessionAffinity: 'ClientIP',
-  };
-  const address = fieldAt(await createService(lab, spec), 'spec.clusterIP');
-  await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
-  await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
-  await lab.sleep(1_000);
-  expect((await collectResponders(lab, address, 'kept')).size, 1, 'pods with affinity');
-  await lab.patch('services', 'web', { spec: { sessionAffinity: 'None' } });
-  await lab.sleep(1_000);
-  expect((await collectResponders(lab, address, 'spread')).size, 2, 'pods without affinity');
-});
+const sessionAffinityCheck = checkOnNodes(
+  'a Service keeps a client at one pod while it is asked to',
+  async (lab) => {
+    const spec = {
+      selector: { app: 'web' },
+      ports: [{ port: 80, targetPort: 8_080 }],
+      sessionAffinity: 'ClientIP',
+    };
+    const address = fieldAt(await createService(lab, spec), 'spec.clusterIP');
+    await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
+    await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
+    await lab.sleep(1_000);
+    expect((await collectResponders(lab, address, 'kept')).size, 1, 'pods with affinity');
+    await lab.patch('services', 'web', { spec: { sessionAffinity: 'None' } });
+    await lab.sleep(1_000);
+    expect((await collectResponders(lab, address, 'spread')).size, 2, 'pods without affinity');
+  },
+);
 
-async function checkTypeChange(lab: Lab, initialSpec: object, specChanges: object, pattern: object): Promise<void> {
+async function checkTypeChange(
+  lab: Lab,
+  initialSpec: object,
+  specChanges: object,
+  pattern: object,
+): Promise<void> {
   await createService(lab, { ...initialSpec, selector: { app: 'none' } });
-  const applyChange = (current: ApiObject) => ({ ...current, spec: { ...propertiesOf(current.spec), ...specChanges } });
+  const applyChange = (current: ApiObject) => ({
+    ...current,
+    spec: { ...propertiesOf(current.spec), ...specChanges },
+  });
   expect(await lab.replace('services', 'web', applyChange), { spec: pattern });
 }
 
@@ -325,12 +344,24 @@ const serviceChecks: readonly Behaviour[] = [
     const expectedPattern = { status: { conditions: [{ type: testCondition.type }] } };
     expect(await lab.replace('services', 'web', applyChange, { sub: 'status' }), expectedPattern);
   }),
-  check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sampleFor('endpoints'))),
+  check('Endpoints are deleted together by label', (lab) =>
+    checkDeleteCollection(lab, sampleFor('endpoints')),
+  ),
   check('a Service gives its address back for an external name', (lab) =>
-    checkTypeChange(lab, {}, { ...externalNameSpec, ...clearedClusterIp }, { ...externalNameSpec, clusterIP: (ip: unknown) => !ip }),
+    checkTypeChange(
+      lab,
+      {},
+      { ...externalNameSpec, ...clearedClusterIp },
+      { ...externalNameSpec, clusterIP: (ip: unknown) => !ip },
+    ),
   ),
   check('a Service gets an address in place of its external name', (lab) =>
-    checkTypeChange(lab, externalNameSpec, { type: 'ClusterIP', externalName: '' }, { clusterIP: /^[\da-f.:]+$/ }),
+    checkTypeChange(
+      lab,
+      externalNameSpec,
+      { type: 'ClusterIP', externalName: '' },
+      { clusterIP: /^[\da-f.:]+$/ },
+    ),
   ),
   check('a Service gets a node port in place of its external name', (lab) =>
     checkTypeChange(
@@ -364,9 +395,16 @@ const serviceChecks: readonly Behaviour[] = [
 ];
 
 /** Runs nslookup in a pod until its output matches `expectedPattern`. */
-async function untilResolves(lab: Lab, name: string, expectedPattern: RegExp, clientName = 'client'): Promise<void> {
+async function untilResolves(
+  lab: Lab,
+  name: string,
+  expectedPattern: RegExp,
+  clientName = 'client',
+): Promise<void> {
   await lab.wait(async () => {
-    const text = await runInPod(lab, ['nslookup', name], { name: `${clientName}-${Date.now()}` }).catch(String);
+    const text = await runInPod(lab, ['nslookup', name], { name: `${clientName}-${Date.now()}` }).catch(
+      String,
+    );
     return expectedPattern.test(text) ? undefined : `${name} is ${formatValue(text)}`;
   }, 'DNS');
 }

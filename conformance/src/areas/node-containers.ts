@@ -1,21 +1,26 @@
 // Conformance checks for container environments, commands, termination, and init and ephemeral containers.
 // Each check receives a `Lab`: an API client with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, including } from '../match.js';
+import { absent, expect, fieldAt, including } from '../match.js';
 import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 
 const baseCheck = checkFactoryFor('node');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
+const check = (title: string, run: (lab: Lab) => Promise<void>) =>
+  baseCheck(title, run, { needs: ['nodes'] });
 
 function shellContainer(script: string, extraFields: object = {}): object {
   return { name: 'main', image: busybox, command: ['sh', '-c', script], ...extraFields };
 }
 
 /** Runs `env` in a container, and checks that its output has these lines. */
-async function expectEnv(lab: Lab, container: object, expectedLines: readonly (string | RegExp)[]): Promise<void> {
+async function expectEnv(
+  lab: Lab,
+  container: object,
+  expectedLines: readonly (string | RegExp)[],
+): Promise<void> {
   const text = await runInPod(lab, ['env'], { container });
   const actualLines = text.split('\n');
   for (const line of expectedLines)
@@ -129,7 +134,10 @@ const downwardApiChecks: readonly Behaviour[] = [
   }),
   check('variables can be used in arguments', async (lab) => {
     const env = [{ name: 'FOO', value: 'foo' }];
-    expect(await runInPod(lab, ['echo'], { container: { env, args: ['$(FOO)', '$$(FOO)'] } }), 'foo $(FOO)\n');
+    expect(
+      await runInPod(lab, ['echo'], { container: { env, args: ['$(FOO)', '$$(FOO)'] } }),
+      'foo $(FOO)\n',
+    );
   }),
   check('variables can be used in the command', async (lab) => {
     expect(
@@ -192,9 +200,13 @@ const terminationChecks: readonly Behaviour[] = [
     (lab) => {
       const securityContext = { runAsUser: 1000 };
       const script = 'printf $(id -u) > "$0"';
-      return expectTerminationMessage(lab, script, '1000', { terminationMessagePath: '/dev/end-log', securityContext }, [
-        '/dev/end-log',
-      ]);
+      return expectTerminationMessage(
+        lab,
+        script,
+        '1000',
+        { terminationMessagePath: '/dev/end-log', securityContext },
+        ['/dev/end-log'],
+      );
     },
     { needs: ['nodes', 'isolated containers'] },
   ),
@@ -209,7 +221,11 @@ const terminationChecks: readonly Behaviour[] = [
         container: { ...shellContainer(script), args: ['/lab/runs'], volumeMounts },
         spec: { restartPolicy, volumes: [{ name: 'lab', emptyDir: {} }] },
       });
-    await Promise.all([startWithPolicy('always', 'Always'), startWithPolicy('onfailure', 'OnFailure'), startWithPolicy('never', 'Never')]);
+    await Promise.all([
+      startWithPolicy('always', 'Always'),
+      startWithPolicy('onfailure', 'OnFailure'),
+      startWithPolicy('never', 'Never'),
+    ]);
     const finishedStatus = (phase: string, restartCount: number) => ({
       status: { phase, containerStatuses: [{ restartCount }] },
     });
@@ -270,7 +286,10 @@ async function checkInitFailure(lab: Lab, restartPolicy: string, status: object)
   const initContainers = [initContainer('first', 'exit 1'), initContainer('second', 'true')];
   await startPod(lab, { spec: { restartPolicy, initContainers } });
   const pod = await lab.until('pods', 'pod', { status });
-  expect(fieldAt(pod, 'status.conditions'), initializedCondition('False', { reason: 'ContainersNotInitialized' }));
+  expect(
+    fieldAt(pod, 'status.conditions'),
+    initializedCondition('False', { reason: 'ContainersNotInitialized' }),
+  );
   const notStartedStatus = { state: { running: absent, terminated: absent }, restartCount: 0 };
   expect(pod, { status: { containerStatuses: [notStartedStatus] } });
   expect(fieldAt(pod, 'status.initContainerStatuses.1'), notStartedStatus);
@@ -280,11 +299,16 @@ const initContainerChecks: readonly Behaviour[] = [
   ...(['Always', 'Never'] as const).map((restartPolicy) =>
     check(`init containers run in order with restartPolicy ${restartPolicy}`, async (lab) => {
       const mainContainer = restartPolicy === 'Always' ? idleContainer : shellContainer('true');
-      const spec = { restartPolicy, initContainers: [initContainer('first', 'true'), initContainer('second', 'true')] };
+      const spec = {
+        restartPolicy,
+        initContainers: [initContainer('first', 'true'), initContainer('second', 'true')],
+      };
       await startPod(lab, { container: mainContainer, spec });
       const completedStatus = { state: { terminated: { exitCode: 0 } } };
       const phase = restartPolicy === 'Always' ? 'Running' : 'Succeeded';
-      const pod = await lab.until('pods', 'pod', { status: { phase, initContainerStatuses: [completedStatus, completedStatus] } });
+      const pod = await lab.until('pods', 'pod', {
+        status: { phase, initContainerStatuses: [completedStatus, completedStatus] },
+      });
       expect(fieldAt(pod, 'status.conditions'), initializedCondition('True'));
       const finishTimes = [0, 1].map((index) =>
         String(fieldAt(pod, `status.initContainerStatuses.${index}.state.terminated.finishedAt`)),
@@ -360,7 +384,9 @@ const runningPodChecks: readonly Behaviour[] = [
   }),
   baseCheck('a pod with equal requests and limits is Guaranteed', async (lab) => {
     const guaranteedResources = { resources: { requests: resources.requests, limits: resources.requests } };
-    expect(await createUnscheduledPod(lab, { container: guaranteedResources }), { status: { qosClass: 'Guaranteed' } });
+    expect(await createUnscheduledPod(lab, { container: guaranteedResources }), {
+      status: { qosClass: 'Guaranteed' },
+    });
   }),
 ];
 

@@ -3,11 +3,11 @@
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import WebSocket from 'ws';
-import { checkFactoryFor, type Behaviour } from '../contract.js';
-import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, formatValue } from '../match.js';
-import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
+import type { Lab } from '../lab.js';
+import { absent, expect, fieldAt, formatValue } from '../match.js';
+import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import { checkStatus, testCondition } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('node');
@@ -139,7 +139,10 @@ const runtimeClassChecks: readonly Behaviour[] = [
 const noKubeletTaint = { key: 'no-kubelet', effect: 'NoSchedule' };
 
 /** Creates a Node without a kubelet, and pods on it that tolerate its taint for the given seconds. */
-async function createTaintedNode(lab: Lab, tolerationSecondsByPod: Readonly<Record<string, number>>): Promise<void> {
+async function createTaintedNode(
+  lab: Lab,
+  tolerationSecondsByPod: Readonly<Record<string, number>>,
+): Promise<void> {
   await lab.create('nodes', { metadata: { labels: { lab: lab.id } }, spec: { taints: [noKubeletTaint] } });
   for (const [name, tolerationSeconds] of Object.entries(tolerationSecondsByPod)) {
     const toleration = { key: 'lab', operator: 'Exists', effect: 'NoExecute', tolerationSeconds };
@@ -160,7 +163,10 @@ async function setTaint(lab: Lab, isTainted: boolean): Promise<void> {
   await lab.replace('nodes', lab.id, (node) => {
     const allTaints = (fieldAt(node, 'spec.taints') ?? []) as { key: string }[];
     const otherTaints = allTaints.filter(({ key }) => key !== 'lab');
-    return { ...node, spec: { ...propertiesOf(node.spec), taints: isTainted ? [...otherTaints, labTaint] : otherTaints } };
+    return {
+      ...node,
+      spec: { ...propertiesOf(node.spec), taints: isTainted ? [...otherTaints, labTaint] : otherTaints },
+    };
   });
 }
 
@@ -234,7 +240,9 @@ const grpcServerScript = `require('http2').createServer().on('stream', (stream) 
 
 const probeChecks: readonly Behaviour[] = [
   checkOnNodes('a good HTTP probe restarts nothing', async (lab) => {
-    await startPod(lab, { container: serverWithStartupProbe({ httpGet: { port: 8_080 } }, httpServerScript(200)) });
+    await startPod(lab, {
+      container: serverWithStartupProbe({ httpGet: { port: 8_080 } }, httpServerScript(200)),
+    });
     await expectNoRestart(lab);
   }),
   checkOnNodes('a bad HTTP probe restarts the container', async (lab) => {
@@ -266,7 +274,9 @@ const probeChecks: readonly Behaviour[] = [
     let previousCount = 0;
     await lab.wait(
       async () => {
-        const count = Number(fieldAt(await lab.read('pods', 'pod'), 'status.containerStatuses.0.restartCount'));
+        const count = Number(
+          fieldAt(await lab.read('pods', 'pod'), 'status.containerStatuses.0.restartCount'),
+        );
         if (count < previousCount) throw new Error(`fell from ${previousCount} to ${count}`);
         previousCount = count;
         return count >= 3 ? undefined : `is ${count}`;
@@ -280,7 +290,9 @@ const probeChecks: readonly Behaviour[] = [
     const readinessProbe = { ...fastProbe, initialDelaySeconds, exec: { command: ['true'] } };
     await startPod(lab, { container: { readinessProbe } });
     const pod = await untilRunning(lab);
-    const startedAtMs = Date.parse(String(fieldAt(pod, 'status.containerStatuses.0.state.running.startedAt')));
+    const startedAtMs = Date.parse(
+      String(fieldAt(pod, 'status.containerStatuses.0.state.running.startedAt')),
+    );
     const conditions = fieldAt(pod, 'status.conditions') as { type: string; lastTransitionTime: string }[];
     const readyAtMs = Date.parse(conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
     expect(readyAtMs - startedAtMs, (ms: number) => ms >= (initialDelaySeconds - 1) * 1_000, 'the delay');

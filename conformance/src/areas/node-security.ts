@@ -1,7 +1,7 @@
 // Conformance checks for security contexts, sysctls and /etc/hosts. Each check receives a `Lab`: an API
 // client with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { createUnscheduledPod, runInPod } from '../pods.js';
@@ -82,7 +82,10 @@ export const securityChecks: readonly Behaviour[] = [
   }),
   checkIsolated('/etc/hosts is written by the kubelet', async (lab) => {
     expect(await runInPod(lab, ['cat', '/etc/hosts']), /^# Kubernetes-managed hosts file/);
-    const hostsFile = await runInPod(lab, ['cat', '/etc/hosts'], { name: 'host', spec: { hostNetwork: true } });
+    const hostsFile = await runInPod(lab, ['cat', '/etc/hosts'], {
+      name: 'host',
+      spec: { hostNetwork: true },
+    });
     expect(hostsFile.startsWith('# Kubernetes-managed hosts file.'), false, 'with hostNetwork');
   }),
 ];

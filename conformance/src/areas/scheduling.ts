@@ -1,9 +1,9 @@
 // Conformance checks for scheduling, preemption and LimitRanges. Each check receives a `Lab`: an API client
 // with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, fieldAt, expect, including } from '../match.js';
+import { absent, expect, fieldAt, including } from '../match.js';
 import { createUnscheduledPod, startPod } from '../pods.js';
 
 const check = checkFactoryFor('scheduling');
@@ -23,7 +23,13 @@ async function createTestNode(lab: Lab, extraResources: Record<string, string> =
   });
   const now = `${new Date().toISOString().slice(0, 19)}Z`;
   const times = { lastHeartbeatTime: now, lastTransitionTime: now };
-  const readyCondition = { type: 'Ready', status: 'True', reason: 'KubeletReady', message: 'ready', ...times };
+  const readyCondition = {
+    type: 'Ready',
+    status: 'True',
+    reason: 'KubeletReady',
+    message: 'ready',
+    ...times,
+  };
   const allocatable = { cpu: '4', memory: '8Gi', pods: '20', ...extraResources };
   const status = { capacity: allocatable, allocatable, conditions: [readyCondition] };
   await lab.patch('nodes', lab.id, { status }, { sub: 'status', type: 'strategic' });
@@ -119,7 +125,9 @@ export const schedulingChecks: readonly Behaviour[] = [
     await lab.create('limitranges', { spec: limitRangeSpec('1') });
     await lab.wait(async () => {
       const pod = await createUnscheduledPod(lab, { name: `try-${Date.now()}` });
-      return fieldAt(pod, 'spec.containers.0.resources.requests.cpu') === '100m' ? undefined : 'has no defaults';
+      return fieldAt(pod, 'spec.containers.0.resources.requests.cpu') === '100m'
+        ? undefined
+        : 'has no defaults';
     }, 'a new pod');
     const resources = { requests: { cpu: '100m' }, limits: { cpu: '500m' } };
     expect(await createUnscheduledPod(lab), { spec: { containers: [{ resources }] } });

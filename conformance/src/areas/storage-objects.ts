@@ -1,7 +1,7 @@
 // Conformance checks for storage API objects, which need no running pods. Each check receives a `Lab`: an API
 // client with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import { expect } from '../match.js';
 import { createUnscheduledPod } from '../pods.js';
 import { sampleFor } from '../samples.js';
@@ -63,7 +63,10 @@ export const storageObjectChecks: readonly Behaviour[] = [
     expect(await lab.create('volumeattachments', manifest), { status: { attached: isNotAttached } });
     const subresource = { sub: 'status' };
     const attachedStatus = (value: boolean) => ({ status: { attached: value } });
-    expect(await lab.patch('volumeattachments', lab.id, attachedStatus(true), subresource), attachedStatus(true));
+    expect(
+      await lab.patch('volumeattachments', lab.id, attachedStatus(true), subresource),
+      attachedStatus(true),
+    );
     const markDetached = (current: object) => ({ ...current, ...attachedStatus(false) });
     expect(await lab.replace('volumeattachments', lab.id, markDetached, subresource), attachedStatus(false));
   }),

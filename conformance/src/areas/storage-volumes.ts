@@ -1,15 +1,16 @@
 // Conformance checks for ConfigMap, Secret, downward API, projected and emptyDir volumes. Each check receives
 // a `Lab`: an API client with a separate namespace.
 
-import { checkFactoryFor, type Behaviour } from '../contract.js';
+import type { Manifest } from '../api-object.js';
+import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { fieldAt, expect, formatValue } from '../match.js';
+import { expect, fieldAt, formatValue } from '../match.js';
 import { exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
-import type { Manifest } from '../api-object.js';
 
 const baseCheck = checkFactoryFor('storage');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
+const check = (title: string, run: (lab: Lab) => Promise<void>) =>
+  baseCheck(title, run, { needs: ['nodes'] });
 const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
 
 const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
@@ -93,7 +94,8 @@ async function untilFileHas(lab: Lab, path: string, expectedContent: string | Re
   await lab.wait(
     async () => {
       const { out } = await exec(lab, ['cat', path]);
-      const matches = typeof expectedContent === 'string' ? out === expectedContent : expectedContent.test(out);
+      const matches =
+        typeof expectedContent === 'string' ? out === expectedContent : expectedContent.test(out);
       return matches ? undefined : `has ${formatValue(out)}, not ${expectedContent}`;
     },
     path,
@@ -109,7 +111,8 @@ async function startWithVolumes(lab: Lab, volumes: object[], extraFields: object
 const nestedPathItems = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
 const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, makeVolume }) => {
-  const createSettings = (lab: Lab) => lab.create(plural, settingsManifest(plural, { color: 'red', size: 'big' }));
+  const createSettings = (lab: Lab) =>
+    lab.create(plural, settingsManifest(plural, { color: 'red', size: 'big' }));
   const checkAsNonRoot = (lab: Lab, fields: SourceFields, path: string) =>
     createSettings(lab).then(async () => {
       const spec = {
@@ -133,7 +136,10 @@ const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plu
     }),
     check(`${title} puts keys at chosen paths`, async (lab) => {
       await createSettings(lab);
-      expect(await runWithVolume(lab, makeVolume('settings', nestedPathItems), ['cat', '/lab/deep/er/hue']), 'red');
+      expect(
+        await runWithVolume(lab, makeVolume('settings', nestedPathItems), ['cat', '/lab/deep/er/hue']),
+        'red',
+      );
     }),
     check(`${title} takes a mode for each path`, async (lab) => {
       await createSettings(lab);
@@ -218,14 +224,20 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
   ) =>
     check(`${title} has the ${name}`, async (lab) => {
       const volume = resourceVolume(resource, divisor === undefined ? {} : { divisor });
-      expect(await runWithVolume(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}), expectedContent);
+      expect(
+        await runWithVolume(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}),
+        expectedContent,
+      );
     });
   const podNameItems = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
   const updateCheck = (metadataField: 'labels' | 'annotations') =>
     baseCheck(
       `${title} follows the pod's ${metadataField}`,
       async (lab) => {
-        const volume = downwardVolume([{ path: metadataField, fieldRef: { fieldPath: `metadata.${metadataField}` } }], isProjected);
+        const volume = downwardVolume(
+          [{ path: metadataField, fieldRef: { fieldPath: `metadata.${metadataField}` } }],
+          isProjected,
+        );
         const metadata = { name: 'pod', [metadataField]: labels };
         await startWithVolumes(lab, [{ name: 'lab', ...volume }], { metadata });
         await untilFileHas(lab, `/lab/${metadataField}`, /^color="red"$/m);
@@ -242,10 +254,20 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
     resourceCheck("node's CPUs in place of a limit", 'limits.cpu', /^[1-9]\d*$/, { limited: false }),
     resourceCheck("node's memory in place of a limit", 'limits.memory', /^[1-9]\d{6,}$/, { limited: false }),
     check(`${title} has the pod's name`, async (lab) => {
-      expect(await runWithVolume(lab, downwardVolume(podNameItems, isProjected), ['cat', '/lab/name']), 'pod');
+      expect(
+        await runWithVolume(lab, downwardVolume(podNameItems, isProjected), ['cat', '/lab/name']),
+        'pod',
+      );
     }),
     check(`${title} takes a default mode`, async (lab) => {
-      expect(await readFileMode(lab, downwardVolume(podNameItems, isProjected, { defaultMode: 0o400 }), '/lab/name'), '400\n');
+      expect(
+        await readFileMode(
+          lab,
+          downwardVolume(podNameItems, isProjected, { defaultMode: 0o400 }),
+          '/lab/name',
+        ),
+        '400\n',
+      );
     }),
     check(`${title} takes a mode of its own`, async (lab) => {
       const volume = downwardVolume(
@@ -305,7 +327,9 @@ const emptyDirChecks: readonly Behaviour[] = [
       'until test -s "$0"; do sleep 0.1; done; cat "$0"; sleep 3600',
       '/lab/file',
     ]);
-    await startPod(lab, { spec: { containers: [writerContainer, readerContainer], volumes: [{ name: 'lab', emptyDir: {} }] } });
+    await startPod(lab, {
+      spec: { containers: [writerContainer, readerContainer], volumes: [{ name: 'lab', emptyDir: {} }] },
+    });
     await lab.until('pods', 'pod', { status: { phase: 'Running' } });
     await lab.wait(async () => {
       const text = await readLog(lab, 'pod', { container: 'reader' });
@@ -473,7 +497,9 @@ const otherChecks: readonly Behaviour[] = [
   }),
   check('pods mount fifty ConfigMaps', async (lab) => {
     const configMapNames = Array.from({ length: 50 }, (_, index) => `map-${index}`);
-    await Promise.all(configMapNames.map((name) => lab.create('configmaps', { metadata: { name }, data: { name } })));
+    await Promise.all(
+      configMapNames.map((name) => lab.create('configmaps', { metadata: { name }, data: { name } })),
+    );
     const volumes = configMapNames.map((name) => ({ name, configMap: { name } }));
     const mounts = configMapNames.map((name) => ({ name, mountPath: `/lab/${name}` }));
     const podNames = ['a', 'b', 'c', 'd', 'e'];

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import type { Test } from 'tap';
 import { stringify } from 'yaml';
 import { type TestCluster, testCluster } from '../../src/cluster.js';
-import { kubelabEntry, createScratchFolder } from '../../src/failover.js';
+import { createScratchFolder, kubelabEntry } from '../../src/failover.js';
 import { run, sleep } from '../../src/run.js';
-import { renderApplication, type Mistake, applyPatches, writeScenario } from './corpus.js';
+import { applyPatches, type Mistake, renderApplication, writeScenario } from './corpus.js';
 
 const poolKey = 'kubelab.test/pool';
 const clientKey = 'kubelab.dev/client';
@@ -56,13 +56,18 @@ function scopeOf({ row }: Trial): 'pod' | 'drain' | 'node' | 'cluster' {
 }
 
 /** `reportsFolder` is a folder in which to save the scenarios and their reports. */
-export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reportsFolder?: string): Promise<void> {
+export async function checkCorpus(
+  t: Test,
+  mistakes: readonly Mistake[],
+  reportsFolder?: string,
+): Promise<void> {
   const pairedTrials = mistakes.flatMap((mistake): Trial[] => [
     { name: mistake.name, row: mistake.row, mistake },
     { name: mistake.twin, row: mistake.row },
   ]);
   const trials = [...new Map(pairedTrials.map((trial) => [idOf(trial), trial])).values()];
-  const trialsInScope = (scope: ReturnType<typeof scopeOf>) => trials.filter((trial) => scopeOf(trial) === scope);
+  const trialsInScope = (scope: ReturnType<typeof scopeOf>) =>
+    trials.filter((trial) => scopeOf(trial) === scope);
   const tempFolder = await createScratchFolder(t);
   const cluster = await startCluster(t, tempFolder);
   // Create the namespaces in advance to save time: a trial that creates its namespace also waits for the
@@ -91,7 +96,10 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
   // at the same time.
   const nodeTrials = trialsInScope('node');
   while (nodeTrials.length > 0)
-    await Promise.all([runTrialsIn('main', nodeTrials.splice(0, 1)), runTrialsIn('second', nodeTrials.splice(0, 1))]);
+    await Promise.all([
+      runTrialsIn('main', nodeTrials.splice(0, 1)),
+      runTrialsIn('second', nodeTrials.splice(0, 1)),
+    ]);
   await runTrialsIn('main', trialsInScope('cluster'));
 }
 
@@ -125,14 +133,26 @@ async function checkTrial(
   const placement = { scenario: { namespace: idOf(trial) }, 'pod/*': { nodeSelector: { [poolKey]: pool } } };
   const scenarioFile = writeScenario(applyPatches(renderApplication(name), placement), folder);
   const reportFolder = join(folder, 'report');
-  const args = ['--data', cluster.dataDirectory, 'scenario', 'run', scenarioFile, '--only', row, '--report', reportFolder];
+  const args = [
+    '--data',
+    cluster.dataDirectory,
+    'scenario',
+    'run',
+    scenarioFile,
+    '--only',
+    row,
+    '--report',
+    reportFolder,
+  ];
   const { code, stdout, stderr } = await run(process.execPath, [kubelabEntry, ...args], {
     timeoutMs: 600_000,
   });
   const output = `${stderr}${stdout}`;
   writeFileSync(join(folder, 'output.txt'), output);
   if (!t.equal(code, mistake ? 1 : 0, `${name} ${mistake ? 'fails' : 'passes'} ${row}`, { output })) return;
-  const { cases }: { cases: ReportedRow[] } = JSON.parse(readFileSync(join(reportFolder, 'report.json'), 'utf8'));
+  const { cases }: { cases: ReportedRow[] } = JSON.parse(
+    readFileSync(join(reportFolder, 'report.json'), 'utf8'),
+  );
   const reportedRow = cases.find(({ id }) => id === row);
   t.equal(reportedRow?.verdict, mistake ? 'failed' : 'passed', `${name}: the verdict in the report`);
   if (mistake === undefined) return;

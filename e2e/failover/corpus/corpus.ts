@@ -37,10 +37,14 @@ export interface Application {
 
 const corpusFolder = fileURLToPath(new URL('../../../failover/corpus', import.meta.url));
 const readCorpusFile = (...path: string[]) => readFileSync(join(corpusFolder, ...path), 'utf8');
-const readPrograms = (...names: string[]) => names.map((name) => [name, readCorpusFile('programs', name)] as const);
-const baseApplications: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(readCorpusFile('bases.yaml'), {
-  merge: true,
-});
+const readPrograms = (...names: string[]) =>
+  names.map((name) => [name, readCorpusFile('programs', name)] as const);
+const baseApplications: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(
+  readCorpusFile('bases.yaml'),
+  {
+    merge: true,
+  },
+);
 
 export const mistakes: readonly Mistake[] = readdirSync(join(corpusFolder, 'mistakes')).flatMap((file) =>
   Object.entries<Omit<Mistake, 'name'>>(parse(readCorpusFile('mistakes', file))).map(([name, entry]) => ({
@@ -62,7 +66,9 @@ export function renderApplication(name: string): Application {
   const objects = [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'programs' }, data },
     ...tiers.flatMap((tier) =>
-      parseAllDocuments(readCorpusFile('web.yaml').replaceAll('web', tier)).map((document) => document.toJS()),
+      parseAllDocuments(readCorpusFile('web.yaml').replaceAll('web', tier)).map((document) =>
+        document.toJS(),
+      ),
     ),
   ];
   const scenario = {

@@ -1,9 +1,11 @@
 // Writes the sample applications of the failover corpus (README.md) as scenario folders. By default, writes
 // every flawed application and its correct twin.
 import { join } from 'node:path';
-import { renderApplication, mistakes, writeScenario } from './corpus.js';
+import { mistakes, renderApplication, writeScenario } from './corpus.js';
 
 const [outputFolder, ...applicationNames] = process.argv.slice(2);
 if (outputFolder === undefined) throw new Error('usage: render-main.js FOLDER [NAME...]');
-for (const name of applicationNames.length > 0 ? applicationNames : new Set(mistakes.flatMap(({ name, twin }) => [name, twin])))
+for (const name of applicationNames.length > 0
+  ? applicationNames
+  : new Set(mistakes.flatMap(({ name, twin }) => [name, twin])))
   process.stdout.write(`${writeScenario(renderApplication(name), join(outputFolder, name))}\n`);

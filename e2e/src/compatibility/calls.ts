@@ -123,7 +123,11 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: '/dashboard/past/revisions', body: webServiceRef, values: identityFields, skip: /\.object\.\w+\./ },
   { line: '/dashboard/past/object', body: { ...webServiceRef, revision: 1e6 }, skip: /\.object\.\w+\./ },
   { line: '/dashboard/past/edits', body: webServiceRef, values: identityFields, skip: /\.after\.\w+\./ },
-  { line: '/dashboard/past/differences', body: { ...webServiceRef, from: 1, to: 1e6 }, values: identityFields },
+  {
+    line: '/dashboard/past/differences',
+    body: { ...webServiceRef, from: 1, to: 1e6 },
+    values: identityFields,
+  },
   {
     line: '/dashboard/past/rollouts',
     body: { sinceMs: 0, untilMs: 4e12, namespace: 'default' },

@@ -97,7 +97,9 @@ function commandFacts(command: Command, commandPath: string): Facts {
     ]),
     ...command.options.flatMap(flagFacts),
   ];
-  const subcommandFacts = command.commands.map((child) => commandFacts(child, `${commandPath} ${child.name()}`));
+  const subcommandFacts = command.commands.map((child) =>
+    commandFacts(child, `${commandPath} ${child.name()}`),
+  );
   return Object.assign({ [commandPath]: facts }, ...subcommandFacts);
 }
 

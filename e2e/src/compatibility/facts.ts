@@ -39,7 +39,10 @@ export function readRecordedFacts(file: 'declared.json' | 'observed.json'): Fact
   return mergedFacts;
 }
 
-export function findLostFacts(releasedFacts: readonly string[] = [], currentFacts: readonly string[] = []): string[] {
+export function findLostFacts(
+  releasedFacts: readonly string[] = [],
+  currentFacts: readonly string[] = [],
+): string[] {
   return releasedFacts.filter((fact) => !currentFacts.includes(fact));
 }
 
@@ -92,7 +95,8 @@ function pathFacts(path: string, values: readonly unknown[], selection: JsonSele
   const lowerBound = selection.scales?.[path];
   if (lowerBound !== undefined) {
     const largest = Math.max(...values.map(Number));
-    if (largest >= lowerBound && largest < lowerBound * 1_000) facts.push(`${path} is between ${lowerBound} and ${lowerBound * 1_000}`);
+    if (largest >= lowerBound && largest < lowerBound * 1_000)
+      facts.push(`${path} is between ${lowerBound} and ${lowerBound * 1_000}`);
   }
   return facts;
 }

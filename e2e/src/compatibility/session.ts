@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { blockDockerHub } from '@kubelab/registry/mock';
 import { WebSocket } from 'ws';
 import { type TestCluster, testCluster } from '../cluster.js';
-import { run, sleep } from '../run.js';
 import { untilSubnetIsFree } from '../port-locks.js';
+import { run, sleep } from '../run.js';
 import type { CompatibilityCall } from './calls.js';
-import { fixturesFolder, jsonFacts, findLostFacts } from './facts.js';
+import { findLostFacts, fixturesFolder, jsonFacts } from './facts.js';
 
 const port = 28_343;
 const settleTimeoutMs = 30_000;
@@ -61,10 +61,12 @@ export async function withSession<T>(checkout: string, action: (session: Session
         const fieldFacts = isJson ? jsonFacts(parseOutput(text), call) : [];
         const textMatches = [...new Set(call.textPattern && text.match(call.textPattern))].sort();
         const facts = [outcome, ...fieldFacts, ...textMatches.map((match) => `prints ${match}`)];
-        const isSettled = (call.repeatUntil?.test(text) ?? true) && findLostFacts(expectedFacts, facts).length === 0;
+        const isSettled =
+          (call.repeatUntil?.test(text) ?? true) && findLostFacts(expectedFacts, facts).length === 0;
         if (isSettled || call.runsOnce) return facts;
         if (performance.now() > deadlineMs) {
-          if (expectedFacts === undefined) throw new Error(`'${call.line}' never printed ${call.repeatUntil}:\n${text}`);
+          if (expectedFacts === undefined)
+            throw new Error(`'${call.line}' never printed ${call.repeatUntil}:\n${text}`);
           return facts;
         }
         await sleep(retryDelayMs);
@@ -99,7 +101,10 @@ async function signIn(cluster: TestCluster) {
 }
 
 /** Sends the call's body, and reads frames until they match `repeatUntil`. */
-async function readFrames(socket: WebSocket, { body, repeatUntil = /./ }: CompatibilityCall): Promise<Output> {
+async function readFrames(
+  socket: WebSocket,
+  { body, repeatUntil = /./ }: CompatibilityCall,
+): Promise<Output> {
   const signal = AbortSignal.timeout(settleTimeoutMs);
   const frames = on(socket, 'message', { signal });
   let text = '';

@@ -44,7 +44,10 @@ function findPublicVariables(checkout: string): string[] {
       .flatMap(
         (file) => readFileSync(join(checkout, folder, file), 'latin1').match(/\b(KUBELAB|OTEL)_\w+/g) ?? [],
       );
-  const usedVariables = new Set([...findVariablesIn('dist', /\.[cm]js$/), ...findVariablesIn('.', /^kubelab$|\.yml$/, false)]);
+  const usedVariables = new Set([
+    ...findVariablesIn('dist', /\.[cm]js$/),
+    ...findVariablesIn('.', /^kubelab$|\.yml$/, false),
+  ]);
   return [...new Set(findVariablesIn('docs', /\.md$/))].filter((name) => usedVariables.has(name)).sort();
 }
 

@@ -124,7 +124,8 @@ export async function checkRow(
       ({ id, injectedAtMs } = await inject(cluster, commandOf(row, { node, pod })));
     },
     heal: async () => {
-      const apiMatches = async () => (await readStateFromApi(kubectl, { node, pod, injectedAtMs })) === row.api;
+      const apiMatches = async () =>
+        (await readStateFromApi(kubectl, { node, pod, injectedAtMs })) === row.api;
       const title = `${pod}: the API shows ${row.api}`;
       // A brief run does not wait for the heartbeat timeout, which the in-browser cluster's test covers in
       // virtual time.
@@ -147,7 +148,9 @@ export async function checkRow(
 
 async function probesMatch(kubectl: Kubectl, row: ContractRow): Promise<boolean> {
   const { status }: Pod = JSON.parse(await kubectl('get', 'pod', row.name, '-o', 'json'));
-  const readiness = new Map(status?.containerStatuses?.map(({ name, ready: readyCondition }) => [name, readyCondition]));
+  const readiness = new Map(
+    status?.containerStatuses?.map(({ name, ready: readyCondition }) => [name, readyCondition]),
+  );
   return sidecarProbes.every(({ name, type }) => readiness.get(name) === !row.probes?.includes(type));
 }
 
@@ -188,10 +191,15 @@ export async function checkMeasuredFaults(t: Test, cluster: FaultCluster): Promi
   )) {
     const sortedMs = timesMs.toSorted((a, b) => a - b);
     t.ok(timesMs.length > 65 && timesMs.length < 135, `${timesMs.length} of 200 datagrams return`);
-    t.ok((sortedMs.at(-10) ?? 0) - (sortedMs[10] ?? 0) > 250, 'the datagram delays vary', { sorted: sortedMs });
+    t.ok((sortedMs.at(-10) ?? 0) - (sortedMs[10] ?? 0) > 250, 'the datagram delays vary', {
+      sorted: sortedMs,
+    });
   }
   const measureWithDelay = () => withFault('pod-delay client measured --delay 5ms', measure('tcp'));
-  for (const [timeMs = 0] of await withFault('pod-link client measured --bandwidth 100KB/s', measureWithDelay)) {
+  for (const [timeMs = 0] of await withFault(
+    'pod-link client measured --bandwidth 100KB/s',
+    measureWithDelay,
+  )) {
     t.ok(
       timeMs > 1_900 && timeMs < 15_000,
       `200 kB take ${Math.round(timeMs)} ms at 100 kB/s, with a second fault`,

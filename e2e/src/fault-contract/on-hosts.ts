@@ -30,7 +30,8 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     await readLine();
     return child;
   };
-  const createHost = () => startProcess('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
+  const createHost = () =>
+    startProcess('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
   /**
    * Connects a new host to the router, and returns the command that runs the test client or server on that
    * host.
@@ -52,7 +53,8 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     await runOnHost(router, 'echo 1 >/proc/sys/net/ipv4/ip_forward');
     const server = await startProcess(...(await attachHost(router, 'server')));
     const { router: routerAction, server: signal, reboots } = row.onHosts;
-    const applyRouterFault = () => runOnHost(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
+    const applyRouterFault = () =>
+      runOnHost(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
     const [view] = await observeFault(row, {
       clientCommand: [...(await attachHost(router, 'client')), `${subnets.server}.2`],
       inject: async () => {

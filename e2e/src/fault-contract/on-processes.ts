@@ -11,7 +11,9 @@ interface ClusterOptions {
   readonly proxyMode: 'userspace' | 'nftables';
 }
 
-const selectedRows = faultContract.filter(({ name }) => !isBrief || ['power-off', 'pause-pod', 'kill-pod'].includes(name));
+const selectedRows = faultContract.filter(
+  ({ name }) => !isBrief || ['power-off', 'pause-pod', 'kill-pod'].includes(name),
+);
 
 /** Starts an unreplicated cluster whose pods run in containers. */
 export async function startCluster(
@@ -28,7 +30,10 @@ export async function startCluster(
 
 /** Rows run in parallel: pod faults on node-1, and each node fault on a node of its own. */
 export async function checkContract(t: Test, options: ClusterOptions): Promise<void> {
-  const batches = [selectedRows.filter(({ hitsProxy }) => !hitsProxy), selectedRows.filter(({ hitsProxy }) => hitsProxy)];
+  const batches = [
+    selectedRows.filter(({ hitsProxy }) => !hitsProxy),
+    selectedRows.filter(({ hitsProxy }) => hitsProxy),
+  ];
   // For a pod fault, indexOf returns -1, which selects node-1.
   const nodeOf = (batch: readonly ContractRow[], row: ContractRow) =>
     `node-${2 + batch.filter(isNodeFault).indexOf(row)}`;

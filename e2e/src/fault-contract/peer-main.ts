@@ -37,7 +37,10 @@ class Connection {
     this.socket = connect({ host, port, noDelay: true });
     this.socket.on('data', () => (this.replyCount += 1));
     this.socket.on('end', () => (this.closeReason ??= 'closed'));
-    this.socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => (this.closeReason ??= outcomeByErrorCode[code] ?? 'reset'));
+    this.socket.on(
+      'error',
+      ({ code = '' }: NodeJS.ErrnoException) => (this.closeReason ??= outcomeByErrorCode[code] ?? 'reset'),
+    );
     this.socket.write('x');
   }
 
@@ -103,7 +106,8 @@ async function runClient(hosts: string[]): Promise<void> {
   await once(input, 'line');
   for (const { busy } of connectionPairs) busy.replyCount = 0;
   const deadlineMs = performance.now() + recoveryTimeoutMs;
-  while (connectionPairs.some(({ busy }) => busy.state === 'hangs') && performance.now() < deadlineMs) await sleep(100);
+  while (connectionPairs.some(({ busy }) => busy.state === 'hangs') && performance.now() < deadlineMs)
+    await sleep(100);
   print(connectionPairs.map(({ busy }) => busy.state));
 }
 
@@ -137,7 +141,12 @@ async function probeApi(): Promise<void> {
   process.exit();
 }
 
-const roles: Readonly<Record<string, (args: string[]) => unknown>> = { server: runServer, client: runClient, measure, api: probeApi };
+const roles: Readonly<Record<string, (args: string[]) => unknown>> = {
+  server: runServer,
+  client: runClient,
+  measure,
+  api: probeApi,
+};
 const [role = '', ...args] = process.argv.slice(1);
 setTimeout(() => process.exit(1), lifetimeMs);
 await roles[role]?.(args);

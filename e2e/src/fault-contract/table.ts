@@ -131,7 +131,13 @@ export const faultContract: readonly ContractRow[] = [
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'tcpSocket'],
   },
-  { name: 'from-api', command: 'isolate pod/POD --from api', onHosts: {}, peer: workingView, api: 'unchanged' },
+  {
+    name: 'from-api',
+    command: 'isolate pod/POD --from api',
+    onHosts: {},
+    peer: workingView,
+    api: 'unchanged',
+  },
   {
     name: 'pod-partition',
     command: 'pod-partition POD CLIENT',
@@ -185,6 +191,8 @@ export function replaceContractTable(markdown: string): string {
     const outcomes = [fresh, busy, idle, healed].map((outcome) => (outcome ? outcomeTexts[outcome] : '-'));
     return [`\`${commandOf(row, { node: 'node-2', pod: 'db-0' })}\``, ...outcomes, apiTextOf(row)];
   });
-  const table = [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
+  const table = [headings, headings.map(() => '---'), ...rows]
+    .map((cells) => `| ${cells.join(' | ')} |\n`)
+    .join('');
   return markdown.replace(/^\| `chaos inject` \|.*\n(\|.*\n)*/m, table);
 }

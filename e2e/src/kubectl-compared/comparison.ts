@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { goJson } from '@kubelab/api';
 import { startBuiltInKubectl } from '../built-in-kubectl.js';
 import { sleep, until } from '../run.js';
-import { ResettableCluster } from './resettable-cluster.js';
 import { type Case, type Step, splitArguments } from './contract.js';
 import { describedObjects } from './described-objects.js';
 import { knownDifferences, maskObjects, maskOutput } from './masks.js';
 import { runningObjects, staticObjects } from './objects.js';
+import { ResettableCluster } from './resettable-cluster.js';
 
 interface RunningCommand {
   readonly output: { stdout: string; stderr: string };
@@ -65,7 +65,11 @@ export class Comparison {
       return { verdict: 'refused', expected: '', actual };
     const expected = await runSteps(steps.map((step) => ({ ...step, client: 'kubectl' })));
     const isKnownDifference = knownDifferences.some((pattern) => pattern.test(name));
-    return { verdict: actual === expected ? 'same' : isKnownDifference ? 'known' : 'differs', expected, actual };
+    return {
+      verdict: actual === expected ? 'same' : isKnownDifference ? 'known' : 'differs',
+      expected,
+      actual,
+    };
   }
 
   async close(): Promise<void> {
@@ -117,7 +121,11 @@ export class Comparison {
       // A short run needs less CPU time without the garbage collector.
       GOGC: 'off',
     };
-    const child = spawn(this.#kubectlPath, splitArguments(line), { cwd: directory, env, timeout: commandMsMax });
+    const child = spawn(this.#kubectlPath, splitArguments(line), {
+      cwd: directory,
+      env,
+      timeout: commandMsMax,
+    });
     const output = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const)
       child[name].setEncoding('utf8').on('data', (text: string) => {
@@ -129,7 +137,10 @@ export class Comparison {
   }
 }
 
-async function untilOutputSettles({ output, code }: RunningCommand, waitMsMax: number): Promise<number | 'runs'> {
+async function untilOutputSettles(
+  { output, code }: RunningCommand,
+  waitMsMax: number,
+): Promise<number | 'runs'> {
   for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += quietMs) {
     const previousStdout = output.stdout;
     const exitCode = await Promise.race([code, sleep(quietMs)]);

@@ -19,7 +19,10 @@ export interface Case {
 }
 
 /** Creates a case from a command line, in which ` && ` separates the steps. */
-export const parseCase = (name: string): Case => ({ name, steps: name.split(' && ').map((line) => ({ line })) });
+export const parseCase = (name: string): Case => ({
+  name,
+  steps: name.split(' && ').map((line) => ({ line })),
+});
 
 /** Splits a line at spaces outside single quotes. Within quotes, `''` stands for one literal quote. */
 export function splitArguments(line: string): string[] {

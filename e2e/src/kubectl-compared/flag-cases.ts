@@ -219,7 +219,9 @@ export function generateFlagCases(): Case[] {
     const flags = [...verb.flags, ...commonFlags]
       .filter((flag) => !sharedFlags.test(flag))
       .map((flag) => flagVariants(verbName, flag));
-    const pairableVariants = flags.map((variants) => variants.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')));
+    const pairableVariants = flags.map((variants) =>
+      variants.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')),
+    );
     const pairs = pairableVariants.flatMap((firstVariants, index) =>
       firstVariants.flatMap((first) =>
         pairableVariants
@@ -228,7 +230,9 @@ export function generateFlagCases(): Case[] {
           .map((second) => [first, second]),
       ),
     );
-    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosenFlags) => buildCommandLine(verbName, chosenFlags));
+    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosenFlags) =>
+      buildCommandLine(verbName, chosenFlags),
+    );
   });
   return [...new Set(lines)].map(parseCase);
 }

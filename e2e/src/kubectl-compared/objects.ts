@@ -28,7 +28,12 @@ const makeRevision = (image: string, index: number) =>
     `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${ownedBy('Deployment', 'web')}`,
   );
 const makePod = (name: string, spec: string, extraMetadata = '') =>
-  objectYaml('v1 Pod', name, `spec: { ${containersYaml()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
+  objectYaml(
+    'v1 Pod',
+    name,
+    `spec: { ${containersYaml()}, automountServiceAccountToken: false, ${spec} }`,
+    extraMetadata,
+  );
 const evictableSpec = 'nodeName: web, terminationGracePeriodSeconds: 0';
 /** lastTimestamp is far in the future, so that the Event does not expire. */
 const makeEvent = (name: string, versionAndKind: string, day: number, namespace = 'default') =>
@@ -104,7 +109,11 @@ export const staticObjects = [
   ...['first', 'second', 'old'].map(makeRevision),
   objectYaml('apps/v1 DaemonSet', 'agent', `spec: { ${workloadSpec('agent')} }`),
   objectYaml('apps/v1 StatefulSet', 'store', `spec: { ${workloadSpec('store')} }`),
-  objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${jobSpec} } } }`),
+  objectYaml(
+    'batch/v1 CronJob',
+    'web',
+    `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${jobSpec} } } }`,
+  ),
   objectYaml('batch/v1 Job', 'web', `spec: { ${jobSpec} }`),
   makePod('web', 'nodeName: db'),
   makePod('web', 'nodeName: db', 'namespace: other'),
@@ -139,7 +148,9 @@ export const staticObjects = [
   signingRequest,
   makeWidget('sample', jsonPathSample),
   makeWidget('texts', { texts: trickyYamlStrings, a10: 1, a9: 2, aB: 3, a_: 4, on: 5 }),
-  ...['2', '500m', '1500m', '1'].map((size, index) => makeWidget(`w${index * 4}`, { size, n: [3, -10, -2, 20][index] })),
+  ...['2', '500m', '1500m', '1'].map((size, index) =>
+    makeWidget(`w${index * 4}`, { size, n: [3, -10, -2, 20][index] }),
+  ),
 ];
 
 const loggingContainer = (name: string, lastCommand: string) =>
@@ -154,15 +165,21 @@ export const runningObjects = [
 ];
 
 const joinDocuments = (...documents: string[]) => documents.map((text) => `---\n${text}\n`).join('');
-const makeUpdatedDeployment = (name: string) => objectYaml('apps/v1 Deployment', name, `spec: { ${workloadSpec(name, 'new')} }`);
+const makeUpdatedDeployment = (name: string) =>
+  objectYaml('apps/v1 Deployment', name, `spec: { ${workloadSpec(name, 'new')} }`);
 const configMapWithBom = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${metadataYaml(name)}\n`;
 
 export const fixtureFiles: Readonly<Record<string, string>> = {
   'two.yaml': joinDocuments(makeUpdatedDeployment('web'), makeUpdatedDeployment('db')),
   'one.yaml': joinDocuments(makeUpdatedDeployment('web')),
-  'new.yaml': joinDocuments(makeUpdatedDeployment('new'), objectYaml('v1 ConfigMap', 'new', 'data: { a: "<b>", c: null }')),
+  'new.yaml': joinDocuments(
+    makeUpdatedDeployment('new'),
+    objectYaml('v1 ConfigMap', 'new', 'data: { a: "<b>", c: null }'),
+  ),
   'relabelled.yaml': joinDocuments(makeUpdatedDeployment('db').replace('app: db', 'app: web')),
-  'placed.yaml': joinDocuments(objectYaml('v1 ConfigMap', 'new', '', 'namespace: other, resourceVersion: "1"')),
+  'placed.yaml': joinDocuments(
+    objectYaml('v1 ConfigMap', 'new', '', 'namespace: other, resourceVersion: "1"'),
+  ),
   'invalid.yaml': joinDocuments(
     makeUpdatedDeployment('web').replace('spec: {', 'spec: { replicas: -1,'),
     objectYaml('v1 ConfigMap', 'new', 'odd: 1'),
@@ -178,7 +195,11 @@ export const fixtureFiles: Readonly<Record<string, string>> = {
   'base/two.yaml': joinDocuments(makeUpdatedDeployment('web'), makeUpdatedDeployment('db')),
   'overlay/more.yaml': joinDocuments(
     objectYaml('v1 Service', 'front', 'spec: { ports: [{ port: 80 }] }'),
-    objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "@daily", jobTemplate: { spec: { ${jobSpec} } } }`),
+    objectYaml(
+      'batch/v1 CronJob',
+      'web',
+      `spec: { schedule: "@daily", jobTemplate: { spec: { ${jobSpec} } } }`,
+    ),
     makePod('web', 'volumes: [{ name: a, configMap: { name: a } }, { name: b, secret: { secretName: b } }]'),
   ),
   'overlay/patch.yaml': joinDocuments(

@@ -126,7 +126,15 @@ function randomTemplate(random: Random): string {
   const pickFilter = () =>
     `[?(@${pickField()}${pick('', `${pickWord('== == != < <= > >= =')}${pick('', ' ')}${pickWord('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
   const pickSubscript = () =>
-    pick('[*]', `[${pickBound()}]`, `[${pickBound()}:${pickBound()}]`, `[::${pickBound()}]`, '[0,2]', pickFilter(), pickFilter());
+    pick(
+      '[*]',
+      `[${pickBound()}]`,
+      `[${pickBound()}:${pickBound()}]`,
+      `[::${pickBound()}]`,
+      '[0,2]',
+      pickFilter(),
+      pickFilter(),
+    );
   const pickPathSteps = () =>
     Array.from({ length: random.int(3) }, () => pick(pickField(), pickField(), pickSubscript())).join('');
   // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
@@ -162,7 +170,10 @@ function templateFails(text: string): boolean {
  */
 export function generateJsonPathCase(random: Random, caseNumber: number): Case {
   const templates = Array.from({ length: 100 }, () => randomTemplate(random));
-  const commands = [templates.filter((text) => !templateFails(text)).join('{"\\n"}'), ...templates.filter(templateFails).slice(0, 4)];
+  const commands = [
+    templates.filter((text) => !templateFails(text)).join('{"\\n"}'),
+    ...templates.filter(templateFails).slice(0, 4),
+  ];
   const steps = commands.map((text) => ({
     line: `get widget sample -o 'jsonpath=${text.replaceAll("'", "''")}'`,
   }));

@@ -108,7 +108,10 @@ export class ResettableCluster {
       for (const key of [...currentObjects.keys(), ...this.#baselineObjects.keys()].filter((other) =>
         other.startsWith(`${kind} `),
       )) {
-        if (currentObjects.get(key)?.metadata.resourceVersion === this.#baselineObjects.get(key)?.metadata.resourceVersion)
+        if (
+          currentObjects.get(key)?.metadata.resourceVersion ===
+          this.#baselineObjects.get(key)?.metadata.resourceVersion
+        )
           continue;
         changes.set(key, currentObjects.get(key) ?? null);
         this.#kinds = [...new Set([kind, ...this.#kinds])];
@@ -148,14 +151,19 @@ export class ResettableCluster {
   }
 
   async #restoreInitialObjects(): Promise<void> {
-    for (const object of this.#initialObjects.filter((initial) => !this.#baselineObjects.has(keyOf(initial)))) {
+    for (const object of this.#initialObjects.filter(
+      (initial) => !this.#baselineObjects.has(keyOf(initial)),
+    )) {
       const { kind, metadata, status } = object;
       for (const owner of metadata.ownerReferences ?? [])
         owner.uid = this.#baselineObjects.get(`${owner.kind} default/${owner.name}`)?.metadata.uid ?? '';
       const client = this.#client.for(kindOf(kind));
       const createdObject = await client.create(object);
       if (status) await client.put(metadata, 'status', { ...createdObject, status });
-      this.#baselineObjects.set(keyOf(object), status ? await client.get(metadata.namespace, metadata.name) : createdObject);
+      this.#baselineObjects.set(
+        keyOf(object),
+        status ? await client.get(metadata.namespace, metadata.name) : createdObject,
+      );
     }
     this.#revision = await this.#currentRevision();
   }

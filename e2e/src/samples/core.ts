@@ -56,7 +56,11 @@ export const configSamples: readonly Sample[] = [
     body: '{type: kubernetes.io/dockerconfigjson, data: {.dockerconfigjson: e30=}}',
     onlyPaths: ['data'],
   },
-  { kind: 'v1 Secret', body: '{type: kubernetes.io/ssh-auth, data: {ssh-privatekey: YQ==}}', onlyPaths: ['data'] },
+  {
+    kind: 'v1 Secret',
+    body: '{type: kubernetes.io/ssh-auth, data: {ssh-privatekey: YQ==}}',
+    onlyPaths: ['data'],
+  },
   {
     kind: 'v1 Secret',
     body: '{type: kubernetes.io/tls, data: {tls.crt: YQ==, tls.key: YQ==}}',
@@ -118,7 +122,11 @@ export const policySamples: readonly Sample[] = [
     createOnly: true,
   },
   { kind: `${rbacGroup}/v1 RoleBinding`, body: bindingBody },
-  { kind: `${rbacGroup}/v1 ClusterRoleBinding`, body: bindingBody, extraValues: { 'roleRef.kind': ['Role'] } },
+  {
+    kind: `${rbacGroup}/v1 ClusterRoleBinding`,
+    body: bindingBody,
+    extraValues: { 'roleRef.kind': ['Role'] },
+  },
   {
     kind: 'scheduling.k8s.io/v1 PriorityClass',
     body: '{value: 1, preemptionPolicy: Never}',

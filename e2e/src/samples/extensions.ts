@@ -105,7 +105,10 @@ const resourceSliceBody = `{spec: {driver: a.io, nodeName: a, pool: {name: a, ge
   devices: [{name: a, attributes: {a: {string: a}, b: {version: 1.0.0}}, capacity: {c: {value: 1}}}]}}`;
 
 export const deviceSamples: readonly Sample[] = [
-  { kind: `${resourceApiVersion} DeviceClass`, body: `{spec: {${celSelectors}, config: [{${opaqueConfig}}]}}` },
+  {
+    kind: `${resourceApiVersion} DeviceClass`,
+    body: `{spec: {${celSelectors}, config: [{${opaqueConfig}}]}}`,
+  },
   {
     kind: `${resourceApiVersion} ResourceClaim`,
     body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, allocationMode: ExactCount, count: 1}},

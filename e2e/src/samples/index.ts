@@ -27,7 +27,7 @@ export const sampleGroups: Readonly<Record<string, readonly Sample[]>> = {
 };
 
 export { inertPodFields } from './parts.js';
-export { type Sample, type ParsedSample, parseSample } from './sample.js';
+export { type ParsedSample, parseSample, type Sample } from './sample.js';
 export {
   appSamples,
   batchSamples,

@@ -4,13 +4,27 @@ import { conditions, containers, inertPodFields, selector, timestamp } from './p
 import type { Sample } from './sample.js';
 
 /** A pod with these fields in its spec, where only the paths in `onlyPaths` are mutated. */
-export function podSample(spec: string, onlyPaths: readonly string[], overrides: Partial<Sample> = {}): Sample {
+export function podSample(
+  spec: string,
+  onlyPaths: readonly string[],
+  overrides: Partial<Sample> = {},
+): Sample {
   const body = `{spec: {${inertPodFields}, ${spec}}}`;
-  return { kind: 'v1 Pod', body, onlyPaths: onlyPaths.map((path) => `spec.${path}`), createOnly: true, ...overrides };
+  return {
+    kind: 'v1 Pod',
+    body,
+    onlyPaths: onlyPaths.map((path) => `spec.${path}`),
+    createOnly: true,
+    ...overrides,
+  };
 }
 
 /** A pod whose container has these fields. All paths are relative to the container. */
-function containerSample(fields: string, onlyPaths: readonly string[], extraValues: Sample['extraValues'] = {}): Sample {
+function containerSample(
+  fields: string,
+  onlyPaths: readonly string[],
+  extraValues: Sample['extraValues'] = {},
+): Sample {
   const entries = Object.entries(extraValues).map(([path, values]) => [`spec.containers.0.${path}`, values]);
   return podSample(
     `containers: [{name: c, image: 'i:1', ${fields}}], resourceClaims: [{name: gpu, resourceClaimName: gpu}],
@@ -122,7 +136,9 @@ export const containerSamples: readonly Sample[] = [
   podSample(`${containers}, initContainers: [{name: i, image: 'i:1'}]`, ['initContainers'], {
     extraValues: { 'spec.initContainers.0.name': ['c'] },
   }),
-  podSample(`${containers}, initContainers: [{name: i, image: 'i:1', restartPolicy: Always}]`, ['initContainers']),
+  podSample(`${containers}, initContainers: [{name: i, image: 'i:1', restartPolicy: Always}]`, [
+    'initContainers',
+  ]),
 ];
 
 const requiredAffinityKey = 'requiredDuringSchedulingIgnoredDuringExecution';
@@ -226,6 +242,9 @@ export const podSamples: readonly Sample[] = [
     body: `{template: {metadata: {labels: {a: b}, annotations: {a: b}}, spec: {${containers}, overhead: {cpu: 1},
       serviceAccountName: a, priorityClassName: a, runtimeClassName: a, preemptionPolicy: Never, nodeName: a}}}`,
     skippedPaths: ['template.spec.containers'],
-    extraValues: { 'template.metadata.annotations': specialAnnotations, 'template.spec.containers.0.image': [' i'] },
+    extraValues: {
+      'template.metadata.annotations': specialAnnotations,
+      'template.spec.containers.0.image': [' i'],
+    },
   },
 ];

@@ -11,7 +11,12 @@ const statusFields = `replicas: 2, readyReplicas: 1, availableReplicas: 1, obser
  * Builds a workload sample. Only a few fields of its pod template are mutated, because pods.ts covers the
  * rest.
  */
-function workloadSample(kind: string, body: string, extraValues: Sample['extraValues'] = {}, podSpecPath = 'spec.template.spec'): Sample {
+function workloadSample(
+  kind: string,
+  body: string,
+  extraValues: Sample['extraValues'] = {},
+  podSpecPath = 'spec.template.spec',
+): Sample {
   const templateValues = {
     'metadata.name': ['a.b', 'a'.repeat(53), 'a'.repeat(63), 'a'.repeat(64)],
     [`${podSpecPath}.restartPolicy`]: [undefined, 'Never', 'OnFailure', 'Other'],

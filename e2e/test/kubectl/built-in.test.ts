@@ -27,7 +27,8 @@ function startKubectl(args: readonly string[], options: { input?: string; inputI
   const outputLines = code.then((exitCode) => toTranscriptLines(output.combined, exitCode));
   return {
     outputLines,
-    waitForOutput: (pattern: RegExp) => waitFor(`${pattern} is printed`, async () => pattern.test(output.combined)),
+    waitForOutput: (pattern: RegExp) =>
+      waitFor(`${pattern} is printed`, async () => pattern.test(output.combined)),
   };
 }
 
@@ -66,7 +67,8 @@ t.test('watches and logs are followed, and exec gives a terminal', async (t) => 
   const script = `echo first; until [ -e ${cluster.directory}/go ]; do sleep 0.05; done; echo second`;
   await waitFor('the namespace accepts pods', async () =>
     (
-      await startInNamespace('run', 'talk', '--image=busybox', '--restart=Never', '--', '-c', script).outputLines
+      await startInNamespace('run', 'talk', '--image=busybox', '--restart=Never', '--', '-c', script)
+        .outputLines
     ).includes('pod/talk created'),
   );
   await watch.waitForOutput(/^NAME .*\n(talk .*\n)*talk +1\/1 +Running/);
@@ -117,7 +119,10 @@ t.test('a selector narrows the objects of a file', async (t) => {
   await kubectl('apply -f -', twoConfigMaps);
   t.match(await kubectl('get -f - -l app=web --no-headers', twoConfigMaps), /^web .*$/);
   t.equal(await kubectl('label -f - -l app=web a=b', twoConfigMaps), 'configmap/web labeled');
-  t.match(await kubectl('delete -f - --field-selector=metadata.name=web', twoConfigMaps), /^error: .* refuses/);
+  t.match(
+    await kubectl('delete -f - --field-selector=metadata.name=web', twoConfigMaps),
+    /^error: .* refuses/,
+  );
   t.equal(await kubectl('delete -f - -l app=web -o name', twoConfigMaps), 'configmap/web');
   t.equal(await kubectl('get -f - --ignore-not-found -o name', twoConfigMaps), 'configmap/db');
 });
@@ -144,7 +149,10 @@ t.test('--sort-by orders quantities numerically, and --for accepts a quoted valu
     .map((size, at) => configMapYaml(`s${at}`, `{ size: "${size}" }`))
     .join('');
   await kubectl('create -f -', sizedConfigMaps);
-  t.equal(await kubectl('get -f - --sort-by=data.size -o jsonpath={..size}', sizedConfigMaps), '-3 -1 500m 1500m 2');
+  t.equal(
+    await kubectl('get -f - --sort-by=data.size -o jsonpath={..size}', sizedConfigMaps),
+    '-3 -1 500m 1500m 2',
+  );
   t.match(
     await kubectl('get cm --sort-by=.data.sise'),
     /^error: couldn't find any field with path "\{.data.sise\}"/,
@@ -173,7 +181,9 @@ t.test('apply skips other files in a manifest directory, and files over 64 MiB a
 });
 
 t.test('comparison test cases can be generated for every verb and flag', async (t) => {
-  t.ok(generateFlagCases().some(({ name }) => name.startsWith('delete --filename=two.yaml --selector=app=web')));
+  t.ok(
+    generateFlagCases().some(({ name }) => name.startsWith('delete --filename=two.yaml --selector=app=web')),
+  );
 });
 
 t.test('unsupported commands and flags are reported, with how to get the real kubectl', async (t) => {

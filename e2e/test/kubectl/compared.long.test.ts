@@ -22,7 +22,10 @@ const slowCasePattern =
   /^(logs|exec|attach|top|wait|rollout status|describe \w+$)|--(watch|watch-only|wait|attach|stdin)( |$)/;
 const cases =
   caseFilter === undefined
-    ? [...randomCases.slice(1, 3), ...commandCases.filter(({ name }) => !slowCasePattern.test(name) && random.int(50) === 0)]
+    ? [
+        ...randomCases.slice(1, 3),
+        ...commandCases.filter(({ name }) => !slowCasePattern.test(name) && random.int(50) === 0),
+      ]
     : [...randomCases, ...commandCases].filter(
         ({ name }) => caseFilter === 'all' || new RegExp(caseFilter).test(name),
       );

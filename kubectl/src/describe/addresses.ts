@@ -34,7 +34,8 @@ function portTable(ports: readonly { name?: string; port?: number; protocol?: st
 }
 
 export function describeEndpoints({ metadata, subsets = [] }: Endpoints): Lines {
-  const formatIps = (addresses: readonly EndpointAddress[] = []) => addresses.map(({ ip }) => ip).join(',') || none;
+  const formatIps = (addresses: readonly EndpointAddress[] = []) =>
+    addresses.map(({ ip }) => ip).join(',') || none;
   const subsetTexts = subsets.map(({ addresses, notReadyAddresses, ports = [] }) =>
     indentLines([
       `Addresses:\t${formatIps(addresses)}`,
@@ -46,16 +47,18 @@ export function describeEndpoints({ metadata, subsets = [] }: Endpoints): Lines 
 }
 
 export function describeEndpointSlice({ metadata, addressType, ports, endpoints }: EndpointSlice): Lines {
-  const endpointLines = (endpoints ?? []).map(({ addresses, conditions, hostname, targetRef, nodeName, zone }) => [
-    `- Addresses:\t${addresses.join(', ')}`,
-    indentLines([
-      section('Conditions', [`Ready:\t${conditions?.ready ?? unset}`]),
-      `Hostname:\t${hostname ?? unset}`,
-      targetRef && `TargetRef:\t${targetRef.kind}/${targetRef.name}`,
-      `NodeName:\t${nodeName ?? unset}`,
-      `Zone:\t${zone ?? unset}`,
-    ]),
-  ]);
+  const endpointLines = (endpoints ?? []).map(
+    ({ addresses, conditions, hostname, targetRef, nodeName, zone }) => [
+      `- Addresses:\t${addresses.join(', ')}`,
+      indentLines([
+        section('Conditions', [`Ready:\t${conditions?.ready ?? unset}`]),
+        `Hostname:\t${hostname ?? unset}`,
+        targetRef && `TargetRef:\t${targetRef.kind}/${targetRef.name}`,
+        `NodeName:\t${nodeName ?? unset}`,
+        `Zone:\t${zone ?? unset}`,
+      ]),
+    ],
+  );
   return [
     nameLines(metadata),
     labelLines(metadata),
@@ -71,7 +74,11 @@ export function describeIngressClass({ metadata, spec }: IngressClass): Lines {
     nameLines(metadata),
     labelLines(metadata),
     `Controller:\t${spec?.controller}`,
-    section('Parameters', [optionalLine('APIGroup', apiGroup), optionalLine('Kind', kind), optionalLine('Name', name)]),
+    section('Parameters', [
+      optionalLine('APIGroup', apiGroup),
+      optionalLine('Kind', kind),
+      optionalLine('Name', name),
+    ]),
   ];
 }
 

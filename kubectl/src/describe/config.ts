@@ -16,12 +16,12 @@ import type { Session } from '../session.js';
 import {
   conditionTable,
   flattenLines,
+  formatPairs,
   indentLines,
   type Lines,
   labelLines,
   listLines,
   nameLines,
-  formatPairs,
   pairsText,
   table,
 } from './layout.js';
@@ -114,7 +114,11 @@ function limitLines(limitRanges: readonly LimitRange[]): Lines {
     .flatMap((limit) => {
       const amounts = [limit.min, limit.max, limit.defaultRequest, limit.default, limit.maxLimitRequestRatio];
       const resourceNames = new Set(amounts.flatMap((amount) => Object.keys(amount ?? {})));
-      return [...resourceNames].map((name) => [limit.type, name, ...amounts.map((amount) => amount?.[name] ?? '-')]);
+      return [...resourceNames].map((name) => [
+        limit.type,
+        name,
+        ...amounts.map((amount) => amount?.[name] ?? '-'),
+      ]);
     });
   return table(
     ['Type', 'Resource', 'Min', 'Max', 'Default Request', 'Default Limit', 'Max Limit/Request Ratio'],

@@ -8,7 +8,7 @@ import type {
   VolumeMount,
 } from '@kubelab/api';
 import { type ObjectMeta, quantityValue, type SeccompProfile } from '@kubelab/api';
-import { indentLines, type Lines, none, optionalLine, formatPairs, section, timeText } from './layout.js';
+import { formatPairs, indentLines, type Lines, none, optionalLine, section, timeText } from './layout.js';
 
 /**
  * Formats one container for `kubectl describe`. `status` and `pod` are undefined for a container in a pod
@@ -118,14 +118,20 @@ function envText(
 ): string {
   const { fieldRef, resourceFieldRef, secretKeyRef, configMapKeyRef } = valueFrom;
   if (fieldRef) {
-    const resolvedValue = { 'metadata.name': pod?.name, 'metadata.namespace': pod?.namespace }[fieldRef.fieldPath];
+    const resolvedValue = { 'metadata.name': pod?.name, 'metadata.namespace': pod?.namespace }[
+      fieldRef.fieldPath
+    ];
     return `${resolvedValue ?? ''} (${fieldRef.apiVersion}:${fieldRef.fieldPath})`;
   }
   if (resourceFieldRef) {
     const { resource, divisor } = resourceFieldRef;
     const [limitsOrRequests, name = ''] = resource.split('.');
-    const amount = quantityValue(resources?.[limitsOrRequests === 'limits' ? limitsOrRequests : 'requests']?.[name]);
-    const scaledAmount = Math.ceil(Math.round(amount * 1000) / Math.round((quantityValue(divisor) || 1) * 1000));
+    const amount = quantityValue(
+      resources?.[limitsOrRequests === 'limits' ? limitsOrRequests : 'requests']?.[name],
+    );
+    const scaledAmount = Math.ceil(
+      Math.round(amount * 1000) / Math.round((quantityValue(divisor) || 1) * 1000),
+    );
     return `${scaledAmount === 0 && /^limits\.(cpu|memory)/.test(resource) ? 'node allocatable' : scaledAmount} (${resource})`;
   }
   const source = secretKeyRef ?? configMapKeyRef;

@@ -14,13 +14,13 @@ import {
 import type { Session } from '../session.js';
 import {
   annotationLines,
+  formatPairs,
   type Lines,
   labelLines,
   listLines,
   nameLines,
   none,
   optionalLine,
-  formatPairs,
   section,
   selectorText,
   table,
@@ -81,7 +81,10 @@ function endpointsText(slices: readonly EndpointSlice[], portName: string): stri
       addressType === 'IPv6' ? `[${host}]:${port}` : `${host}:${port}`,
     );
   });
-  const overflowText = readyAddresses.length > shownEndpointsMax ? ` + ${readyAddresses.length - shownEndpointsMax} more...` : '';
+  const overflowText =
+    readyAddresses.length > shownEndpointsMax
+      ? ` + ${readyAddresses.length - shownEndpointsMax} more...`
+      : '';
   return readyAddresses.slice(0, shownEndpointsMax).join(',') + overflowText;
 }
 
@@ -95,7 +98,10 @@ export function describeNetworkPolicy({ metadata, spec }: NetworkPolicy): Lines 
   const { policyTypes = [], podSelector } = spec ?? {};
   const directionLines = (name: 'ingress' | 'egress') => {
     if (!policyTypes.some((type) => type.toLowerCase() === name)) return `Not affecting ${name} traffic`;
-    const rules = (spec?.[name] ?? []).map((rule, index) => [index > 0 && '----------', ruleLines(rule, name)]);
+    const rules = (spec?.[name] ?? []).map((rule, index) => [
+      index > 0 && '----------',
+      ruleLines(rule, name),
+    ]);
     return section(
       `Allowing ${name} traffic`,
       rules.length > 0 ? rules : [`<none> (Selected pods are isolated for ${name} connectivity)`],
@@ -150,7 +156,9 @@ export async function describeIngress(
       return `APIGroup: ${resource?.apiGroup ?? none}, Kind: ${resource?.kind}, Name: ${resource?.name}`;
     const backendPort = service.port?.number ?? service.port?.name;
     const backendService = services.find((candidate) => candidate.metadata.name === service.name);
-    const port = backendService?.spec?.ports?.find((candidate) => candidate.port === backendPort || candidate.name === backendPort);
+    const port = backendService?.spec?.ports?.find(
+      (candidate) => candidate.port === backendPort || candidate.name === backendPort,
+    );
     const serviceSlices = slices.filter(
       (slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === service.name,
     );
@@ -176,7 +184,10 @@ export async function describeIngress(
         ({ secretName, hosts = [] }) => `${secretName ? `${secretName} terminates` : 'SNI routes'} ${hosts}`,
       ),
     ),
-    section('Rules', table(['Host', 'Path', 'Backends'], rules.length > 0 ? rules : [['*', '*', defaultBackendText]])),
+    section(
+      'Rules',
+      table(['Host', 'Path', 'Backends'], rules.length > 0 ? rules : [['*', '*', defaultBackendText]]),
+    ),
     annotationLines(metadata),
   ];
 }

@@ -12,6 +12,7 @@ import {
 } from '@kubelab/api';
 import type { Session } from '../session.js';
 import {
+  formatPairs,
   indentLines,
   type Lines,
   labelLines,
@@ -19,7 +20,6 @@ import {
   nameLines,
   none,
   optionalLine,
-  formatPairs,
   section,
   table,
   timeText,

@@ -15,13 +15,13 @@ import { containerLines, seccompLines } from './containers.js';
 import {
   controllerLine,
   flattenLines,
+  formatPairs,
   type Lines,
   labelLines,
   listLines,
   nameLines,
   none,
   optionalLine,
-  formatPairs,
   section,
   selectorText,
   timeText,
@@ -32,7 +32,9 @@ const emptySpec: PodSpec = { containers: [] };
 
 export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { context }: Session): Lines {
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
-  const conditionRows = (status.conditions ?? []).map((condition) => `${condition.type} \t${condition.status} `);
+  const conditionRows = (status.conditions ?? []).map(
+    (condition) => `${condition.type} \t${condition.status} `,
+  );
   const readinessGateRows = (spec.readinessGates ?? []).map(
     ({ conditionType }) =>
       `${conditionType} \t${status.conditions?.find(({ type }) => type === conditionType)?.status ?? none} `,
@@ -75,8 +77,8 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
 
 export function templateLines({ metadata, spec = emptySpec }: PodTemplateSpec = {}): Lines {
   // kubectl indents the names in a template by one space, and their details by two.
-  const containerAndVolumeLines = flattenLines([containerSections(spec, {}), volumeSection(spec)]).map((line) =>
-    line.replace(/^ (?= \S)|^ {2}/, ''),
+  const containerAndVolumeLines = flattenLines([containerSections(spec, {}), volumeSection(spec)]).map(
+    (line) => line.replace(/^ (?= \S)|^ {2}/, ''),
   );
   return section('Pod Template', [
     listLines('Labels', formatPairs(metadata?.labels)),

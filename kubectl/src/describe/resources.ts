@@ -20,13 +20,19 @@ export function scopeLines(spec: ResourceQuota['spec'], indent = ''): Lines {
   const scopes = spec?.scopes?.toSorted() ?? [];
   return [
     optionalLine('Scopes', scopes.join(', ')),
-    scopes.map((scope) => scopeDescriptions[scope] && `${indent}* Matches all pods that ${scopeDescriptions[scope]}`),
+    scopes.map(
+      (scope) => scopeDescriptions[scope] && `${indent}* Matches all pods that ${scopeDescriptions[scope]}`,
+    ),
   ];
 }
 
 export function describeQuota({ metadata, spec, status }: ResourceQuota): Lines {
   const usedByResource = new Map(Object.entries(status?.used ?? {}));
-  const rows = Object.entries(status?.hard ?? {}).map(([name, hard]) => [name, usedByResource.get(name) ?? '0', hard]);
+  const rows = Object.entries(status?.hard ?? {}).map(([name, hard]) => [
+    name,
+    usedByResource.get(name) ?? '0',
+    hard,
+  ]);
   return [nameLines(metadata), scopeLines(spec, ' '), table(['Resource', 'Used', 'Hard'], rows.sort())];
 }
 

@@ -28,8 +28,8 @@ function childrenOf(parent: Pick<DerElement, 'bytes'> | undefined): DerElement[]
   const parts: DerElement[] = [];
   for (let rest = parent?.bytes ?? Buffer.alloc(0); rest.length > 1; ) {
     const [tag = 0, lengthByte = 0] = rest;
-    // In DER's long form, the low seven bits of `lengthByte` count the length bytes that follow the two header
-    // bytes.
+    // In DER's long form, the low seven bits of `lengthByte` count the length bytes that follow the two
+    // header bytes.
     const start = lengthByte > 0x80 ? lengthByte - 0x7e : 2;
     const end = start + (start > 2 ? rest.readUIntBE(2, start - 2) : lengthByte);
     parts.push({ tag, bytes: rest.subarray(start, end) });
@@ -52,18 +52,24 @@ function subjectLines(request: string): Lines {
       .map(childrenOf)
       .flatMap((parts) => (parts[0]?.bytes.toString('hex') === oid ? parts.slice(-1) : []));
   const subjectValues = (oidSuffix: number) =>
-    findValuesByOid(childrenOf(subject).flatMap(childrenOf), `5504${oidSuffix.toString(16).padStart(2, '0')}`).map(
-      nameText,
-    );
+    findValuesByOid(
+      childrenOf(subject).flatMap(childrenOf),
+      `5504${oidSuffix.toString(16).padStart(2, '0')}`,
+    ).map(nameText);
   // The hex string is the OID of the PKCS #9 extensionRequest attribute.
   const extensions = findValuesByOid(childrenOf(requestAttributes), '2a864886f70d01090e')
     .flatMap(childrenOf)
     .flatMap(childrenOf);
-  const alternativeNames = findValuesByOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
-  const fieldLine = (title: string, texts: readonly string[]) => optionalLine(`\t${title}`, texts.join('\n\t\t'));
+  const alternativeNames = findValuesByOid(extensions, alternativeNamesOid)
+    .flatMap(childrenOf)
+    .flatMap(childrenOf);
+  const fieldLine = (title: string, texts: readonly string[]) =>
+    optionalLine(`\t${title}`, texts.join('\n\t\t'));
   return [
     `Subject:\n\tCommon Name:\t${subjectValues(3)}\n\tSerial Number:\t${subjectValues(5)}`,
-    Object.entries(subjectOidSuffixes).map(([title, oidSuffix]) => fieldLine(title, subjectValues(oidSuffix))),
+    Object.entries(subjectOidSuffixes).map(([title, oidSuffix]) =>
+      fieldLine(title, subjectValues(oidSuffix)),
+    ),
     alternativeNames.length > 0 && 'Subject Alternative Names:',
     Object.entries(nameTags).map(([title, nameTag]) =>
       fieldLine(title, alternativeNames.filter(({ tag }) => tag === nameTag).map(nameText)),
@@ -72,7 +78,8 @@ function subjectLines(request: string): Lines {
 }
 
 export function describeSigningRequest({ metadata, spec, status }: CertificateSigningRequest): Lines {
-  const hasCondition = (conditionType: string) => status?.conditions?.some(({ type }) => type === conditionType);
+  const hasCondition = (conditionType: string) =>
+    status?.conditions?.some(({ type }) => type === conditionType);
   const states = [
     ['Denied', 'Approved'].find(hasCondition) ?? 'Pending',
     hasCondition('Failed') && 'Failed',

@@ -1,6 +1,6 @@
 import type { PersistentVolumeSpec, Volume } from '@kubelab/api';
 import { fieldLines } from './generic.js';
-import { flattenLines, type Lines, labelLines, listLines, formatPairs, section } from './layout.js';
+import { flattenLines, formatPairs, type Lines, labelLines, listLines, section } from './layout.js';
 
 type VolumeSource = Pick<Volume, 'hostPath' | 'nfs' | 'downwardAPI' | 'image' | 'ephemeral' | 'csi'> &
   Pick<PersistentVolumeSpec, 'local'> & {
@@ -54,7 +54,9 @@ export function sourceLines(source: VolumeSource): Lines {
       'Type:\tEphemeralVolume (an inline specification for a volume that gets created and deleted with the pod)',
       `StorageClass:\t${claimTemplate.spec.storageClassName ?? ''}`,
       `Volume:\t${claimTemplate.spec.volumeName ?? ''}`,
-      flattenLines(labelLines({ ...claimTemplate.metadata, name: '' })).map((line) => line.replace('\t', '\t    ')),
+      flattenLines(labelLines({ ...claimTemplate.metadata, name: '' })).map((line) =>
+        line.replace('\t', '\t    '),
+      ),
       ['Capacity:\t', 'Access Modes:\t', `VolumeMode:\t${claimTemplate.spec.volumeMode}`],
     ];
   if (csi === undefined) return fieldLines({ ...source });

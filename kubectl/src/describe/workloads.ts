@@ -18,13 +18,13 @@ import {
 import type { Session } from '../session.js';
 import {
   controllerLine,
+  formatPairs,
   type Lines,
   labelLines,
   listLines,
   nameLines,
   none,
   optionalLine,
-  formatPairs,
   section,
   selectorText,
   table,

@@ -67,7 +67,8 @@ export const templateFunctions = new Map(
       values
         .map(
           (value, index) =>
-            (index === 0 || [typeof value, typeof values[index - 1]].includes('string') ? '' : ' ') + goText(value),
+            (index === 0 || [typeof value, typeof values[index - 1]].includes('string') ? '' : ' ') +
+            goText(value),
         )
         .join(''),
     base64decode: (value) => {

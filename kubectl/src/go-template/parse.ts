@@ -50,12 +50,16 @@ export function parseTemplate(text: string): TemplateNode[] {
     if (tokens[0] === 'end') return;
     const chainedAction = tokens.length > 1 ? parseAction(tokens.slice(1)) : undefined;
     if (chainedAction) block.action.elseBody.push(chainedAction);
-    openBlocks.push({ action: chainedAction ?? block.action, nodes: chainedAction?.body ?? block.action.elseBody });
+    openBlocks.push({
+      action: chainedAction ?? block.action,
+      nodes: chainedAction?.body ?? block.action.elseBody,
+    });
   };
   const parts = text.split(actionPattern);
   for (const [index, part] of parts.entries())
     if (index % 2 === 0) addNode(applyTrimMarkers(part, parts[index - 1], parts[index + 1]));
-    else if (!/^(-\s)?\/\*/.test(part)) handleAction(part.replace(/^-\s|\s-$/g, '').match(tokenPattern) ?? []);
+    else if (!/^(-\s)?\/\*/.test(part))
+      handleAction(part.replace(/^-\s|\s-$/g, '').match(tokenPattern) ?? []);
   if (openBlocks.length > 0) throw templateError('an {{end}} is missing');
   return rootNodes;
 }

@@ -1,12 +1,12 @@
 import { getField, goText, isObject } from '@kubelab/api';
-import { templateFunctions, isTrue } from './functions.js';
+import { isTrue, templateFunctions } from './functions.js';
 import {
   type Action,
-  templateError,
   type Operand,
   type Pipeline,
   parseTemplate,
   type TemplateNode,
+  templateError,
 } from './parse.js';
 
 /**
@@ -35,7 +35,8 @@ function* renderNodes(nodes: readonly TemplateNode[], scope: Scope): Generator<s
   for (const piece of nodes) {
     if (typeof piece === 'string') yield piece;
     else if (piece.keyword !== '') yield* renderBlock(piece, new Map(scope));
-    else if (piece.variables.length > 0) bindVariables(piece, scope, [evaluatePipeline(piece.pipeline, scope)]);
+    else if (piece.variables.length > 0)
+      bindVariables(piece, scope, [evaluatePipeline(piece.pipeline, scope)]);
     else yield goText(evaluatePipeline(piece.pipeline, scope) ?? '<no value>');
   }
 }
@@ -76,7 +77,10 @@ function lookUpVariable(name: string, scope: Scope): { value: unknown } {
 }
 
 function evaluatePipeline(pipeline: Pipeline, scope: Scope): unknown {
-  return pipeline.reduce<unknown[]>((pipedValues, command) => [evaluateCommand(command, pipedValues, scope)], [])[0];
+  return pipeline.reduce<unknown[]>(
+    (pipedValues, command) => [evaluateCommand(command, pipedValues, scope)],
+    [],
+  )[0];
 }
 
 function evaluateCommand(
@@ -98,7 +102,8 @@ function evaluateCommand(
   const templateFunction = typeof head === 'string' ? templateFunctions.get(head) : undefined;
   if (templateFunction !== undefined) return templateFunction(...lazyArgs.map((argument) => argument()));
   const value = typeof head === 'string' ? evaluateWord(head, scope) : evaluatePipeline(head, scope);
-  if (lazyArgs.length > 0) throw templateError('only functions take arguments; for a key such as a-b, use index');
+  if (lazyArgs.length > 0)
+    throw templateError('only functions take arguments; for a key such as a-b, use index');
   return fields.reduce((parent, name) => {
     if (parent === undefined || isObject(parent)) return parent && getField(parent, name);
     throw templateError(`can't evaluate field ${name}`);

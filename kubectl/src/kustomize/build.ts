@@ -2,17 +2,17 @@ import { createHash } from 'node:crypto';
 import { goJson, type KubeObject, parseManifests, parseYaml } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { parseFile } from '../user-files.js';
-import { type Resource, rename, updateNameReferences } from './transformers.js';
 import {
   applyPatches,
   type BuildSession,
-  runGenerators,
   type Layer,
-  requireList,
   requireKnownKeys,
+  requireList,
+  runGenerators,
   setMetadata,
   setReplicasAndImages,
 } from './layer.js';
+import { type Resource, rename, updateNameReferences } from './transformers.js';
 
 /**
  * The maximum number of kustomizations in one build. The limit also stops cycles of bases that include each
@@ -39,7 +39,8 @@ const kindOrder = [
 export async function buildKustomization(session: BuildSession, folder: string): Promise<KubeObject[]> {
   const resources = await loadResources(session, folder, []);
   for (const resource of resources)
-    if (resource.needsHash) rename(resource, `${resource.object.metadata.name}-${hashSuffixOf(resource.object)}`);
+    if (resource.needsHash)
+      rename(resource, `${resource.object.metadata.name}-${hashSuffixOf(resource.object)}`);
   updateNameReferences(resources);
   const objects = resources.map(({ object }) => object).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
   if (new Set(objects.map(sortKey)).size < objects.length)
@@ -47,7 +48,11 @@ export async function buildKustomization(session: BuildSession, folder: string):
   return objects;
 }
 
-async function loadResources(session: BuildSession, path: string, visitedPaths: string[]): Promise<Resource[]> {
+async function loadResources(
+  session: BuildSession,
+  path: string,
+  visitedPaths: string[],
+): Promise<Resource[]> {
   const [file] = (await session.context.readFiles(path, /\/(kustomization\.ya?ml|Kustomization)$/)) ?? [];
   if (file?.path === path && visitedPaths.length > 0)
     return parseFile(file, parseManifests).map((object) => ({ object, previousNames: [] }));

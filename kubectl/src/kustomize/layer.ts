@@ -47,15 +47,21 @@ export function requireList(value: unknown): unknown[] {
 export function requireKnownKeys(value: unknown, allowedKeys: string): JsonObject {
   if (!isObject(value)) throw new KubectlError('invalid Kustomization: a map is expected');
   const unknownKey = Object.keys(value).find((key) => !allowedKeys.split(' ').includes(key));
-  if (unknownKey !== undefined) throw new RefusedError(`"${unknownKey}" in a kustomization; here it has: ${allowedKeys}`);
+  if (unknownKey !== undefined)
+    throw new RefusedError(`"${unknownKey}" in a kustomization; here it has: ${allowedKeys}`);
   return value;
 }
 
-const parseEntries = (list: unknown, allowedKeys: string) => requireList(list).map((entry) => requireKnownKeys(entry, allowedKeys));
+const parseEntries = (list: unknown, allowedKeys: string) =>
+  requireList(list).map((entry) => requireKnownKeys(entry, allowedKeys));
 const hasName = ({ object, previousNames }: Resource, name: unknown) =>
   [object.metadata.name, ...previousNames].includes(String(name));
 
-export async function runGenerators(layer: Layer, kind: 'ConfigMap' | 'Secret', list: unknown): Promise<void> {
+export async function runGenerators(
+  layer: Layer,
+  kind: 'ConfigMap' | 'Secret',
+  list: unknown,
+): Promise<void> {
   const { session, settings, resources, pathOf } = layer;
   for (const entry of parseEntries(list, 'name namespace literals files envs type options behavior')) {
     const { name, namespace, type = 'Opaque', behavior = 'create' } = entry;
@@ -105,7 +111,8 @@ function applyOptions(resource: Resource, list: unknown): void {
     'disableNameSuffixHash labels annotations',
   )) {
     if (disableNameSuffixHash) resource.needsHash = false;
-    for (const [field, pairs] of Object.entries(metadataMaps)) mergeAt(resource.object, `metadata.${field}`, pairs);
+    for (const [field, pairs] of Object.entries(metadataMaps))
+      mergeAt(resource.object, `metadata.${field}`, pairs);
   }
 }
 
@@ -131,7 +138,8 @@ export async function applyPatches({ session, resources, pathOf }: Layer, list: 
             object.apiVersion.startsWith(`${group}`) && object.apiVersion.endsWith(`${version}`),
         )
         .filter((other) => (!kind || other.object.kind === kind) && (!name || hasName(other, name)));
-      if (matchingResources.length === 0) throw new RefusedError(`a patch for ${kind} ${name}, which matches no object`);
+      if (matchingResources.length === 0)
+        throw new RefusedError(`a patch for ${kind} ${name}, which matches no object`);
       for (const resource of matchingResources) patchResource(resource, patchDocument);
     }
   }
@@ -140,7 +148,8 @@ export async function applyPatches({ session, resources, pathOf }: Layer, list: 
 function patchResource(resource: Resource, patchDocument: unknown): void {
   const { object } = resource;
   const schema = schemaOf(object);
-  const applyMergePatch = () => (schema ? strategicMergePatch(schema, object, patchDocument) : mergePatch(object, patchDocument));
+  const applyMergePatch = () =>
+    schema ? strategicMergePatch(schema, object, patchDocument) : mergePatch(object, patchDocument);
   const result = Array.isArray(patchDocument) ? jsonPatch(object, patchDocument) : applyMergePatch();
   if (!isKubeObject(result)) throw new RefusedError('a patch that deletes its object');
   const { name } = (Array.isArray(patchDocument) ? result : object).metadata;
@@ -176,7 +185,8 @@ export function setReplicasAndImages({ settings, resources }: Layer): void {
     const matchingResources = resources.filter(
       (other) => /^(Deployment|StatefulSet|Replica)/.test(other.object.kind) && hasName(other, name),
     );
-    if (matchingResources.length === 0) throw new KubectlError(`no object with replicas has the name ${name}`);
+    if (matchingResources.length === 0)
+      throw new KubectlError(`no object with replicas has the name ${name}`);
     for (const { object } of matchingResources) mergeAt(object, 'spec', { replicas: count });
   }
   for (const entry of parseEntries(settings.images, 'name newName newTag digest'))

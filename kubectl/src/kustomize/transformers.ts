@@ -33,7 +33,8 @@ const referencePathsByKind: Readonly<Record<string, RegExp>> = {
 
 export function requireSupportedKinds(resources: readonly Resource[], field: string): void {
   const unsupportedResource = resources.find(({ object }) => !supportedKinds.includes(object.kind));
-  if (unsupportedResource !== undefined) throw new RefusedError(`${field} in a kustomization with a ${unsupportedResource.object.kind}`);
+  if (unsupportedResource !== undefined)
+    throw new RefusedError(`${field} in a kustomization with a ${unsupportedResource.object.kind}`);
 }
 
 export function schemaOf({ apiVersion, kind }: KubeObject): string | undefined {
@@ -42,12 +43,18 @@ export function schemaOf({ apiVersion, kind }: KubeObject): string | undefined {
 }
 
 /** Replaces each string value whose field path matches. Paths are like `.spec.containers.image`. */
-function rewriteStrings(value: unknown, pathPattern: RegExp, change: (text: string) => string, path = ''): void {
+function rewriteStrings(
+  value: unknown,
+  pathPattern: RegExp,
+  change: (text: string) => string,
+  path = '',
+): void {
   if (Array.isArray(value)) for (const item of value) rewriteStrings(item, pathPattern, change, path);
   if (!isObject(value)) return;
   for (const [key, child] of Object.entries(value))
     if (typeof child === 'string' && pathPattern.test(`${path}.${key}`)) value[key] = change(child);
-    else if (key !== 'metadata' && key !== 'data') rewriteStrings(child, pathPattern, change, `${path}.${key}`);
+    else if (key !== 'metadata' && key !== 'data')
+      rewriteStrings(child, pathPattern, change, `${path}.${key}`);
 }
 
 export function rename({ object: { metadata }, previousNames }: Resource, name: string): void {
@@ -60,12 +67,14 @@ export function updateNameReferences(resources: readonly Resource[]): void {
   for (const { object } of resources)
     for (const [kind, pathPattern] of Object.entries(referencePathsByKind)) {
       const candidates = resources.filter(
-        (candidate) => candidate.object.kind === kind && namespaceOf(candidate.object) === namespaceOf(object),
+        (candidate) =>
+          candidate.object.kind === kind && namespaceOf(candidate.object) === namespaceOf(object),
       );
       rewriteStrings(
         object,
         pathPattern,
-        (name) => candidates.find(({ previousNames }) => previousNames.includes(name))?.object.metadata.name ?? name,
+        (name) =>
+          candidates.find(({ previousNames }) => previousNames.includes(name))?.object.metadata.name ?? name,
       );
     }
 }

@@ -1,6 +1,6 @@
 import { groupVersionOf, type KindInfo, qualifiedResource } from '@kubelab/api';
 import { RefusedError } from '../contract.js';
-import { preferredVersions, fetchServedKinds } from '../discovery.js';
+import { fetchServedKinds, preferredVersions } from '../discovery.js';
 import { createTableFormatter } from '../printers.js';
 import type { Verb } from '../session.js';
 
@@ -17,17 +17,20 @@ export const apiResources: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    if (args.positionals.length > 0) throw session.usageError(`unexpected arguments: [${args.positionals.join(' ')}]`);
+    if (args.positionals.length > 0)
+      throw session.usageError(`unexpected arguments: [${args.positionals.join(' ')}]`);
     const outputFormat = args.text('output') ?? '';
     if (!['', 'wide', 'name'].includes(outputFormat)) throw new RefusedError(`--output ${outputFormat}`);
     const sortField = args.text('sort-by');
-    if (sortField && sortField !== 'name' && sortField !== 'kind') throw new RefusedError(`--sort-by ${sortField}`);
+    if (sortField && sortField !== 'name' && sortField !== 'kind')
+      throw new RefusedError(`--sort-by ${sortField}`);
     const sortKey = ({ group, kind, resource }: KindInfo) =>
       ({ name: resource, kind })[sortField ?? ''] ?? `${group} ${resource}`;
     const kinds = preferredVersions(await fetchServedKinds(session))
       .filter(({ group }) => group === (args.allValues('api-group').at(-1) ?? group))
       .filter(
-        ({ namespaced }) => args.text('namespaced') === undefined || namespaced === args.isEnabled('namespaced'),
+        ({ namespaced }) =>
+          args.text('namespaced') === undefined || namespaced === args.isEnabled('namespaced'),
       )
       .filter(({ verbs }) => args.list('verbs').every((verb) => verbs.includes(verb)))
       .sort((a, b) => Number(sortKey(a) > sortKey(b)) - Number(sortKey(a) < sortKey(b)));
@@ -45,7 +48,8 @@ export const apiResources: Verb = {
     );
     const visibleColumns = (row: string[]) => (outputFormat === 'wide' ? row : row.slice(0, -2));
     const tableLines = createTableFormatter(args)(visibleColumns(header), rows.map(visibleColumns));
-    for (const line of outputFormat === 'name' ? kinds.map(qualifiedResource) : tableLines) session.print(line);
+    for (const line of outputFormat === 'name' ? kinds.map(qualifiedResource) : tableLines)
+      session.print(line);
   },
 };
 

@@ -2,7 +2,7 @@ import { ApiError, goJson, type KubeObject, objectPath, withoutNullFields } from
 import { KubectlError, RefusedError } from '../contract.js';
 import { ignoreNotFound, rethrowWithFile } from '../errors.js';
 import { applyManager, lastAppliedAnnotation, lastAppliedOf, withLastApplied } from '../last-applied.js';
-import { fileFlag, forEachManifest, requireOnlyFiles, directoryFlags } from '../manifests.js';
+import { directoryFlags, fileFlag, forEachManifest, requireOnlyFiles } from '../manifests.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { isSelected, readTarget, requireName, resolveTargets, selectorFlags } from '../targets.js';
 import { threeWayPatch } from '../three-way-patch.js';
@@ -124,10 +124,14 @@ async function applyOnClient(
   const live = await session
     .requestObject({ method: 'GET', path: objectPath(kind, namespace, name) })
     .catch(ignoreNotFound)
-    .catch(rethrowWithFile(`retrieving current configuration of:\n${resourceDescription}\nfrom server for:`, file));
+    .catch(
+      rethrowWithFile(`retrieving current configuration of:\n${resourceDescription}\nfrom server for:`, file),
+    );
   if (live === undefined)
     return [
-      await session.write('POST', { kind, object: withoutNullFields(desired) }).catch(rethrowWithFile('creating', file)),
+      await session
+        .write('POST', { kind, object: withoutNullFields(desired) })
+        .catch(rethrowWithFile('creating', file)),
       'created',
     ];
   const liveTarget = { kind, object: live };
@@ -141,7 +145,9 @@ async function applyOnClient(
   if (type === undefined) return [liveTarget, 'unchanged'];
   const action = `applying patch:\n${goJson(patch)}\nto:\n${resourceDescription}\nfor: "${file}": error when patching`;
   return [
-    await session.patch(liveTarget, type, patch, session.fieldValidation).catch(rethrowWithFile(action, file)),
+    await session
+      .patch(liveTarget, type, patch, session.fieldValidation)
+      .catch(rethrowWithFile(action, file)),
     'configured',
   ];
 }

@@ -1,6 +1,6 @@
 import { attachTo } from '../attachment.js';
 import { KubectlError } from '../contract.js';
-import { containerFlag, selectContainer, resolvePods, streamFlags } from '../pods.js';
+import { containerFlag, resolvePods, selectContainer, streamFlags } from '../pods.js';
 import type { Verb } from '../session.js';
 
 export const attach: Verb = {

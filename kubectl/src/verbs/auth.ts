@@ -24,7 +24,11 @@ export const canI: Verb = {
     const spec = isNonResourceUrl
       ? { nonResourceAttributes: { verb, path: target } }
       : { resourceAttributes: { verb, ...(await resolveResourceAttributes(session, target)) } };
-    if (isNonResourceUrl ? !nonResourceVerbs.test(verb) : !resourceVerbs.test(verb) && !args.isEnabled('all-namespaces'))
+    if (
+      isNonResourceUrl
+        ? !nonResourceVerbs.test(verb)
+        : !resourceVerbs.test(verb) && !args.isEnabled('all-namespaces')
+    )
       session.warn(`Warning: verb '${verb}' is not a known verb\n`);
     const { allowed, reason, evaluationError } = await submitReview(session, 'SelfSubjectAccessReview', spec);
     if (!args.isEnabled('quiet'))
@@ -39,7 +43,12 @@ export const whoAmI: Verb = {
   usage: '',
   flags: [],
   async run(session) {
-    const { userInfo } = await submitReview(session, 'SelfSubjectReview', undefined, 'authentication.k8s.io/v1');
+    const { userInfo } = await submitReview(
+      session,
+      'SelfSubjectReview',
+      undefined,
+      'authentication.k8s.io/v1',
+    );
     const { username, uid, groups, extra } = isObject(userInfo) ? userInfo : {};
     const extraRows = Object.entries(extra ?? {}).map(([key, values]) => [`Extra: ${key}`, values]);
     const rows = [

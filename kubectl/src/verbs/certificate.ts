@@ -13,28 +13,31 @@ const createDecisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Deni
     const csrNames = session.args.positionals.map((word) =>
       word.replace(/^(csr|certificatesigningrequest[\w.]*)\//, ''),
     );
-    await session.tryEach(await readSelectedObjects(session, { objectArgs: ['csr', ...csrNames] }), async (csr) => {
-      const { status }: Partial<CertificateSigningRequest> = csr.object;
-      const { conditions = [] } = status ?? {};
-      const previousDecision = conditions.find((existing) =>
-        ['Approved', 'Denied'].includes(existing.type),
-      )?.type;
-      if ((previousDecision ?? type) !== type)
-        throw new KubectlError(
-          `certificate signing request "${csr.object.metadata.name}" is already ${previousDecision}`,
-        );
-      const condition = {
-        type,
-        status: 'True',
-        reason: `Kubectl${action}`,
-        message: `This CSR was ${type.toLowerCase()} by kubectl certificate ${action.toLowerCase()}.`,
-        lastUpdateTime: timestamp(session.context.clock.nowMs()),
-      };
-      const updatedCsr = { ...csr.object, status: { ...status, conditions: [...conditions, condition] } };
-      if (previousDecision === undefined)
-        await session.client.for(csr.kind).put(updatedCsr.metadata, 'approval', updatedCsr);
-      session.report(csr, type.toLowerCase());
-    });
+    await session.tryEach(
+      await readSelectedObjects(session, { objectArgs: ['csr', ...csrNames] }),
+      async (csr) => {
+        const { status }: Partial<CertificateSigningRequest> = csr.object;
+        const { conditions = [] } = status ?? {};
+        const previousDecision = conditions.find((existing) =>
+          ['Approved', 'Denied'].includes(existing.type),
+        )?.type;
+        if ((previousDecision ?? type) !== type)
+          throw new KubectlError(
+            `certificate signing request "${csr.object.metadata.name}" is already ${previousDecision}`,
+          );
+        const condition = {
+          type,
+          status: 'True',
+          reason: `Kubectl${action}`,
+          message: `This CSR was ${type.toLowerCase()} by kubectl certificate ${action.toLowerCase()}.`,
+          lastUpdateTime: timestamp(session.context.clock.nowMs()),
+        };
+        const updatedCsr = { ...csr.object, status: { ...status, conditions: [...conditions, condition] } };
+        if (previousDecision === undefined)
+          await session.client.for(csr.kind).put(updatedCsr.metadata, 'approval', updatedCsr);
+        session.report(csr, type.toLowerCase());
+      },
+    );
   },
 });
 

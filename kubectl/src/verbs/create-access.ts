@@ -99,7 +99,10 @@ async function parseRules(session: Session) {
       ? [{ group: type.replace(/^[^.]*\.?/, ''), resource: type.replace(/\..*/, '') }]
       : await resolveKinds(session, type);
     for (const { group, resource } of kinds)
-      resourcesByGroup.set(group, [...(resourcesByGroup.get(group) ?? []), [resource, ...subresource].join('/')]);
+      resourcesByGroup.set(group, [
+        ...(resourcesByGroup.get(group) ?? []),
+        [resource, ...subresource].join('/'),
+      ]);
   }
   const resourceNames =
     args.allValues('resource-name').length === 0 ? undefined : [...new Set(args.allValues('resource-name'))];
@@ -118,7 +121,8 @@ function parseSubjects(args: Arguments) {
       throw new KubectlError('serviceaccount must be <namespace>:<name>');
     return { kind: 'ServiceAccount', namespace, name };
   });
-  const subjectsOfKind = (kind: string) => args.allValues(kind.toLowerCase()).map((name) => ({ apiGroup, kind, name }));
+  const subjectsOfKind = (kind: string) =>
+    args.allValues(kind.toLowerCase()).map((name) => ({ apiGroup, kind, name }));
   const subjects = [...subjectsOfKind('User'), ...subjectsOfKind('Group'), ...accounts];
   return subjects.length > 0 ? subjects : undefined;
 }

@@ -45,7 +45,8 @@ export const createIngress: Verb = {
       tls: undefinedIfEmpty(tls),
     };
     const annotationPairs = args.allValues('annotation').map((pair) => splitKeyValue(pair, 'annotation'));
-    const metadata = annotationPairs.length === 0 ? { name } : { name, annotations: Object.fromEntries(annotationPairs) };
+    const metadata =
+      annotationPairs.length === 0 ? { name } : { name, annotations: Object.fromEntries(annotationPairs) };
     await session
       .create(knownKind('networking.k8s.io', 'v1', 'Ingress'), {
         apiVersion: 'networking.k8s.io/v1',
@@ -74,7 +75,12 @@ function parseRule(text: string) {
       `rule ${text} is invalid and should be in format host/path=svcname:svcport[,tls[=secret]]`,
     );
   const pathType = wildcard === undefined ? 'Exact' : 'Prefix';
-  return { host, hasTls: tls !== undefined, secret, path: { path, pathType, backend: parseBackend(backend) } };
+  return {
+    host,
+    hasTls: tls !== undefined,
+    secret,
+    path: { path, pathType, backend: parseBackend(backend) },
+  };
 }
 
 function parseBackend(text: string) {

@@ -16,7 +16,10 @@ export const createJob: Verb = {
       throw new KubectlError('either --image or --from must be specified');
     if (cronJobReference !== undefined && session.args.command.length > 0)
       throw new KubectlError('cannot specify --from and command');
-    const job = cronJobReference === undefined ? { spec: buildJobSpec(session, 'Never') } : await buildJobFromCronJob(session, cronJobReference);
+    const job =
+      cronJobReference === undefined
+        ? { spec: buildJobSpec(session, 'Never') }
+        : await buildJobFromCronJob(session, cronJobReference);
     await session.createNamed(jobKind, { ...job, status: {} }).catch(rethrowAsFailure('create job:'));
   },
 };

@@ -1,7 +1,7 @@
 import { KubectlError } from '../contract.js';
 import { rethrowWithFile } from '../errors.js';
 import { withLastApplied, withUpdatedLastApplied } from '../last-applied.js';
-import { fileFlag, forEachManifest, requireOnlyFiles, directoryFlags } from '../manifests.js';
+import { directoryFlags, fileFlag, forEachManifest, requireOnlyFiles } from '../manifests.js';
 import { type Verb, writeFlags } from '../session.js';
 
 export const create: Verb = {
@@ -22,7 +22,10 @@ export const create: Verb = {
         ? withLastApplied(manifest.object)
         : withUpdatedLastApplied(manifest).object;
       const newObject = { ...manifest, object: session.withChangeCause(annotatedObject) };
-      session.report(await session.write('POST', newObject).catch(rethrowWithFile('creating', file)), 'created');
+      session.report(
+        await session.write('POST', newObject).catch(rethrowWithFile('creating', file)),
+        'created',
+      );
     });
     if (manifestCount === 0) throw new KubectlError('no objects passed to create');
   },

@@ -47,16 +47,20 @@ export const debug: Verb = {
     const [pod, name] = await (kind === podKind
       ? startPodDebugging(session, object)
       : createNodeDebugPod(session, object.metadata.name));
-    if (args.isEnabled('attach', args.isEnabled('stdin')) && name !== '') await followContainer(session, pod, name);
+    if (args.isEnabled('attach', args.isEnabled('stdin')) && name !== '')
+      await followContainer(session, pod, name);
   },
 };
 
 function validateFlags(session: Session): void {
   const { args } = session;
-  const [copyName, target, profile = 'legacy'] = ['copy-to', 'target', 'profile'].map((flag) => args.text(flag));
+  const [copyName, target, profile = 'legacy'] = ['copy-to', 'target', 'profile'].map((flag) =>
+    args.text(flag),
+  );
   if (args.positionals.length !== 1) throw new RefusedError('debug without exactly one pod or node');
   if (!securityContextByProfile.has(profile)) throw new RefusedError(`--profile=${profile}`);
-  if (!copyName && args.text('set-image')) throw new KubectlError('--set-image may only be used with --copy-to.');
+  if (!copyName && args.text('set-image'))
+    throw new KubectlError('--set-image may only be used with --copy-to.');
   if (!copyName && !args.text('image'))
     throw new KubectlError('you must specify --image when not using --copy-to.');
   if (copyName && target)
@@ -106,13 +110,17 @@ async function addEphemeralContainer(session: Session, pod: Pod): Promise<DebugT
     ...buildDebugContainer(session, { name }),
     targetContainerName: session.args.text('target'),
   };
-  const containerOrder = [...(pod.spec?.ephemeralContainers ?? []), container].map((entry) => ({ name: entry.name }));
+  const containerOrder = [...(pod.spec?.ephemeralContainers ?? []), container].map((entry) => ({
+    name: entry.name,
+  }));
   await session.send({
     method: 'PATCH',
     path: podPath(pod, 'ephemeralcontainers'),
     headers: { 'content-type': 'application/strategic-merge-patch+json' },
     body: Buffer.from(
-      goJson({ spec: { '$setElementOrder/ephemeralContainers': containerOrder, ephemeralContainers: [container] } }),
+      goJson({
+        spec: { '$setElementOrder/ephemeralContainers': containerOrder, ephemeralContainers: [container] },
+      }),
     ),
   });
   return [pod, name];
@@ -125,7 +133,9 @@ async function createPodCopy(session: Session, pod: Pod): Promise<DebugTarget> {
     ephemeralContainers: _ephemeral,
     ...spec
   }: PodSpec = deepClone(pod.spec ?? { containers: [] });
-  const imageOverrides = new Map(Object.entries(parseLabels(args.list('set-image').join() || undefined) ?? {}));
+  const imageOverrides = new Map(
+    Object.entries(parseLabels(args.list('set-image').join() || undefined) ?? {}),
+  );
   const onlySetsImages = imageOverrides.size > 0 && !args.text('image') && !args.text('container');
   // Without a container to debug, kubectl applies no profile, and the copy keeps the pod's labels.
   const isLegacy = onlySetsImages || (args.text('profile') ?? 'legacy') === 'legacy';

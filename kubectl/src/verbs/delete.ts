@@ -57,7 +57,11 @@ export const remove: Verb = {
           name: metadata.name,
         }));
     if (namedTargets.length === 0 && session.errors.length === 0) session.print('No resources found');
-    if (args.text('namespace') && !args.isEnabled('all-namespaces') && namedTargets.some(({ kind }) => !kind.namespaced))
+    if (
+      args.text('namespace') &&
+      !args.isEnabled('all-namespaces') &&
+      namedTargets.some(({ kind }) => !kind.namespaced)
+    )
       session.warn('Warning: deleting cluster-scoped resources, not scoped to the provided namespace');
     await deleteAll(session, namedTargets, {
       propagationPolicy,

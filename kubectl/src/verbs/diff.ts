@@ -1,8 +1,8 @@
 import { isObject, type KubeObject, objectPath } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { ignoreNotFound, toKubectlError, rethrowWithFile } from '../errors.js';
+import { ignoreNotFound, rethrowWithFile, toKubectlError } from '../errors.js';
 import { applyManager, lastAppliedAnnotation, lastAppliedOf } from '../last-applied.js';
-import { fileFlag, forEachManifest, requireOnlyFiles, directoryFlags } from '../manifests.js';
+import { directoryFlags, fileFlag, forEachManifest, requireOnlyFiles } from '../manifests.js';
 import { manifestText } from '../printers.js';
 import type { ObjectWithKind, Session, Verb } from '../session.js';
 import { requireName } from '../targets.js';
@@ -64,9 +64,11 @@ async function diffObject(
   const { [lastAppliedAnnotation]: _lastApplied, ...annotations } = object.metadata.annotations ?? {};
   const desired = { ...object, metadata: { ...object.metadata, annotations } };
   const liveTarget = { kind, object: live };
-  const { type, patch } = threeWayPatch(kind, { original: lastAppliedOf(liveTarget) ?? {}, desired, live }) ?? {};
+  const { type, patch } =
+    threeWayPatch(kind, { original: lastAppliedOf(liveTarget) ?? {}, desired, live }) ?? {};
   if (type === undefined) return [];
-  const mergedObject = (await session.patch(liveTarget, type, patch).catch(rethrowWithFile('patching', file))).object;
+  const mergedObject = (await session.patch(liveTarget, type, patch).catch(rethrowWithFile('patching', file)))
+    .object;
   return unifiedHunks({
     before: maskedYaml(live, mergedObject, 'before'),
     after: maskedYaml(mergedObject, live, 'after'),

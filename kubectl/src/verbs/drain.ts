@@ -71,7 +71,8 @@ export const drain: Verb = {
         undrainedNodes.push(name);
       }
     }
-    if (undrainedNodes.length > 0) session.warn(['There are pending nodes to be drained:', ...undrainedNodes].join('\n '));
+    if (undrainedNodes.length > 0)
+      session.warn(['There are pending nodes to be drained:', ...undrainedNodes].join('\n '));
   },
 };
 
@@ -84,7 +85,9 @@ async function findPodsToEvict(session: Session, node: string): Promise<{ pods: 
   // Each pod is reported once: under the first flag that it needs and lacks, or else under the last flag that
   // it needs.
   const blockerFlagOf = (pod: Pod) => {
-    const flags = drainBlockers.filter(({ matches }) => !isFinished(pod) && matches(pod)).map(({ flag }) => flag);
+    const flags = drainBlockers
+      .filter(({ matches }) => !isFinished(pod) && matches(pod))
+      .map(({ flag }) => flag);
     return flags.find((flag) => !session.args.isEnabled(flag)) ?? flags.at(-1);
   };
   for (const { flag, refusal, warning } of drainBlockers) {

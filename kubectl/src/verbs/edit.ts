@@ -34,7 +34,8 @@ async function editObject(session: Session, target: ObjectWithKind): Promise<voi
       .join('\n')
       .replace(/^/gm, '# ');
     const savedBytes = await session.context.edit(fileName, `${header}\n${text}`);
-    const editedText = savedBytes === undefined ? text : parseFile({ path: fileName, bytes: savedBytes }, withoutHeader);
+    const editedText =
+      savedBytes === undefined ? text : parseFile({ path: fileName, bytes: savedBytes }, withoutHeader);
     if (savedBytes === undefined || editedText === text || editedText.trim() === '') {
       if (lastError === undefined)
         return session.warn(
@@ -77,12 +78,17 @@ async function saveEdit(
 ): Promise<void> {
   const identityOf = (candidate: KubeObject) =>
     [candidate.apiVersion, candidate.kind, candidate.metadata.namespace, candidate.metadata.name].join();
-  if (editedObject === undefined || extraObjects.length > 0 || identityOf(editedObject) !== identityOf(object))
+  if (
+    editedObject === undefined ||
+    extraObjects.length > 0 ||
+    identityOf(editedObject) !== identityOf(object)
+  )
     throw new KubectlError(
       'the file must hold one object, with the same apiVersion, kind, namespace and name',
     );
   const { type, patch } =
-    threeWayPatch(kind, { original: object, desired: session.withChangeCause(editedObject), live: object }) ?? {};
+    threeWayPatch(kind, { original: object, desired: session.withChangeCause(editedObject), live: object }) ??
+    {};
   if (type === undefined) session.report({ kind, object }, 'skipped');
   else session.report(await session.patch({ kind, object }, type, patch, 'Strict'), 'edited');
 }

@@ -25,7 +25,8 @@ export const events: Verb = {
         .filter(({ type = '' }) => types.length === 0 || types.includes(type.toLowerCase()))
         .map((event) => cellsOf(event, context.clock.nowMs()));
       const titles = ['NAMESPACE', 'LAST SEEN', 'TYPE', 'REASON', 'OBJECT', 'MESSAGE'];
-      if (rows.length > 0) for (const line of formatTable(visibleColumns(titles), rows.map(visibleColumns))) session.print(line);
+      if (rows.length > 0)
+        for (const line of formatTable(visibleColumns(titles), rows.map(visibleColumns))) session.print(line);
       return rows.length;
     };
     const client = session.client.for<Event>(eventKind);

@@ -1,5 +1,5 @@
 import { KubectlError } from '../contract.js';
-import { execOrAttach, containerFlag, resolvePods, streamFlags } from '../pods.js';
+import { containerFlag, execOrAttach, resolvePods, streamFlags } from '../pods.js';
 import type { Verb } from '../session.js';
 
 export const exec: Verb = {

@@ -1,6 +1,6 @@
 import { groupVersionOf, isKindNamed, isObject, type KindInfo } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { resolveKind, fetchServedKinds } from '../discovery.js';
+import { fetchServedKinds, resolveKind } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
 
 /** The parts of an OpenAPI v3 schema that are shown. */
@@ -27,7 +27,8 @@ export const explain: Verb = {
     const [type, ...path] = session.args.positionals[0]?.split('.') ?? [];
     if (type === undefined)
       throw new KubectlError('you must specify the type of resource to explain, for example pod.spec');
-    if (session.args.positionals.length > 1) throw new KubectlError('We accept only this format: explain RESOURCE');
+    if (session.args.positionals.length > 1)
+      throw new KubectlError('We accept only this format: explain RESOURCE');
     const version = session.args.text('api-version');
     const kind = version
       ? (await fetchServedKinds(session)).find(
@@ -74,7 +75,12 @@ const enumValuesOf = (schema: Schema) => (schema.enum ?? []).map((value) => (val
 
 /** The description of a field, followed by that of its type. */
 function descriptionOf(schemas: Schemas, fieldSchema: Schema): string {
-  const { description, allOf = [], items, additionalProperties } = schemas.get(fieldSchema.$ref ?? '') ?? fieldSchema;
+  const {
+    description,
+    allOf = [],
+    items,
+    additionalProperties,
+  } = schemas.get(fieldSchema.$ref ?? '') ?? fieldSchema;
   const nestedDescriptions = [...allOf, items, additionalProperties].map((schema) =>
     schema ? descriptionOf(schemas, schema) : '',
   );
@@ -112,7 +118,9 @@ function fieldAt(schemas: Schemas, { group, kind }: KindInfo, path: readonly str
 function elementOf(schemas: Schemas, schema: Schema): Schema {
   const nestedSchema =
     schemas.get(schema.$ref ?? '') ?? schema.items ?? schema.additionalProperties ?? schema.allOf?.[0];
-  return nestedSchema === undefined || schema.properties !== undefined ? schema : elementOf(schemas, nestedSchema);
+  return nestedSchema === undefined || schema.properties !== undefined
+    ? schema
+    : elementOf(schemas, nestedSchema);
 }
 
 function typeText(schemas: Schemas, schema: Schema): string {

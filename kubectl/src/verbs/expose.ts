@@ -87,7 +87,10 @@ function buildServicePorts({ args }: Session, source: ObjectWithKind) {
       name: protocols.length > 1 ? `port-${index + 1}-${protocol.toLowerCase()}` : name,
       port,
       protocol,
-      targetPort: targetPortFlag === undefined || /^\d+$/.test(targetPortFlag) ? Number(targetPortFlag ?? port) : targetPortFlag,
+      targetPort:
+        targetPortFlag === undefined || /^\d+$/.test(targetPortFlag)
+          ? Number(targetPortFlag ?? port)
+          : targetPortFlag,
     }));
   });
 }

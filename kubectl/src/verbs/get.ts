@@ -1,11 +1,11 @@
 import { ApiError, isKubeObject, isObject, type KindInfo, objectPath, parseExact } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { ignoreNotFound, isStatus } from '../errors.js';
-import { fileFlag, directoryFlags } from '../manifests.js';
+import { directoryFlags, fileFlag } from '../manifests.js';
 import { createListPrinter, type Printer } from '../printers.js';
 import type { Session, Verb } from '../session.js';
 import { sortedBy } from '../sort.js';
-import { asTable, type Table, tableAcceptHeader, createKindFormatter } from '../table.js';
+import { asTable, createKindFormatter, type Table, tableAcceptHeader } from '../table.js';
 import {
   isSelected,
   listFlags,
@@ -56,7 +56,9 @@ export const get: Verb = {
       session.warn('warning: --watch requested, --sort-by will be ignored for watch events received');
     const targets = await resolveTargets(session, { allowsBareType: true });
     if (args.isEnabled('watch'))
-      await watch(session, targets, printer).catch(args.isEnabled('ignore-not-found') ? ignoreNotFound : undefined);
+      await watch(session, targets, printer).catch(
+        args.isEnabled('ignore-not-found') ? ignoreNotFound : undefined,
+      );
     else if (printer === undefined) await printTables(session, targets);
     else await printObjects(session, targets, printer);
   },
@@ -64,7 +66,8 @@ export const get: Verb = {
 
 async function printRaw(session: Session, path: string): Promise<void> {
   const { args, context } = session;
-  if (args.positionals.length > 0) throw new KubectlError('arguments may not be passed when --raw is specified');
+  if (args.positionals.length > 0)
+    throw new KubectlError('arguments may not be passed when --raw is specified');
   if (args.isEnabled('watch') || args.text('selector'))
     throw new KubectlError(
       '--raw may not be specified with other flags that filter the server request or alter the output',
@@ -80,8 +83,11 @@ async function printRaw(session: Session, path: string): Promise<void> {
   const queryPairs = [...new URLSearchParams(queryParts.join('?'))];
   // `query` holds one value per name, so a path with a repeated parameter is sent unchanged.
   const request =
-    new Map(queryPairs).size < queryPairs.length ? { path } : { path: route, query: Object.fromEntries(queryPairs) };
-  for await (const bytes of session.streamChunks({ method: 'GET', ...request })) context.terminal.write(bytes);
+    new Map(queryPairs).size < queryPairs.length
+      ? { path }
+      : { path: route, query: Object.fromEntries(queryPairs) };
+  for await (const bytes of session.streamChunks({ method: 'GET', ...request }))
+    context.terminal.write(bytes);
 }
 
 async function readTable(session: Session, target: Target): Promise<Table> {
@@ -130,14 +136,22 @@ async function printObjects(session: Session, targets: readonly Target[], printe
     files.length > 0
       ? files.length === 1 && files[0] !== '-' && !args.isEnabled('recursive')
       : targets.length === 1 && targets[0]?.name !== undefined;
-  if ((expectsSingleObject && errors.length > 0) || (objects.length === 0 && args.isEnabled('ignore-not-found')))
+  if (
+    (expectsSingleObject && errors.length > 0) ||
+    (objects.length === 0 && args.isEnabled('ignore-not-found'))
+  )
     return;
-  if (expectsSingleObject && objects.length === 1 && objects[0] !== undefined) return printer(objects[0].object);
+  if (expectsSingleObject && objects.length === 1 && objects[0] !== undefined)
+    return printer(objects[0].object);
   const items = sortedBy(args.text('sort-by'), objects).map(({ object }) => object);
   printer({ apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '' }, items });
 }
 
-async function watch(session: Session, [target, ...otherTargets]: readonly Target[], printer: Printer | undefined) {
+async function watch(
+  session: Session,
+  [target, ...otherTargets]: readonly Target[],
+  printer: Printer | undefined,
+) {
   if (target === undefined) return reportNoResources(session);
   if (otherTargets.some(({ name }) => name !== undefined))
     throw new RefusedError('--watch for several named objects');

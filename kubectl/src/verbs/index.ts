@@ -8,7 +8,7 @@ import { certificateDecisions } from './certificate.js';
 import { clusterInfo } from './cluster-info.js';
 import { cordon, uncordon } from './cordon.js';
 import { create } from './create.js';
-import { rbacCreateCommands, createServiceAccount } from './create-access.js';
+import { createServiceAccount, rbacCreateCommands } from './create-access.js';
 import { createConfigMap } from './create-configmap.js';
 import { createDeployment } from './create-deployment.js';
 import { createIngress } from './create-ingress.js';

@@ -92,7 +92,9 @@ function parseChanges(session: Session, metadataKind: string): { words: string[]
   const [words, changeArgs] = splitObjectsAndChanges(session.args.positionals, metadataKind);
   refuseAllWithSelector(session);
   if (changeArgs.length === 0) throw new KubectlError(`at least one ${metadataKind} update is required`);
-  const newValues = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, metadataKind)));
+  const newValues = new Map(
+    changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, metadataKind)),
+  );
   const removedKeys = changeArgs.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
   const setAndRemovedKeys = removedKeys.filter((key) => newValues.has(key)).join(', ');
   if (setAndRemovedKeys !== '')
@@ -111,7 +113,10 @@ function describeConflicts(
   changes: readonly Change[],
 ): string[] {
   return changes
-    .filter(([key, value]) => !args.isEnabled('overwrite') && value !== null && (currentValues.get(key) ?? value) !== value)
+    .filter(
+      ([key, value]) =>
+        !args.isEnabled('overwrite') && value !== null && (currentValues.get(key) ?? value) !== value,
+    )
     .map(([key]) => `'${key}' already has a value (${currentValues.get(key)})`);
 }
 

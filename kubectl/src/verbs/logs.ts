@@ -1,6 +1,6 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { containerFlag, selectContainer, podPath, resolvePods } from '../pods.js';
+import { containerFlag, podPath, resolvePods, selectContainer } from '../pods.js';
 import type { Session, Verb } from '../session.js';
 import { reportNoResources } from '../targets.js';
 
@@ -59,7 +59,9 @@ export const logs: Verb = {
     const printLog = async ({ pod, container }: (typeof sources)[number]) => {
       const request = { method: 'GET', path: podPath(pod, 'log'), query: { ...query, container } } as const;
       const prefix =
-        args.isEnabled('prefix') || args.isEnabled('all-pods') ? `[pod/${pod.metadata.name}/${container}] ` : '';
+        args.isEnabled('prefix') || args.isEnabled('all-pods')
+          ? `[pod/${pod.metadata.name}/${container}] `
+          : '';
       if (sources.length === 1 && prefix === '')
         for await (const bytes of session.streamChunks(request)) write(bytes);
       else for await (const line of session.streamLines(request)) write(encoder.encode(prefix + line));
@@ -73,12 +75,15 @@ async function selectPods(session: Session): Promise<Pod[]> {
   const { args, namespace } = session;
   const labelSelector = args.text('selector');
   if (labelSelector === undefined) {
-    const [firstPod, ...otherPods] = await resolvePods(session, args.positionals[0]).catch((error: unknown) => {
-      if (!(error instanceof ApiError) || error.code !== 404) throw error;
-      throw new KubectlError(`error from server (NotFound): ${error.message} in namespace "${namespace}"`);
-    });
+    const [firstPod, ...otherPods] = await resolvePods(session, args.positionals[0]).catch(
+      (error: unknown) => {
+        if (!(error instanceof ApiError) || error.code !== 404) throw error;
+        throw new KubectlError(`error from server (NotFound): ${error.message} in namespace "${namespace}"`);
+      },
+    );
     if (args.isEnabled('all-pods')) return [firstPod, ...otherPods];
-    if (otherPods.length > 0) session.warn(`Found ${otherPods.length + 1} pods, using pod/${firstPod.metadata.name}`);
+    if (otherPods.length > 0)
+      session.warn(`Found ${otherPods.length + 1} pods, using pod/${firstPod.metadata.name}`);
     return [firstPod];
   }
   if (args.positionals.length > 0) throw session.usageError('only a selector (-l) or a POD name is allowed');

@@ -23,7 +23,9 @@ export const patch: Verb = {
     const patchFile = session.args.text('patch-file');
     if (patchFile && session.args.text('patch'))
       throw new KubectlError('cannot specify --patch and --patch-file together');
-    const patchBody = parsePatch(patchFile ? await readText(session.context, patchFile) : session.args.required('patch'));
+    const patchBody = parsePatch(
+      patchFile ? await readText(session.context, patchFile) : session.args.required('patch'),
+    );
     await session.tryEach(await readSelectedObjects(session, { usesFileContents: true }), async (target) => {
       const patchResult = await session.patch(target, type, patchBody).catch((error: unknown) => {
         if (!(error instanceof ApiError) || error.code !== 415) throw error;
@@ -34,8 +36,13 @@ export const patch: Verb = {
       });
       const isUnchanged = deepEqual(patchResult.object, target.object);
       const kind =
-        patchResult.object.kind === 'Scale' ? { ...target.kind, kind: 'Scale', group: 'autoscaling' } : target.kind;
-      session.reportWithoutDryRunNote({ ...patchResult, kind }, isUnchanged ? 'patched (no change)' : 'patched');
+        patchResult.object.kind === 'Scale'
+          ? { ...target.kind, kind: 'Scale', group: 'autoscaling' }
+          : target.kind;
+      session.reportWithoutDryRunNote(
+        { ...patchResult, kind },
+        isUnchanged ? 'patched (no change)' : 'patched',
+      );
     });
   },
 };

@@ -13,7 +13,8 @@ export const replace: Verb = {
   flags: [fileFlag, '--force', '--grace-period=SECONDS', '--timeout=DURATION', outputFlag],
   async run(session) {
     const { args } = session;
-    if (args.positionals.length > 0) throw new RefusedError(`arguments in addition to -f: ${args.positionals.join(' ')}`);
+    if (args.positionals.length > 0)
+      throw new RefusedError(`arguments in addition to -f: ${args.positionals.join(' ')}`);
     if (args.isEnabled('force')) return recreate(session);
     if ((args.integer('grace-period') ?? -1) >= 0)
       throw new KubectlError('--grace-period must have --force specified');

@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { flattenLines } from '../describe/layout.js';
 import { templateLines } from '../describe/pod.js';
 import { typeName } from '../printers.js';
-import { type Revision, requireRollouts, listRevisions } from '../revisions.js';
+import { listRevisions, type Revision, requireRollouts } from '../revisions.js';
 import type { ObjectWithKind, Verb } from '../session.js';
 import { readSelectedObjects, selectorFlags } from '../targets.js';
 
@@ -25,7 +25,10 @@ export const rolloutHistory: Verb = {
         `${typeName(workload.kind)}/${workload.object.metadata.name} ${revisionNumber ? `with revision #${revisionNumber}` : ''}`,
       );
       if (revisions.length === 0) return session.print('No rollout history found.');
-      if (selectedRevision) return session.print(`${flattenLines(templateLines(templateOf(workload, selectedRevision))).join('\n')}\n`);
+      if (selectedRevision)
+        return session.print(
+          `${flattenLines(templateLines(templateOf(workload, selectedRevision))).join('\n')}\n`,
+        );
       session.print('REVISION  CHANGE-CAUSE');
       for (const { number, object } of revisions)
         session.print(
@@ -37,7 +40,9 @@ export const rolloutHistory: Verb = {
 
 function templateOf({ kind, object }: ObjectWithKind, { object: revision }: Revision) {
   const cause = revision.metadata.annotations?.[changeCauseKey];
-  const changeCausePatch = cause ? { spec: { template: { metadata: { annotations: { [changeCauseKey]: cause } } } } } : {};
+  const changeCausePatch = cause
+    ? { spec: { template: { metadata: { annotations: { [changeCauseKey]: cause } } } } }
+    : {};
   const { spec }: Partial<ReplicaSet> =
     kind.kind === 'Deployment'
       ? strategicMergePatch(kind.schema, revision, changeCausePatch)

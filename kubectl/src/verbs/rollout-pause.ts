@@ -30,7 +30,9 @@ async function setPaused(session: Session, shouldPause: boolean): Promise<void> 
     if ((spec?.paused ?? false) === shouldPause)
       throw new KubectlError(`${errorPrefix} is ${shouldPause ? 'already' : 'not'} paused`);
     session.report(
-      await session.patch(workload, 'merge', { spec: { paused: shouldPause || null } }).catch(rethrowAsFailure('patch:')),
+      await session
+        .patch(workload, 'merge', { spec: { paused: shouldPause || null } })
+        .catch(rethrowAsFailure('patch:')),
       shouldPause ? 'paused' : 'resumed',
     );
   });

@@ -26,7 +26,10 @@ export const rolloutRestart: Verb = {
           `failed to create patch for ${metadata.name}: if restart has already been triggered within the past second, please wait before attempting to trigger another`,
         );
       const patch = { spec: { template: { metadata: { annotations: { [restartedAtKey]: now } } } } };
-      session.report(await session.patch(workload, 'merge', patch).catch(rethrowAsFailure('patch:')), 'restarted');
+      session.report(
+        await session.patch(workload, 'merge', patch).catch(rethrowAsFailure('patch:')),
+        'restarted',
+      );
     });
   },
 };

@@ -67,8 +67,10 @@ function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stag
     numberAvailable: availableCount = 0,
   } = status ?? {};
   const waitingPrefix = `Waiting for daemon set "${name}" rollout to finish:`;
-  if (stage === 'updating') return `${waitingPrefix} ${updatedCount} out of ${desiredCount} new pods have been updated...`;
-  if (stage === 'unavailable') return `${waitingPrefix} ${availableCount} of ${desiredCount} updated pods are available...`;
+  if (stage === 'updating')
+    return `${waitingPrefix} ${updatedCount} out of ${desiredCount} new pods have been updated...`;
+  if (stage === 'unavailable')
+    return `${waitingPrefix} ${availableCount} of ${desiredCount} updated pods are available...`;
   return `daemon set "${name}" successfully rolled out`;
 }
 

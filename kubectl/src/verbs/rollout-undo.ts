@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { flattenLines } from '../describe/layout.js';
 import { templateLines } from '../describe/pod.js';
 import { lastAppliedAnnotation } from '../last-applied.js';
-import { type Revision, requireRollouts, listRevisions } from '../revisions.js';
+import { listRevisions, type Revision, requireRollouts } from '../revisions.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { readSelectedObjects, selectorFlags } from '../targets.js';
 
@@ -23,7 +23,9 @@ export const rolloutUndo: Verb = {
     const workloads = await readSelectedObjects(session, { allowsBareType: true });
     session.shortenErrors();
     const readErrors = session.errors.splice(0);
-    await session.tryEach(workloads, async (workload) => session.report(workload, await undo(session, workload)));
+    await session.tryEach(workloads, async (workload) =>
+      session.report(workload, await undo(session, workload)),
+    );
     session.errors.push(...readErrors);
   },
 };
@@ -46,9 +48,15 @@ async function undo(session: Session, workload: ObjectWithKind): Promise<string>
     );
   // The data of a ControllerRevision is a patch that restores that revision.
   const patch = isDeployment ? rollbackPatch(workload.object, revision) : revision.object.data;
-  const restoredObject: Partial<Deployment> = strategicMergePatch(workload.kind.schema, workload.object, patch);
+  const restoredObject: Partial<Deployment> = strategicMergePatch(
+    workload.kind.schema,
+    workload.object,
+    patch,
+  );
   if (session.dryRun === 'client') {
-    const lines = flattenLines(templateLines((isDeployment ? revision.object : restoredObject).spec?.template));
+    const lines = flattenLines(
+      templateLines((isDeployment ? revision.object : restoredObject).spec?.template),
+    );
     return `${isDeployment ? '' : 'will roll back to '}${lines.join('\n')}\n`;
   }
   if (spec?.paused)

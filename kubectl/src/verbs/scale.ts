@@ -50,7 +50,8 @@ async function setReplicas(session: Session, workload: ObjectWithKind, replicas:
   } else {
     const currentScale = await session.requestObject({ method: 'GET', path });
     const actualReplicas = (isObject(currentScale.spec) && currentScale.spec.replicas) || 0;
-    if (actualReplicas !== expectedReplicas) throw new KubectlError(`Expected replicas to be ${expectedReplicas}, was ${actualReplicas}`);
+    if (actualReplicas !== expectedReplicas)
+      throw new KubectlError(`Expected replicas to be ${expectedReplicas}, was ${actualReplicas}`);
     await session.send({
       method: 'PUT',
       path,
@@ -59,5 +60,7 @@ async function setReplicas(session: Session, workload: ObjectWithKind, replicas:
   }
   const changeCauseKey = 'kubernetes.io/change-cause';
   if (session.args.isEnabled('record'))
-    await session.patch(workload, 'merge', { metadata: { annotations: { [changeCauseKey]: annotations?.[changeCauseKey] } } });
+    await session.patch(workload, 'merge', {
+      metadata: { annotations: { [changeCauseKey]: annotations?.[changeCauseKey] } },
+    });
 }

@@ -16,13 +16,16 @@ export const setSelector: Verb = {
         ?.replaceAll('==', '=')
         .replace(/ *([=,]) */g, '$1'),
     );
-    await session.tryEach(await readSelectedObjects(session, { objectArgs: positionals.slice(0, -1) }), async (service) => {
-      if (service.kind !== serviceKind)
-        throw new KubectlError('setting a selector is only supported for Services');
-      session.report(
-        await session.patch(service, 'json', [{ op: 'add', path: '/spec/selector', value }]),
-        'selector updated',
-      );
-    });
+    await session.tryEach(
+      await readSelectedObjects(session, { objectArgs: positionals.slice(0, -1) }),
+      async (service) => {
+        if (service.kind !== serviceKind)
+          throw new KubectlError('setting a selector is only supported for Services');
+        session.report(
+          await session.patch(service, 'json', [{ op: 'add', path: '/spec/selector', value }]),
+          'selector updated',
+        );
+      },
+    );
   },
 };

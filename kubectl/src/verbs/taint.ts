@@ -13,8 +13,12 @@ export const taint: Verb = {
     const { args } = session;
     const [objectArgs, changes] = splitObjectsAndChanges(args.positionals, 'taint', /[=:]|-$/);
     if (changes.length === 0) throw new KubectlError('at least one taint update is required');
-    const addedTaints = changes.filter((taintArg) => !taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
-    const removedTaints = changes.filter((taintArg) => taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
+    const addedTaints = changes
+      .filter((taintArg) => !taintArg.endsWith('-'))
+      .map((taintArg) => parseTaint(session, taintArg));
+    const removedTaints = changes
+      .filter((taintArg) => taintArg.endsWith('-'))
+      .map((taintArg) => parseTaint(session, taintArg));
     const [type = '', ...nodeNames] = objectArgs;
     if (findResourceByName(type) !== nodeKind)
       throw new KubectlError(`invalid resource type ${type}, only node types are supported`);
@@ -27,11 +31,14 @@ export const taint: Verb = {
       );
     if (args.isEnabled('all') && args.text('selector'))
       throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
-    if (nodeNames.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
+    if (nodeNames.length > 0 && args.text('selector'))
+      throw new RefusedError('--selector together with a name');
     await session.tryEach(await readSelectedObjects(session, { objectArgs }), async (node) => {
       const { name } = node.object.metadata;
-      const currentTaints = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
-      const nodeHasTaint = (change: Taint) => currentTaints.some((existingTaint) => matchesTaint(change, existingTaint));
+      const currentTaints =
+        (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
+      const nodeHasTaint = (change: Taint) =>
+        currentTaints.some((existingTaint) => matchesTaint(change, existingTaint));
       const conflictingKeys = addedTaints.filter(nodeHasTaint).map(({ key }) => key);
       if (conflictingKeys.length > 0 && !args.isEnabled('overwrite'))
         throw new KubectlError(
@@ -39,9 +46,12 @@ export const taint: Verb = {
         );
       const missingTaint = removedTaints.find((change) => !nodeHasTaint(change));
       if (missingTaint !== undefined)
-        throw new KubectlError(`taint "${missingTaint.key}${missingTaint.effect && `:${missingTaint.effect}`}" not found`);
+        throw new KubectlError(
+          `taint "${missingTaint.key}${missingTaint.effect && `:${missingTaint.effect}`}" not found`,
+        );
       const keptTaints = currentTaints.filter(
-        (existingTaint) => ![...addedTaints, ...removedTaints].some((change) => matchesTaint(change, existingTaint)),
+        (existingTaint) =>
+          ![...addedTaints, ...removedTaints].some((change) => matchesTaint(change, existingTaint)),
       );
       const taints = [...addedTaints, ...keptTaints];
       const patchedNode = await session.patch(node, 'merge', {

@@ -82,9 +82,13 @@ export const topPod: Verb = {
     });
     printTable(
       session,
-      ['NAMESPACE', ...(args.isEnabled('containers') ? ['POD'] : []), 'NAME', 'CPU(cores)', 'MEMORY(bytes)'].slice(
-        firstColumn,
-      ),
+      [
+        'NAMESPACE',
+        ...(args.isEnabled('containers') ? ['POD'] : []),
+        'NAME',
+        'CPU(cores)',
+        'MEMORY(bytes)',
+      ].slice(firstColumn),
       rows,
     );
   },

@@ -19,7 +19,10 @@ export const version: Verb = {
       ? undefined
       : await session.send({ method: 'GET', path: '/version' });
     const versions = { clientVersion: { gitVersion }, serverVersion };
-    if (outputFormat) session.print(outputFormat === 'json' ? JSON.stringify(versions, null, 2) : `${yamlOutput(versions)}\n`);
+    if (outputFormat)
+      session.print(
+        outputFormat === 'json' ? JSON.stringify(versions, null, 2) : `${yamlOutput(versions)}\n`,
+      );
     else if (isObject(serverVersion)) session.print(`Server Version: ${serverVersion.gitVersion}`);
   },
 };

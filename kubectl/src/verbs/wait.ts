@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { compileFieldPath } from '../json-path-template.js';
 import type { Session, Verb } from '../session.js';
 import { listFlags, readObjects, readSelectedObjects, resolveTargets, targetFlags } from '../targets.js';
-import { timeoutError, watchUntil, waitForDeletion } from '../watch-until.js';
+import { timeoutError, waitForDeletion, watchUntil } from '../watch-until.js';
 
 const timeoutMsDefault = 30_000;
 const pollMs = 500;
@@ -24,12 +24,16 @@ export const wait: Verb = {
       throw new KubectlError('no matching resources found');
     await session.tryEach(selectedObjects, async (target) => {
       if (timeoutMs === 0 && !isMet?.(target.object))
-        throw new KubectlError(`condition not met for ${target.kind.resource}/${target.object.metadata.name}`);
+        throw new KubectlError(
+          `condition not met for ${target.kind.resource}/${target.object.metadata.name}`,
+        );
       // As in kubectl, the remaining objects time out without being checked once the deadline has passed.
       if (timeoutMs > 0 && session.errors.length > 0 && context.clock.monotonicMs() >= deadlineMs - 1)
         throw timeoutError(target);
       if (isMet === undefined) await waitForDeletion(session, target, deadlineMs);
-      else if (!(await watchUntil(session, target, deadlineMs, (object) => object !== undefined && isMet(object))))
+      else if (
+        !(await watchUntil(session, target, deadlineMs, (object) => object !== undefined && isMet(object)))
+      )
         throw timeoutError(target);
       session.report(target, 'condition met');
     });
@@ -66,7 +70,8 @@ function parseCondition(text: string): (object: KubeObject) => boolean {
 function parseJsonPathCondition(text: string): (object: KubeObject) => boolean {
   const example = "--for=jsonpath='{.status.readyReplicas}'";
   const [path, quotedValue, extraPart] = text.split(/(?<!=)=(?!=)/);
-  if (extraPart !== undefined) throw new KubectlError(`jsonpath wait format must be ${example}=3 or ${example}`);
+  if (extraPart !== undefined)
+    throw new KubectlError(`jsonpath wait format must be ${example}=3 or ${example}`);
   const expectedValue = quotedValue?.replace(/^['"]+|['"]+$/g, '');
   if (expectedValue === '')
     throw new KubectlError(`jsonpath wait has to have a value after equal sign, like ${example}=3`);
@@ -74,7 +79,8 @@ function parseJsonPathCondition(text: string): (object: KubeObject) => boolean {
   const findValues = compileFieldPath(path);
   return (object) => {
     const [value, ...otherValues] = findValues(object);
-    if (otherValues.length > 0) throw new KubectlError('given jsonpath expression matches more than one value');
+    if (otherValues.length > 0)
+      throw new KubectlError('given jsonpath expression matches more than one value');
     if (value === undefined || expectedValue === undefined) return value !== undefined;
     if (typeof value === 'object' && value !== null)
       throw new KubectlError('jsonpath leads to a nested object or list which is not supported');

@@ -46,11 +46,14 @@ function metricToV1(metric: JsonObject, side: Side): JsonObject {
   const v1Metric: JsonObject = { type: metric.type };
   for (const [source, v1FieldNames] of v1FieldsBySource.filter(([name]) => name in metric)) {
     const requiredField =
-      side === 'current' || source === 'object' ? v1FieldNames.find((name) => name.endsWith('Value')) : undefined;
+      side === 'current' || source === 'object'
+        ? v1FieldNames.find((name) => name.endsWith('Value'))
+        : undefined;
     v1Metric[source] = Object.fromEntries(
       v1FieldNames.map((name) => {
         const value =
-          valueAt(metric[source], v2PathByV1Field[name].replace('*', side)) ?? (name === requiredField ? '0' : undefined);
+          valueAt(metric[source], v2PathByV1Field[name].replace('*', side)) ??
+          (name === requiredField ? '0' : undefined);
         return [
           name.replace('*', side),
           name === 'target' ? { kind: '', name: '', ...fieldsOf(value) } : value,
@@ -72,7 +75,8 @@ function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
       const value = v1Fields[name.replace('*', side)];
       const [outerKey = '', innerKey] = v2PathByV1Field[name].replace('*', side).split('.');
       if (value !== undefined)
-        fields[outerKey] = innerKey === undefined ? value : { ...fieldsOf(fields[outerKey]), [innerKey]: value };
+        fields[outerKey] =
+          innerKey === undefined ? value : { ...fieldsOf(fields[outerKey]), [innerKey]: value };
     }
     if (side === 'target') fields.target = withTargetType(fieldsOf(fields.target));
     metric[source] = fields;
@@ -146,7 +150,10 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
   const [behavior] = decodeAnnotation('HorizontalPodAutoscalerBehavior', () =>
     listOf([
       JSON.parse(
-        annotationTextOf('behavior').replace(/"\w+"\s*:/g, (key) => key.slice(0, 2).toLowerCase() + key.slice(2)),
+        annotationTextOf('behavior').replace(
+          /"\w+"\s*:/g,
+          (key) => key.slice(0, 2).toLowerCase() + key.slice(2),
+        ),
       ),
     ]),
   );

@@ -49,7 +49,8 @@ function removedVersionError(apiVersion: string): ApiError {
 
 function conversionOf(kind: KindInfo): Conversion {
   const conversion = conversions[`${kind.group}/${kind.version} ${kind.kind}`];
-  if (conversion === undefined) throw new Error(`no conversion of ${kind.group}/${kind.version} ${kind.kind}`);
+  if (conversion === undefined)
+    throw new Error(`no conversion of ${kind.group}/${kind.version} ${kind.kind}`);
   return conversion;
 }
 
@@ -65,7 +66,9 @@ const eventFields = [
 ] as const;
 
 function renameEventFields(object: KubeObject, sourceColumn: 0 | 1, apiVersion: string): KubeObject {
-  const newNames = new Map<string, string>(eventFields.map((pair) => [pair[sourceColumn], pair[sourceColumn === 0 ? 1 : 0]]));
+  const newNames = new Map<string, string>(
+    eventFields.map((pair) => [pair[sourceColumn], pair[sourceColumn === 0 ? 1 : 0]]),
+  );
   const fields: JsonObject = {};
   for (const [name, value] of Object.entries(object)) fields[newNames.get(name) ?? name] = value;
   return { ...fields, apiVersion, kind: object.kind, metadata: object.metadata };

@@ -57,7 +57,8 @@ export function decodeObject(kind: KindInfo, value: unknown, cluster?: Versioned
   }
   if (typeMeta.apiVersion !== version || typeMeta.kind !== kind.kind)
     throw statusErrors.badRequest(wrongKindMessage(kind, String(typeMeta.apiVersion), String(typeMeta.kind)));
-  if (kind.custom !== undefined) return decodeCustom(kind.custom, { ...value, ...typeMeta }, version, kind.kind);
+  if (kind.custom !== undefined)
+    return decodeCustom(kind.custom, { ...value, ...typeMeta }, version, kind.kind);
   if (!hasType(kind.schema)) throw new Error(`no schema for ${kind.schema}`);
   const { object, unknownFields } = decodeAs(
     kind.schema,

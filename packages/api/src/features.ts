@@ -159,7 +159,10 @@ const featureTable = {
 export type FeatureName = keyof typeof featureTable;
 export const features: Readonly<Record<FeatureName, Feature>> = featureTable;
 
-export function isFeatureEnabled(cluster: Versioned, { since = 0, until = neverVersion, isEarly }: Feature): boolean {
+export function isFeatureEnabled(
+  cluster: Versioned,
+  { since = 0, until = neverVersion, isEarly }: Feature,
+): boolean {
   const minor = minorOf(cluster);
   return (isEarly === true || minor >= since) && minor <= until;
 }

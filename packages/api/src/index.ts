@@ -17,24 +17,24 @@ export { JsonPathError } from './json/json-path-syntax.js';
 export { shareParts } from './json/share-parts.js';
 export * from './kinds.js';
 export { applyLateRules } from './normalize/late-rules.js';
-export { normalize, normalizeObject, sameStatus, equalWhenStored } from './normalize/normalize.js';
+export { equalWhenStored, normalize, normalizeObject, sameStatus } from './normalize/normalize.js';
 export { withNulls, withoutNulls } from './normalize/nulls.js';
 export { roundResources } from './normalize/round-resources.js';
 export { atomicFields } from './patch/atomic.js';
-export {
-  decodeIntent,
-  isIntentSchemaError,
-  undeclaredFieldsMessage,
-  intentSchemaError,
-} from './patch/intent-schema.js';
 export { managedFieldsError } from './patch/entries.js';
 export type { ConvertVersion } from './patch/field-versions.js';
 export { goText } from './patch/go-text.js';
+export {
+  decodeIntent,
+  intentSchemaError,
+  isIntentSchemaError,
+  undeclaredFieldsMessage,
+} from './patch/intent-schema.js';
 export { type FailedOperation, jsonPatch } from './patch/json-patch.js';
 export {
   applyIntent,
-  mergeIntent,
   duplicateItemMessage,
+  mergeIntent,
   trackUpdate,
   type WriteContext,
 } from './patch/managed-fields.js';
@@ -58,12 +58,12 @@ export { programName } from './shared/program-name.js';
 export {
   addResources,
   containerResources,
-  quotaAppliesToKind,
   isPodLevelResource,
   matchesQuotaScopes,
   missingResourcesMessage,
   mutableScopeFields,
   podResources,
+  quotaAppliesToKind,
   quotaUsage,
   type Resources,
   subtractResources,
@@ -76,7 +76,7 @@ export {
   withReservation,
 } from './shared/resource-claims.js';
 export { isDeploymentSettled, type RolloutStage, rolloutProgress, rolloutStage } from './shared/rollout.js';
-export { kubernetesMinorInRecord, encodeFormatRecord } from './shared/store-record.js';
+export { encodeFormatRecord, kubernetesMinorInRecord } from './shared/store-record.js';
 export * from './shared/streams.js';
 export { apiError, fieldErrors, statusErrors } from './status-errors.js';
 export { isCaBundle } from './validate/client-config.js';
@@ -97,12 +97,13 @@ export {
   ipFamilyOf,
   serviceFamilyErrors,
 } from './validate/network/service-addresses.js';
-export { profileFromAnnotation, appArmorPrefix } from './validate/pod/annotations.js';
+export { appArmorPrefix, profileFromAnnotation } from './validate/pod/annotations.js';
 export { generatedJobLabels } from './validate/workloads/job.js';
 export { type ConditionLike, conditionPatch, withCondition } from './values/conditions.js';
 export {
   addressInCidr,
   type Cidr,
+  canonicalCidr,
   containsCidr,
   containsIp,
   formatIp,
@@ -113,7 +114,6 @@ export {
   parseCidr,
   parseIp,
   sizeOfCidr,
-  canonicalCidr,
   standardIp,
 } from './values/ip.js';
 export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './values/names-and-times.js';
@@ -137,9 +137,9 @@ export {
   provisionedByAnnotation,
 } from './volumes/local-volumes.js';
 export { warningsFor } from './warnings/index.js';
-export { parseYaml, decodeYamlBody } from './yaml/yaml.js';
+export { decodeYamlBody, parseYaml } from './yaml/yaml.js';
 export { YamlEditor } from './yaml/yaml-editor.js';
 export { parseFirstDocument, parseManifests } from './yaml/yaml-files.js';
-export { lineOfField, type YamlMap, type YamlNode, parseYamlNodes } from './yaml/yaml-nodes.js';
+export { lineOfField, parseYamlNodes, type YamlMap, type YamlNode } from './yaml/yaml-nodes.js';
 export { parseDocuments } from './yaml/yaml-parser.js';
 export { yamlText } from './yaml/yaml-text.js';

@@ -47,7 +47,9 @@ function withRbacVerbs(subresource: SubresourceInfo): SubresourceInfo {
 
 /** Combines the KindFacts of `built-in/` with the data imported from Kubernetes' OpenAPI documents. */
 export function buildKindRows(): (KindRow & Partial<KindInfo>)[] {
-  const linesByKind = new Map(resources.map((line) => [line.split(' ', 2).join(' ').replace('-/', ''), line]));
+  const linesByKind = new Map(
+    resources.map((line) => [line.split(' ', 2).join(' ').replace('-/', ''), line]),
+  );
   return kindFacts.flatMap(({ apiVersion, ...facts }) => {
     const line = linesByKind.get(`${apiVersion} ${facts.kind}`);
     // Skips a kind that is not generated yet. This must not throw, because `npm run generate` also loads this

@@ -114,8 +114,18 @@ export const componentStatusKind = coreKind('ComponentStatus', 'componentstatuse
 export const bindingKind = coreKind('Binding', 'bindings', { verbs: ['create'] });
 
 /** Kinds of bodies that clients send to subresources. They are not stored. */
-export const evictionKind = defineKind({ group: 'policy', version: 'v1', kind: 'Eviction', resource: 'evictions' });
-export const scaleKind = defineKind({ group: 'autoscaling', version: 'v1', kind: 'Scale', resource: 'scales' });
+export const evictionKind = defineKind({
+  group: 'policy',
+  version: 'v1',
+  kind: 'Eviction',
+  resource: 'evictions',
+});
+export const scaleKind = defineKind({
+  group: 'autoscaling',
+  version: 'v1',
+  kind: 'Scale',
+  resource: 'scales',
+});
 export const tokenRequestKind = defineKind({
   group: 'authentication.k8s.io',
   version: 'v1',

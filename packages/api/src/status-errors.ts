@@ -135,12 +135,16 @@ export const statusErrors = {
       retryAfterSeconds === undefined ? {} : { details: { retryAfterSeconds } },
     ),
   tooLargeResourceVersion: (requestedVersion: number, currentVersion: number) =>
-    apiError('Timeout', `Timeout: Too large resource version: ${requestedVersion}, current: ${currentVersion}`, {
-      details: {
-        causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
-        retryAfterSeconds: 1,
+    apiError(
+      'Timeout',
+      `Timeout: Too large resource version: ${requestedVersion}, current: ${currentVersion}`,
+      {
+        details: {
+          causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
+          retryAfterSeconds: 1,
+        },
       },
-    }),
+    ),
   serviceUnavailable: (message: string) => apiError('ServiceUnavailable', message),
   internal: (message: string) =>
     apiError('InternalError', `Internal error occurred: ${message}`, { details: { causes: [{ message }] } }),

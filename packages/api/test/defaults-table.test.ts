@@ -97,7 +97,12 @@ const rows: readonly (readonly [kind: string, body: object, path: string, value:
   ['pods', podWith({ initContainers: containers }), 'spec.initContainers.0.imagePullPolicy', 'Always'],
   ['pods', podWithVolume({}), `${firstVolume}.emptyDir`, {}],
   ['pods', podWithVolume({ secret: { secretName: 's' } }), `${firstVolume}.secret.defaultMode`, 0o644],
-  ['pods', podWithVolume({ secret: { secretName: 's', defaultMode: 0 } }), `${firstVolume}.secret.defaultMode`, 0],
+  [
+    'pods',
+    podWithVolume({ secret: { secretName: 's', defaultMode: 0 } }),
+    `${firstVolume}.secret.defaultMode`,
+    0,
+  ],
   ['pods', podWithVolume({ configMap: { name: 's' } }), `${firstVolume}.configMap.defaultMode`, 0o644],
   ['pods', podWithVolume({ downwardAPI: {} }), `${firstVolume}.downwardAPI.defaultMode`, 0o644],
   ['pods', podWithVolume({ projected: { sources: [] } }), `${firstVolume}.projected.defaultMode`, 0o644],

@@ -122,7 +122,10 @@ t.test("a field's description mentions its default and its enum values", (t) => 
 t.test('fields with the same name share a description, unless their type overrides the description', (t) => {
   const conditionType = 'io.k8s.apimachinery.pkg.apis.meta.v1.Condition';
   t.equal(fieldDescription('io.k8s.api.apps.v1.Deployment', 'spec'), fieldDescription('x.y.v1.Z', 'spec'));
-  t.not(fieldDescription(conditionType, 'status'), fieldDescription('io.k8s.api.apps.v1.Deployment', 'status'));
+  t.not(
+    fieldDescription(conditionType, 'status'),
+    fieldDescription('io.k8s.api.apps.v1.Deployment', 'status'),
+  );
   t.not(
     fieldDescription('io.k8s.api.core.v1.PodList', 'metadata'),
     fieldDescription('io.k8s.api.core.v1.Pod', 'metadata'),

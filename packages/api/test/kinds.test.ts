@@ -49,10 +49,16 @@ t.test(
         const verbs = (publishedSubresource?.verbs ?? []).flatMap((verb) =>
           verb === 'connect' ? connectVerbs(subresource.name) : verb,
         );
-        t.strictSame([...subresource.verbs].sort(), verbs.sort(), `${openApiRow.resource}/${subresource.name}`);
+        t.strictSame(
+          [...subresource.verbs].sort(),
+          verbs.sort(),
+          `${openApiRow.resource}/${subresource.name}`,
+        );
       }
       const presenceInBoth = (name: string) =>
-        [openApiRow, kind].map((resource) => resource.subresources.some((subresource) => subresource.name === name));
+        [openApiRow, kind].map((resource) =>
+          resource.subresources.some((subresource) => subresource.name === name),
+        );
       for (const name of ['status', 'scale'])
         t.strictSame(presenceInBoth(name)[0], presenceInBoth(name)[1], `${openApiRow.resource}/${name}`);
     }
@@ -72,7 +78,10 @@ t.test('each name identifies one kind, and discovery lists the preferred version
   const allShortNames = kinds.flatMap(({ shortNames }) => shortNames);
   t.equal(new Set(allShortNames).size, allShortNames.length);
   const discoveryOrder = groupVersions({}).map(groupVersionOf);
-  t.ok(discoveryOrder.indexOf('autoscaling/v2') < discoveryOrder.indexOf('autoscaling/v1'), 'the preferred version is first');
+  t.ok(
+    discoveryOrder.indexOf('autoscaling/v2') < discoveryOrder.indexOf('autoscaling/v1'),
+    'the preferred version is first',
+  );
   t.equal(new Set(discoveryOrder).size, discoveryOrder.length);
 });
 
@@ -128,9 +137,10 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     apiVersion: 'autoscaling/v1',
     spec: { targetCPUUtilizationPercentage: 70, maxReplicas: 3 },
   });
-  t.strictSame(JSON.parse(servedHpa.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''), [
-    { type: 'Pods', pods: { metricName: 'rps', targetAverageValue: '5' } },
-  ]);
+  t.strictSame(
+    JSON.parse(servedHpa.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''),
+    [{ type: 'Pods', pods: { metricName: 'rps', targetAverageValue: '5' } }],
+  );
   t.strictSame(toStored(v1, servedHpa), storedHpa);
   const minimalHpa = decodeWithDefaults(v1, {
     metadata: { name: 'x' },

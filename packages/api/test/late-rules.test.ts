@@ -35,7 +35,10 @@ t.test('a stored pod template stays unchanged in a Deployment and its ReplicaSet
   const newDeployment = deepClone(oldDeployment);
   applyLateRules(deploymentKind, newDeployment, oldDeployment);
   t.strictSame(newDeployment, oldDeployment);
-  const replicaSet = decodeWithDefaults(replicaSetKind, buildWorkload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
+  const replicaSet = decodeWithDefaults(
+    replicaSetKind,
+    buildWorkload({}, { ownerReferences: [{ kind: 'Deployment' }] }),
+  );
   const createdReplicaSet = deepClone(replicaSet);
   applyLateRules(replicaSetKind, createdReplicaSet);
   t.strictSame(createdReplicaSet, replicaSet);
@@ -44,7 +47,10 @@ t.test('a stored pod template stays unchanged in a Deployment and its ReplicaSet
 t.test('an update may keep a stored validation error, but not add one', async (t) => {
   const oldDeployment = decodeWithDefaults(deploymentKind, buildWorkload({ hostname: 'a.b' }));
   t.strictSame(validate(deploymentKind, deepClone(oldDeployment), oldDeployment), []);
-  const withNewError = decodeWithDefaults(deploymentKind, buildWorkload({ hostname: 'a.b', subdomain: 'c.d' }));
+  const withNewError = decodeWithDefaults(
+    deploymentKind,
+    buildWorkload({ hostname: 'a.b', subdomain: 'c.d' }),
+  );
   t.strictSame(errorTexts(validate(deploymentKind, withNewError, oldDeployment)), [
     'spec.template.spec.subdomain: Invalid value: "c.d": must not contain dots',
   ]);

@@ -40,7 +40,9 @@ t.test('values without a schema are not changed', async (t) => {
 t.test('withNulls adds the nulls that Go serializes, and withoutNulls removes them', async (t) => {
   const pod = { status: { conditions: [{ type: 'Ready' }] } };
   const servedPod = withNulls(podKind, pod);
-  t.strictSame(servedPod.status.conditions, [{ type: 'Ready', lastProbeTime: null, lastTransitionTime: null }]);
+  t.strictSame(servedPod.status.conditions, [
+    { type: 'Ready', lastProbeTime: null, lastTransitionTime: null },
+  ]);
   t.strictSame(withoutNulls(podKind, servedPod), pod);
   t.strictSame(withNulls(endpointSliceKind, { endpoints: [] }), { endpoints: null, ports: null });
   t.strictSame(withoutNulls(podKind, { spec: { containers: null } }), { spec: { containers: [] } });

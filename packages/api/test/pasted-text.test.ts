@@ -21,6 +21,9 @@ t.test(
   async (t) => {
     const [object] = parseManifests(`${configMapHeader}data:\n  a: |\n    \u00a0b: {{ c }}\n    \`\`\`\n`);
     t.strictSame(object?.data, { a: '\u00a0b: {{ c }}\n```\n' });
-    t.equal(parseManifests(`${configMapHeader}---\n\ufeff${configMapHeader}\ufeff---\n${configMapHeader}`).length, 3);
+    t.equal(
+      parseManifests(`${configMapHeader}---\n\ufeff${configMapHeader}\ufeff---\n${configMapHeader}`).length,
+      3,
+    );
   },
 );

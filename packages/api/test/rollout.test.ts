@@ -44,8 +44,14 @@ t.test('the pod counts have the same names for every workload kind', async (t) =
     numberAvailable: 2,
   };
   for (const kind of ['Deployment', 'StatefulSet'])
-    t.strictSame(rolloutProgress(buildWorkload(kind, { replicas: 4 }, replicaStatus)), { ...expectedCounts, old: 4 });
-  t.strictSame(rolloutProgress(buildWorkload('DaemonSet', {}, daemonSetStatus)), { ...expectedCounts, old: 0 });
+    t.strictSame(rolloutProgress(buildWorkload(kind, { replicas: 4 }, replicaStatus)), {
+      ...expectedCounts,
+      old: 4,
+    });
+  t.strictSame(rolloutProgress(buildWorkload('DaemonSet', {}, daemonSetStatus)), {
+    ...expectedCounts,
+    old: 0,
+  });
 });
 
 t.test('a Deployment with surplus pods is not settled', async (t) => {

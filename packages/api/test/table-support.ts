@@ -14,7 +14,10 @@ export const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::f
 
 /** Rows may contain only the start of a message, because explanations of name formats are long. */
 function matchesPrefixes(actualErrors: readonly string[], expectedPrefixes: readonly string[]): boolean {
-  return actualErrors.length === expectedPrefixes.length && expectedPrefixes.every((text, at) => actualErrors[at]?.startsWith(text) === true);
+  return (
+    actualErrors.length === expectedPrefixes.length &&
+    expectedPrefixes.every((text, at) => actualErrors[at]?.startsWith(text) === true)
+  );
 }
 
 /**

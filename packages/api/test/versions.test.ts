@@ -44,7 +44,9 @@ t.test('each feature names only kinds and fields that exist in its first Kuberne
       firstMinorByName.set(`${type.split('.').at(-1)}.${name}`, since);
   // The comparison is negated so that an unknown name, which gives NaN, is reported too.
   const unavailableNames = Object.values(features).flatMap(({ since = 0, kinds = [], fields }) =>
-    [...kinds, ...(fields?.split(/\s+/) ?? [])].filter((name) => !(Number(firstMinorByName.get(name)) <= since)),
+    [...kinds, ...(fields?.split(/\s+/) ?? [])].filter(
+      (name) => !(Number(firstMinorByName.get(name)) <= since),
+    ),
   );
   t.strictSame(unavailableNames, []);
 });
@@ -64,7 +66,12 @@ t.test('parseVersion accepts common version formats and rejects unsupported vers
 });
 
 t.test('features depend on the version, and are not enforced if it has the suffix "-lenient"', async (t) => {
-  const clusters = [{}, clusterWithVersion('1.35'), clusterWithVersion('1.36'), clusterWithVersion('1.36-lenient')];
+  const clusters = [
+    {},
+    clusterWithVersion('1.35'),
+    clusterWithVersion('1.36'),
+    clusterWithVersion('1.36-lenient'),
+  ];
   t.strictSame(
     clusters.map((candidate) => hasFeature(candidate, 'ImageVolume')),
     [false, true, true, true],
@@ -85,7 +92,10 @@ t.test('only new objects get the defaults of a later version', async (t) => {
     containers: [{ name: 'c', image: 'i' }],
     volumes: [{ name: 'v', image: { reference: 'a' } }],
   };
-  const storedSet = decodeWithDefaults(kind, { metadata: { name: 'a' }, spec: { template: { spec: podSpec } } });
+  const storedSet = decodeWithDefaults(kind, {
+    metadata: { name: 'a' },
+    spec: { template: { spec: podSpec } },
+  });
   const [updatedSet, createdSet] = [deepClone(storedSet), deepClone(storedSet)];
   applyLateRules(kind, updatedSet, storedSet, clusterWithVersion('1.37'));
   t.strictSame(updatedSet, storedSet);

@@ -1,6 +1,6 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
-import { parseFirstDocument, parseJson, parseManifests, parseYaml, decodeYamlBody } from '../src/index.js';
+import { decodeYamlBody, parseFirstDocument, parseJson, parseManifests, parseYaml } from '../src/index.js';
 import { apiErrorOf } from './support.js';
 
 const tooDeepError = /^400 error converting YAML to JSON: nested deeper than 100 levels$/;
@@ -172,7 +172,7 @@ t.test('a body of 600 kB is parsed quickly', async (t) => {
     ['items', '- a\n', ''],
     ['flow style', '- {a: 1}\n', ''],
     ['empty lines before the document', '\n', '---\na: 1'],
-    ["empty lines with CRLF endings", ' \r\n', '---\na: 1'],
+    ['empty lines with CRLF endings', ' \r\n', '---\na: 1'],
   ] as const) {
     const text = repeatedText.repeat(600_000 / repeatedText.length) + suffix;
     const cpuBefore = process.cpuUsage();
@@ -183,7 +183,8 @@ t.test('a body of 600 kB is parsed quickly', async (t) => {
 });
 
 t.test('a map with many keys takes linear time', async (t) => {
-  const makeMapYaml = (count: number) => `a:\n${Array.from({ length: count }, (_, index) => `  k${index}: v\n`).join('')}`;
+  const makeMapYaml = (count: number) =>
+    `a:\n${Array.from({ length: count }, (_, index) => `  k${index}: v\n`).join('')}`;
   // If each key were compared with all previous ones, this would take 450 million comparisons
   // and exceed the test's time limit.
   const value = parseYaml(makeMapYaml(30_000));

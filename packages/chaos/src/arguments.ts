@@ -21,8 +21,8 @@ export interface FaultArguments {
 export class ArgumentError extends Error {}
 
 /**
- * Maps a kebab-case argument to its entry in `canonicalNames`, for example `lose-answer` to `loseAnswer`. Returns an
- * unknown argument unchanged.
+ * Maps a kebab-case argument to its entry in `canonicalNames`, for example `lose-answer` to `loseAnswer`.
+ * Returns an unknown argument unchanged.
  */
 export function canonicalName(canonicalNames: readonly string[], argument: string): string {
   return canonicalNames.find((name) => toKebabCase(name) === argument) ?? argument;

@@ -1,6 +1,6 @@
 import { faultGroup, faultVersion } from './fault-object.js';
 import { faultKinds, faultTypes } from './faults.js';
-import { arraySchema, stringSchema, durationSchema, integerSchema } from './schema.js';
+import { arraySchema, durationSchema, integerSchema, stringSchema } from './schema.js';
 
 const kindsWithoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
 
@@ -32,7 +32,9 @@ const specSchema = {
       type: 'object',
       description: 'If absent, the fault is injected once, immediately.',
       properties: {
-        startAfter: durationSchema('The time from the creation of the object to the first injection. Examples:'),
+        startAfter: durationSchema(
+          'The time from the creation of the object to the first injection. Examples:',
+        ),
         every: durationSchema('The time from one injection to the next. Examples:'),
         times: {
           type: 'integer',
@@ -54,9 +56,15 @@ const statusSchema = {
     injectedAt: { type: 'string', format: 'date-time' },
     healedAt: { type: 'string', format: 'date-time' },
     id: { type: 'string' },
-    hits: integerSchema(0, 'The number of requests, or packets and connections, that the last injection affected.'),
+    hits: integerSchema(
+      0,
+      'The number of requests, or packets and connections, that the last injection affected.',
+    ),
     pods: { type: 'array', items: stringSchema('NAMESPACE/NAME of a pod that the last injection selected.') },
-    nodes: { type: 'array', items: stringSchema('A node that the last injection affected, along with its pods.') },
+    nodes: {
+      type: 'array',
+      items: stringSchema('A node that the last injection affected, along with its pods.'),
+    },
     conditions: arraySchema(
       {
         type: 'object',

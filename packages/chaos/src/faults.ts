@@ -54,7 +54,10 @@ export const faultKinds = faultTypes.map(({ kind }) => kind);
 export function faultTypeOf(kind: unknown, fieldPath = 'fault'): FaultType<Fault> {
   const type = faultTypes.find((candidate) => candidate.kind === kind);
   if (type !== undefined) return type;
-  throw new FaultError(`${fieldPath}.kind`, `must be one of ${faultKinds.join(', ')}, not ${formatValue(kind)}`);
+  throw new FaultError(
+    `${fieldPath}.kind`,
+    `must be one of ${faultKinds.join(', ')}, not ${formatValue(kind)}`,
+  );
 }
 
 /**

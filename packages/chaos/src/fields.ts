@@ -74,7 +74,11 @@ export class FieldReader {
    * Reads an optional string that restricts what a fault matches, such as a namespace. An empty string is an
    * error, because it would select everything.
    */
-  readFilter<F extends string>(field: F, expectedText: string, pattern = /./): { readonly [name in F]?: string } {
+  readFilter<F extends string>(
+    field: F,
+    expectedText: string,
+    pattern = /./,
+  ): { readonly [name in F]?: string } {
     const value = this.readRaw(field);
     if (value === undefined) return {};
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
@@ -108,7 +112,10 @@ export class FieldReader {
     const value = this.readRaw(field);
     const chosen = choices.find((choice) => choice === value);
     if (chosen !== undefined) return chosen;
-    throw new FaultError(this.pathOf(field), `must be one of ${choices.join(', ')}, not ${formatValue(value)}`);
+    throw new FaultError(
+      this.pathOf(field),
+      `must be one of ${choices.join(', ')}, not ${formatValue(value)}`,
+    );
   }
 
   readFlag(field: string): boolean {
@@ -151,11 +158,19 @@ export class FieldReader {
     const text = this.readRaw(field);
     if (numericValue === undefined && text === undefined) return {};
     const ms =
-      typeof numericValue === 'number' ? numericValue : typeof text === 'string' ? parseDuration(text) : undefined;
+      typeof numericValue === 'number'
+        ? numericValue
+        : typeof text === 'string'
+          ? parseDuration(text)
+          : undefined;
     const givenField = numericValue === undefined ? field : msField;
-    const expectedText = numericValue === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
+    const expectedText =
+      numericValue === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (numericValue !== undefined && text !== undefined))
-      throw new FaultError(this.pathOf(givenField), `must be ${expectedText}, not ${formatValue(numericValue ?? text)}`);
+      throw new FaultError(
+        this.pathOf(givenField),
+        `must be ${expectedText}, not ${formatValue(numericValue ?? text)}`,
+      );
     if (ms < min || ms > max)
       throw new FaultError(this.pathOf(givenField), `must be at least ${min} ms and at most ${max} ms`);
     const result: { [name in `${F}Ms`]?: number } = {};

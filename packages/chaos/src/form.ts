@@ -38,9 +38,19 @@ const makeFieldBuilder =
 export const formField = {
   text: makeFieldBuilder('text'),
   number: makeFieldBuilder('number'),
-  target: (initialValue: string): FaultField => ({ name: 'target', label: 'Component', type: 'target', initialValue }),
+  target: (initialValue: string): FaultField => ({
+    name: 'target',
+    label: 'Component',
+    type: 'target',
+    initialValue,
+  }),
   flag: (name: string, label: string): FaultField => ({ name, label, type: 'flag', initialValue: '' }),
-  choice(name: string, label: string, choices: readonly string[], initialValue = choices[0] ?? ''): FaultField {
+  choice(
+    name: string,
+    label: string,
+    choices: readonly string[],
+    initialValue = choices[0] ?? '',
+  ): FaultField {
     return { name, label, type: 'choice', choices, initialValue };
   },
 };

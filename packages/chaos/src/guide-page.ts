@@ -22,9 +22,14 @@ export interface CommandResult {
  */
 export function splitComment(text: string): { readonly line: string; readonly comment: string } {
   // Quoted strings and escapes are matched too, so that a `#` inside them does not start a comment.
-  const commentStart = [...text.matchAll(/'[^']*'|"(?:\\.|[^"\\])*"|\\.| #/g)].find(([part]) => part === ' #');
+  const commentStart = [...text.matchAll(/'[^']*'|"(?:\\.|[^"\\])*"|\\.| #/g)].find(
+    ([part]) => part === ' #',
+  );
   if (commentStart === undefined || text.includes('\n')) return { line: text, comment: '' };
-  return { line: text.slice(0, commentStart.index).trimEnd(), comment: text.slice(commentStart.index + 2).trim() };
+  return {
+    line: text.slice(0, commentStart.index).trimEnd(),
+    comment: text.slice(commentStart.index + 2).trim(),
+  };
 }
 
 /**

@@ -1,6 +1,6 @@
 // Helpers with which fault types turn information about pods and nodes into effects. The chaos engine
 // (chaos-0) looks that information up once, at injection time.
-import { parseInstanceName, instanceNamesOnNode } from '@kubelab/topology';
+import { instanceNamesOnNode, parseInstanceName } from '@kubelab/topology';
 import { kindOf } from './components.js';
 import type { Effect, FaultPod, LookupResults, TargetResolver } from './effect.js';
 import { FaultError } from './fields.js';
@@ -13,12 +13,17 @@ export const allAddresses = { ranges: ['0.0.0.0/0', '::/0'] };
 export const podKey = ({ namespace, name }: FaultPod): string => `${namespace}/${name}`;
 
 export function requireLookupResults({ lookupResults }: TargetResolver): LookupResults {
-  if (lookupResults === undefined) throw new FaultError('fault.target', 'this cluster cannot look up pods or nodes');
+  if (lookupResults === undefined)
+    throw new FaultError('fault.target', 'this cluster cannot look up pods or nodes');
   return lookupResults;
 }
 
 /** Returns the instance names that a component, `zone=` or `node-of/` target selects. */
-export function resolveInstances(cluster: TargetResolver, target: string, field = 'target'): readonly string[] {
+export function resolveInstances(
+  cluster: TargetResolver,
+  target: string,
+  field = 'target',
+): readonly string[] {
   return parsePlacementTarget(target) === undefined
     ? cluster.instances(target, field)
     : requireLookupResults(cluster).nodes(target);
@@ -26,7 +31,9 @@ export function resolveInstances(cluster: TargetResolver, target: string, field 
 
 /** The node's kubelet and, if the cluster has one, its kube-proxy. */
 export function componentsOnNode({ instanceNames }: TargetResolver, node: string): string[] {
-  return instanceNamesOnNode(parseInstanceName(node)?.index ?? 0).filter((name) => instanceNames.includes(name));
+  return instanceNamesOnNode(parseInstanceName(node)?.index ?? 0).filter((name) =>
+    instanceNames.includes(name),
+  );
 }
 
 /**
@@ -45,7 +52,11 @@ export function componentsOnNodeNetwork(cluster: TargetResolver, node: string): 
 type NodeCapability = 'cut' | 'freeze' | 'crash';
 
 /** Returns why the node lacks the capability, or undefined if the node supports it. */
-export function unsupportedReason(cluster: TargetResolver, node: string, capability: NodeCapability): string | undefined {
+export function unsupportedReason(
+  cluster: TargetResolver,
+  node: string,
+  capability: NodeCapability,
+): string | undefined {
   const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string') return facts;
   if (capability === 'cut') return facts.cutProblem && `${node} cannot drop packets: ${facts.cutProblem}`;
@@ -54,7 +65,11 @@ export function unsupportedReason(cluster: TargetResolver, node: string, capabil
 }
 
 /** Returns the node's facts. Throws FaultError if the node lacks the capability. */
-export function requireCapability(cluster: TargetResolver, node: string, capability: NodeCapability): NodeFacts {
+export function requireCapability(
+  cluster: TargetResolver,
+  node: string,
+  capability: NodeCapability,
+): NodeFacts {
   const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string') throw new FaultError('fault.target', facts);
   const problem = unsupportedReason(cluster, node, capability);
@@ -72,7 +87,8 @@ export function groupPodUidsByNode(
   for (const pod of pods) {
     const nodePods = requireCapability(cluster, pod.node, capability).pods;
     // A static pod has another UID on its node than in the API.
-    const nodePod = nodePods.find(({ uid }) => uid === pod.uid) ?? nodePods.find(({ key }) => key === podKey(pod));
+    const nodePod =
+      nodePods.find(({ uid }) => uid === pod.uid) ?? nodePods.find(({ key }) => key === podKey(pod));
     if (nodePod === undefined || (capability !== 'cut' && !nodePod.isRunning)) {
       throw new FaultError('fault.target', `pod ${podKey(pod)} has no running container`);
     }
@@ -98,7 +114,11 @@ export function hostNetworkWarnings(cluster: TargetResolver, node: string): stri
  * Returns the effects that apply a network cut in every kube-proxy. Otherwise a proxy would acknowledge data
  * on behalf of the unreachable side.
  */
-export function proxyCutEffects({ instanceNames }: TargetResolver, ends: ResolvedSides, oneWay: boolean): Effect[] {
+export function proxyCutEffects(
+  { instanceNames }: TargetResolver,
+  ends: ResolvedSides,
+  oneWay: boolean,
+): Effect[] {
   return instanceNames
     .filter((name) => kindOf(name) === 'kube-proxy')
     .map((instance) => ({ kind: 'proxyCut', at: instance, ends, oneWay }));

@@ -20,7 +20,8 @@ export function parsePlacementTarget(target: string): PlacementTarget | undefine
   const [, zone] = /^zone=([-\w.]+)$/.exec(target) ?? [];
   if (zone !== undefined) return { kind: 'zone', zone };
   const [, prefix, pods] = /^(pod|node-of)\/(.+)$/s.exec(target) ?? [];
-  if (pods !== undefined) return { kind: prefix === 'pod' ? 'pods' : 'nodesOfPods', pods: expandPodSet(pods) };
+  if (pods !== undefined)
+    return { kind: prefix === 'pod' ? 'pods' : 'nodesOfPods', pods: expandPodSet(pods) };
   return target.includes('=') ? { kind: 'pods', pods: expandPodSet(target) } : undefined;
 }
 
@@ -35,7 +36,11 @@ export function selectsNodes(target: string): boolean {
 type TargetCategory = 'components' | 'nodes' | 'pods';
 
 /** Throws FaultError unless the value is a target of an accepted category. */
-export function requireValidTarget(value: unknown, path: string, acceptedCategories: readonly TargetCategory[]): string {
+export function requireValidTarget(
+  value: unknown,
+  path: string,
+  acceptedCategories: readonly TargetCategory[],
+): string {
   const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
   const predicates = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
   if (!acceptedCategories.some((category) => predicates[category](target))) {

@@ -55,7 +55,9 @@ function cutScopeOf(
   };
   const podsOnNodes = (nodeNames: readonly string[]) =>
     podKeysWhere(({ node }) => nodes.includes(node) && nodeNames.includes(node));
-  const targets = podKeysWhere(({ node, uid }) => nodes.includes(node) || resolvedPods.some((pod) => pod.uid === uid));
+  const targets = podKeysWhere(
+    ({ node, uid }) => nodes.includes(node) || resolvedPods.some((pod) => pod.uid === uid),
+  );
   const blocks: CutScope['blocks'] = ({ client, server }) => targets.has(client) !== targets.has(server);
   switch (fault.kind) {
     case 'powerOff':
@@ -75,8 +77,12 @@ function cutScopeOf(
       // The fault record does not store the group of a node that was selected by a zone or `*`. All such
       // nodes are treated as one side.
       const implicitNodes = nodes.filter((node) => !fault.groups.flat().includes(node));
-      const sides = [...fault.groups, implicitNodes].filter((group) => group.some((name) => nodes.includes(name)));
-      return implicitNodes.length === nodes.length ? undefined : partitionScope(sides.map(podsOnNodes), false);
+      const sides = [...fault.groups, implicitNodes].filter((group) =>
+        group.some((name) => nodes.includes(name)),
+      );
+      return implicitNodes.length === nodes.length
+        ? undefined
+        : partitionScope(sides.map(podsOnNodes), false);
     }
     default:
       return undefined;

@@ -1,5 +1,5 @@
 import { isRecord } from '@kubelab/world/helpers';
-import { FaultError, FieldReader, namespacePattern, podNamePattern, formatValue } from './fields.js';
+import { FaultError, FieldReader, formatValue, namespacePattern, podNamePattern } from './fields.js';
 import type { PodSet } from './pod-fault.js';
 
 /** Reads a PodSet, or its short form: `db-0`, `app=db`, `shop/db-0`, `shop/app=db`, `shop/*`. */
@@ -32,7 +32,9 @@ export function parsePodSet(input: unknown, path: string): PodSet {
 export function expandPodSet(text: string): PodSet {
   const [, namespace = 'default', nameOrSelector = ''] = /^(?:([-\w]+)\/)?(.*)$/s.exec(text) ?? [];
   if (nameOrSelector === '*') return { namespace };
-  return podNamePattern.test(nameOrSelector) ? { namespace, name: nameOrSelector } : { namespace, selector: nameOrSelector };
+  return podNamePattern.test(nameOrSelector)
+    ? { namespace, name: nameOrSelector }
+    : { namespace, selector: nameOrSelector };
 }
 
 export function describePodSet({ namespace, name, selector }: PodSet): string {

@@ -14,4 +14,8 @@ export const arraySchema = (items: object, maxItems: number, description: string
   description,
 });
 
-export const integerSchema = (minimum: number, description: string) => ({ type: 'integer', minimum, description });
+export const integerSchema = (minimum: number, description: string) => ({
+  type: 'integer',
+  minimum,
+  description,
+});

@@ -42,7 +42,10 @@ function isTemporaryGrant(value: unknown): value is TemporaryGrant {
   return isRecord(value) && Array.isArray(value.objects);
 }
 
-async function applyRoleAndBinding({ patch }: Grantor, { namespace, objects }: TemporaryGrant): Promise<void> {
+async function applyRoleAndBinding(
+  { patch }: Grantor,
+  { namespace, objects }: TemporaryGrant,
+): Promise<void> {
   const apiGroup = 'rbac.authorization.k8s.io';
   const apiVersion = `${apiGroup}/v1`;
   const namespacePath = namespace ? `/namespaces/${encodeURIComponent(namespace)}` : '';

@@ -1,7 +1,7 @@
 import { type ApiFault, apiFaultMethods } from './api-fault.js';
 import { kindOf } from './components.js';
 import type { Effect } from './effect.js';
-import { type ResolvedSides, type PodNetworkFault, podFaultMethods } from './pod-fault.js';
+import { type PodNetworkFault, podFaultMethods, type ResolvedSides } from './pod-fault.js';
 
 /**
  * A fault that selects traffic instead of components. Every apiserver or every kube-proxy applies the fault,
@@ -29,7 +29,11 @@ export function isTrafficFault(fault: { readonly kind: string }): fault is Traff
   return fault.kind in trafficFaultHandlers;
 }
 
-export function trafficEffects(fault: TrafficFault, instanceNames: readonly string[], ends?: ResolvedSides): Effect[] {
+export function trafficEffects(
+  fault: TrafficFault,
+  instanceNames: readonly string[],
+  ends?: ResolvedSides,
+): Effect[] {
   const { component } = trafficFaultHandlers[fault.kind];
   return instanceNames
     .filter((name) => kindOf(name) === component)

@@ -230,9 +230,14 @@ t.test('the spec of a Fault object is a fault with a schedule', async (t) => {
       reason: 'drill',
     },
   );
-  t.equal(parseFaultSpec({ ...killFault, schedule: { every: '1m' } }).schedule.times, Number.POSITIVE_INFINITY);
+  t.equal(
+    parseFaultSpec({ ...killFault, schedule: { every: '1m' } }).schedule.times,
+    Number.POSITIVE_INFINITY,
+  );
   t.throws(() => parseFaultSpec({ kind: 'kill' }), { message: /^spec.target: / });
-  t.throws(() => parseFaultSpec({ ...killFault, schedule: { every: 60 } }), { message: /^spec.schedule.every: / });
+  t.throws(() => parseFaultSpec({ ...killFault, schedule: { every: 60 } }), {
+    message: /^spec.schedule.every: /,
+  });
   t.throws(() => parseFaultSpec({ ...killFault, schedule: { every: '1m', times: 0 } }), {
     message: /^spec.schedule.times: /,
   });

@@ -7,7 +7,10 @@ t.test('violationOf reports a Service outage, but gives precedence to a watch vi
   const services = { requests: 300, failed: 250 };
   t.equal(describeViolation({ store, watch, services }), undefined);
   const servicesWithOutage = { ...services, outageMs: 12_300 };
-  t.match(describeViolation({ store, watch, services: servicesWithOutage }), /^the Service did not respond for 12\.3 s/);
+  t.match(
+    describeViolation({ store, watch, services: servicesWithOutage }),
+    /^the Service did not respond for 12\.3 s/,
+  );
   const example = 'an event came twice';
   t.equal(describeViolation({ store, watch: { ...watch, example }, services: servicesWithOutage }), example);
 });

@@ -13,7 +13,12 @@ import {
 
 /** The return time of an operation whose response was lost. Test titles call this a lost operation. */
 const noResponse = Number.POSITIVE_INFINITY;
-function historyEntry<O>(calledAtMs: number, returnedAtMs: number, operation: O, client = 'c'): HistoryEntry<O> {
+function historyEntry<O>(
+  calledAtMs: number,
+  returnedAtMs: number,
+  operation: O,
+  client = 'c',
+): HistoryEntry<O> {
   return { client, operation, calledAtMs, returnedAtMs };
 }
 const write = (value: string | undefined, key = 'k'): RegisterOperation => ({ type: 'write', key, value });
@@ -43,9 +48,17 @@ const refusedSwap = (expected: string | undefined, found: string | undefined): R
 type Case<O> = readonly [string, 'linearizable' | 'violation', readonly HistoryEntry<O>[]];
 
 const registerCases: readonly Case<RegisterOperation>[] = [
-  ["an empty history", 'linearizable', []],
-  ['a read sees the write before it', 'linearizable', [historyEntry(0, 1, write('a')), historyEntry(2, 3, read('a'))]],
-  ['a read misses the write before it', 'violation', [historyEntry(0, 1, write('a')), historyEntry(2, 3, read(undefined))]],
+  ['an empty history', 'linearizable', []],
+  [
+    'a read sees the write before it',
+    'linearizable',
+    [historyEntry(0, 1, write('a')), historyEntry(2, 3, read('a'))],
+  ],
+  [
+    'a read misses the write before it',
+    'violation',
+    [historyEntry(0, 1, write('a')), historyEntry(2, 3, read(undefined))],
+  ],
   [
     'a read during a write sees the old or the new value',
     'linearizable',
@@ -59,12 +72,20 @@ const registerCases: readonly Case<RegisterOperation>[] = [
   [
     'a lost write took effect late',
     'linearizable',
-    [historyEntry(0, noResponse, write('a')), historyEntry(1, 2, read(undefined)), historyEntry(3, 4, read('a'))],
+    [
+      historyEntry(0, noResponse, write('a')),
+      historyEntry(1, 2, read(undefined)),
+      historyEntry(3, 4, read('a')),
+    ],
   ],
   [
     'a delete is ordered after a concurrent swap that finds no value',
     'linearizable',
-    [historyEntry(0, 9, write(undefined)), historyEntry(1, 8, swap(undefined, 'a', true)), historyEntry(10, 11, read(undefined))],
+    [
+      historyEntry(0, 9, write(undefined)),
+      historyEntry(1, 8, swap(undefined, 'a', true)),
+      historyEntry(10, 11, read(undefined)),
+    ],
   ],
   [
     'a lost write never took effect',
@@ -83,14 +104,18 @@ const registerCases: readonly Case<RegisterOperation>[] = [
     ],
   ],
   [
-    "a read sees a lost write that is only called later",
+    'a read sees a lost write that is only called later',
     'violation',
     [historyEntry(0, 1, read('a')), historyEntry(2, noResponse, write('a'))],
   ],
   [
     'two swaps from the same value both succeed',
     'violation',
-    [historyEntry(0, 1, write('a')), historyEntry(2, 5, swap('a', 'b', true)), historyEntry(3, 6, swap('a', 'c', true))],
+    [
+      historyEntry(0, 1, write('a')),
+      historyEntry(2, 5, swap('a', 'b', true)),
+      historyEntry(3, 6, swap('a', 'c', true)),
+    ],
   ],
   [
     'one of two swaps wins',
@@ -105,7 +130,11 @@ const registerCases: readonly Case<RegisterOperation>[] = [
   [
     'a lost swap may have won',
     'linearizable',
-    [historyEntry(0, 1, write('a')), historyEntry(2, noResponse, swap('a', 'b', undefined)), historyEntry(3, 4, read('b'))],
+    [
+      historyEntry(0, 1, write('a')),
+      historyEntry(2, noResponse, swap('a', 'b', undefined)),
+      historyEntry(3, 4, read('b')),
+    ],
   ],
   [
     'a refused swap reports a value that was never written',
@@ -115,14 +144,26 @@ const registerCases: readonly Case<RegisterOperation>[] = [
   [
     'a lost write explains a refused swap',
     'linearizable',
-    [historyEntry(0, noResponse, write('b')), historyEntry(1, 2, write('a')), historyEntry(2, 3, refusedSwap('a', 'b'))],
+    [
+      historyEntry(0, noResponse, write('b')),
+      historyEntry(1, 2, write('a')),
+      historyEntry(2, 3, refusedSwap('a', 'b')),
+    ],
   ],
   [
     'a read after a delete finds no value',
     'linearizable',
-    [historyEntry(0, 1, write('a')), historyEntry(2, 3, write(undefined)), historyEntry(4, 5, read(undefined))],
+    [
+      historyEntry(0, 1, write('a')),
+      historyEntry(2, 3, write(undefined)),
+      historyEntry(4, 5, read(undefined)),
+    ],
   ],
-  ['keys are independent', 'linearizable', [historyEntry(0, 1, write('a', 'x')), historyEntry(2, 3, read(undefined, 'y'))]],
+  [
+    'keys are independent',
+    'linearizable',
+    [historyEntry(0, 1, write('a', 'x')), historyEntry(2, 3, read(undefined, 'y'))],
+  ],
 ];
 for (const [name, verdict, history] of registerCases)
   t.test(`register: ${name}: ${verdict}`, async (t) => {
@@ -144,19 +185,29 @@ const setCases: readonly Case<SetOperation>[] = [
     [historyEntry(0, 1, add('a')), historyEntry(2, 3, add('b')), historyEntry(4, 5, list('b'))],
   ],
   [
-    "a removed element reappears",
+    'a removed element reappears',
     'violation',
     [historyEntry(0, 1, add('a')), historyEntry(2, 3, remove('a')), historyEntry(4, 5, list('a'))],
   ],
   [
-    "a lost removal takes effect between two lists",
+    'a lost removal takes effect between two lists',
     'linearizable',
-    [historyEntry(0, 1, add('a')), historyEntry(2, noResponse, remove('a')), historyEntry(4, 5, list('a')), historyEntry(6, 7, list())],
+    [
+      historyEntry(0, 1, add('a')),
+      historyEntry(2, noResponse, remove('a')),
+      historyEntry(4, 5, list('a')),
+      historyEntry(6, 7, list()),
+    ],
   ],
   [
     'two lists disagree about the order of two additions',
     'violation',
-    [historyEntry(0, 9, add('a')), historyEntry(0, 9, add('b')), historyEntry(1, 2, list('a')), historyEntry(3, 4, list('b'))],
+    [
+      historyEntry(0, 9, add('a')),
+      historyEntry(0, 9, add('b')),
+      historyEntry(1, 2, list('a')),
+      historyEntry(3, 4, list('b')),
+    ],
   ],
 ];
 for (const [name, verdict, history] of setCases)
@@ -270,7 +321,12 @@ function simulateHistory(
     if (roll < 0.5) return historyEntry(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
     // Half of the lost operations took effect.
     if (!isLost || roll < 0.75) values.set(key, `v${index}`);
-    return historyEntry(calledAtMs, isLost ? noResponse : returnedAtMs, write(`v${index}`, key), `c${client}`);
+    return historyEntry(
+      calledAtMs,
+      isLost ? noResponse : returnedAtMs,
+      write(`v${index}`, key),
+      `c${client}`,
+    );
   });
 }
 
@@ -289,7 +345,8 @@ t.test(
     const history = simulateHistory(30_000, 10, 50);
     const operationOf = (entry: HistoryEntry<RegisterOperation>) => entry.operation;
     const writeIndex = history.findIndex(
-      (entry, position) => position > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== noResponse,
+      (entry, position) =>
+        position > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== noResponse,
     );
     const staleWrite = operationOf(history[writeIndex] ?? historyEntry(0, 0, read('')));
     const staleReadIndex = history.findIndex(
@@ -306,12 +363,17 @@ t.test(
     const startedAtMs = performance.now();
     const counterexample = findCounterexample(registerModel, corruptedHistory);
     t.comment(`${(performance.now() - startedAtMs).toFixed(0)} ms`);
-    t.ok(counterexample !== undefined && counterexample.history.length <= 3, `${counterexample?.history.length} operations are left`);
+    t.ok(
+      counterexample !== undefined && counterexample.history.length <= 3,
+      `${counterexample?.history.length} operations are left`,
+    );
     t.equal(counterexample?.order.unplaceable?.operation.type, 'read');
     t.ok(
       counterexample?.history.some(
         (entry) =>
-          entry.operation.type === 'write' && staleWrite.type === 'write' && entry.operation.value === staleWrite.value,
+          entry.operation.type === 'write' &&
+          staleWrite.type === 'write' &&
+          entry.operation.value === staleWrite.value,
       ),
     );
   },

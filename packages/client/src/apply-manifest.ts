@@ -1,8 +1,8 @@
 import {
   ApiError,
   findKind,
-  isObject,
   isIntentSchemaError,
+  isObject,
   type KubeObject,
   statusErrors,
   withoutNullFields,
@@ -32,7 +32,10 @@ export async function applyManifest(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (isIntentSchemaError(error) && error.message.includes('duplicate entries for key')) {
-      const namespacedObject = { ...appliedObject, metadata: { ...appliedObject.metadata, namespace: target.namespace } };
+      const namespacedObject = {
+        ...appliedObject,
+        metadata: { ...appliedObject.metadata, namespace: target.namespace },
+      };
       return client.patch(target, 'merge', namespacedObject, context).catch((cause: unknown) => {
         if (cause instanceof ApiError && cause.code === 404) return client.create(namespacedObject, context);
         throw cause;

@@ -257,7 +257,9 @@ export class KindClient<T extends KubeObject> {
     const { apiVersion } = propertiesOf(value);
     const typedItems = items.map((item): unknown => ({ kind: this.kind.kind, apiVersion, ...item }));
     return {
-      items: typedItems.filter((item) => this.#hasExpectedKind(item)).map((item) => withoutNulls(this.kind, item)),
+      items: typedItems
+        .filter((item) => this.#hasExpectedKind(item))
+        .map((item) => withoutNulls(this.kind, item)),
       resourceVersion: String(propertiesOf(metadata).resourceVersion),
     };
   }

@@ -1,6 +1,6 @@
 import { type FeatureName, hasFeature, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { Logger, Tracer } from '@kubelab/telemetry';
-import { waitForAbort, type World } from '@kubelab/world';
+import { type World, waitForAbort } from '@kubelab/world';
 import type { Client } from './client.js';
 import type { EventRecorder } from './events.js';
 import { Informer } from './informer.js';
@@ -112,10 +112,14 @@ export async function runControllers<Base extends ControllerDependencies>(
     release: (kind) => informers.release(kind),
     stopping: signal,
   };
-  const enabledControllers = controllers.filter(({ feature }) => !feature || hasFeature(dependencies.world, feature));
+  const enabledControllers = controllers.filter(
+    ({ feature }) => !feature || hasFeature(dependencies.world, feature),
+  );
   const startedControllers = enabledControllers.map((controller) => {
     const queue = new WorkQueue(dependencies.world, dependencies.queueMetrics?.observerFor(controller.name));
-    const events = dependencies.events.forComponent(controller.eventSource ?? `${controller.name}-controller`);
+    const events = dependencies.events.forComponent(
+      controller.eventSource ?? `${controller.name}-controller`,
+    );
     requestedInformers = new Map();
     const reconcile = controller.start({ ...dependencies, ...runContext, events }, queue);
     return { controller, queue, reconcile, requiredInformers: [...requestedInformers] };
@@ -135,7 +139,10 @@ export async function runControllers<Base extends ControllerDependencies>(
       if (unsyncedInformers.length > 0 && !signal.aborted) {
         const resources = unsyncedInformers.map(([{ resource }]) => resource);
         log.warn({ controller: name, resources }, 'this controller waits until it may list these kinds');
-        await Promise.race([Promise.all(unsyncedInformers.map(([, informer]) => informer.whenSynced())), whenStopped]);
+        await Promise.race([
+          Promise.all(unsyncedInformers.map(([, informer]) => informer.whenSynced())),
+          whenStopped,
+        ]);
       }
       await runWorkers(queue, reconcile, { workers, log, name, ...tracerOption });
     }),

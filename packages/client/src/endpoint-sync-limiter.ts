@@ -25,7 +25,10 @@ export class EndpointSyncLimiter {
   #state: 'idle' | 'waiting' | 'requested' | 'stopped' = 'idle';
 
   /** Returns undefined if the cluster applies every change immediately. */
-  static createIfNeeded(world: LimiterWorld, takeSnapshot: SnapshotEndpoints): EndpointSyncLimiter | undefined {
+  static createIfNeeded(
+    world: LimiterWorld,
+    takeSnapshot: SnapshotEndpoints,
+  ): EndpointSyncLimiter | undefined {
     return world.isStrict || world.endpointDelayMs ? new EndpointSyncLimiter(world, takeSnapshot) : undefined;
   }
 

@@ -45,8 +45,8 @@ export class EventCorrelator {
   #prunedAtMs = 0;
 
   /**
-   * Decides whether the event creates an Event object, updates one, or is dropped. Calls `generateName` to name a
-   * new Event.
+   * Decides whether the event creates an Event object, updates one, or is dropped. Calls `generateName` to
+   * name a new Event.
    */
   correlate(event: EventIdentity, nowMs: number, generateName: () => string): CorrelatedEvent {
     if (nowMs - this.#prunedAtMs >= pruneIntervalMs) this.#prune(nowMs);
@@ -61,7 +61,9 @@ export class EventCorrelator {
   #prune(nowMs: number): void {
     this.#prunedAtMs = nowMs;
     this.#similarEvents.deleteIf(({ atMs }) => nowMs - atMs > similarWindowMs);
-    this.#tokenBuckets.deleteIf(({ tokens, atMs }) => tokens + (nowMs - atMs) / refillIntervalMs >= burstSize);
+    this.#tokenBuckets.deleteIf(
+      ({ tokens, atMs }) => tokens + (nowMs - atMs) / refillIntervalMs >= burstSize,
+    );
   }
 
   #combine(
@@ -77,7 +79,8 @@ export class EventCorrelator {
     record.messages.add(message);
     record.atMs = nowMs;
     this.#similarEvents.put(groupKey, record);
-    if (record.messages.size < distinctMessagesMax) return { message, key: `${groupKey}\0${fieldPath}\0${message}` };
+    if (record.messages.size < distinctMessagesMax)
+      return { message, key: `${groupKey}\0${fieldPath}\0${message}` };
     const [oldest] = record.messages;
     if (oldest !== undefined) record.messages.delete(oldest);
     return { message: combinedPrefix + message, key: groupKey };
@@ -87,7 +90,10 @@ export class EventCorrelator {
     const { tokens, atMs } = this.#tokenBuckets.get(subject) ?? { tokens: burstSize, atMs: nowMs };
     const availableTokens = Math.min(burstSize, tokens + (nowMs - atMs) / refillIntervalMs);
     const isAllowed = availableTokens >= 1;
-    this.#tokenBuckets.put(subject, { tokens: isAllowed ? availableTokens - 1 : availableTokens, atMs: nowMs });
+    this.#tokenBuckets.put(subject, {
+      tokens: isAllowed ? availableTokens - 1 : availableTokens,
+      atMs: nowMs,
+    });
     return isAllowed;
   }
 }

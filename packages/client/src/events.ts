@@ -1,4 +1,11 @@
-import { ApiError, type Event, eventKind, type KubeObject, nameFormatMessages, timestamp } from '@kubelab/api';
+import {
+  ApiError,
+  type Event,
+  eventKind,
+  type KubeObject,
+  nameFormatMessages,
+  timestamp,
+} from '@kubelab/api';
 import type { Logger, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type Client, isNotFound, type KindClient } from './client.js';
@@ -125,7 +132,8 @@ export class EventRecorder {
     // As in client-go, a combined Event sets `source` but leaves the reporting fields empty.
     const combinedFields =
       message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
-    const repeatFields = record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstSeenAtMs) } : {};
+    const repeatFields =
+      record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstSeenAtMs) } : {};
     await this.#eventClient.create({ ...event, ...combinedFields, ...repeatFields }, options);
   }
 

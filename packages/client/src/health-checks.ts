@@ -75,7 +75,8 @@ export class HealthChecks {
   setTargets(targets: readonly HealthTarget[]): void {
     const addressByName = new Map(targets.map(({ name, address }) => [name, address]));
     for (const [name, { address, probe }] of this.#backendsByName) {
-      if (addressByName.get(name)?.host === address.host && addressByName.get(name)?.port === address.port) continue;
+      if (addressByName.get(name)?.host === address.host && addressByName.get(name)?.port === address.port)
+        continue;
       this.#backendsByName.delete(name);
       probe.close();
     }

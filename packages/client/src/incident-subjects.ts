@@ -27,12 +27,18 @@ export function endpointChanges(
   oldEndpoints: readonly Endpoint[],
   newEndpoints: readonly Endpoint[],
 ): EndpointChange[] {
-  const podNamesWhere = (endpoints: readonly Endpoint[], matches: (conditions: Endpoint['conditions']) => boolean) =>
+  const podNamesWhere = (
+    endpoints: readonly Endpoint[],
+    matches: (conditions: Endpoint['conditions']) => boolean,
+  ) =>
     new Set(
       endpoints.flatMap(({ targetRef, conditions }) => (matches(conditions) ? (targetRef?.name ?? []) : [])),
     );
   const isReady = (conditions: Endpoint['conditions']) => conditions?.ready !== false;
-  const [readyBefore, readyAfter] = [podNamesWhere(oldEndpoints, isReady), podNamesWhere(newEndpoints, isReady)];
+  const [readyBefore, readyAfter] = [
+    podNamesWhere(oldEndpoints, isReady),
+    podNamesWhere(newEndpoints, isReady),
+  ];
   const nonTerminatingPods = podNamesWhere(newEndpoints, (conditions) => conditions?.terminating !== true);
   const changedPods = [
     ...[...readyBefore].filter((pod) => !readyAfter.has(pod)),

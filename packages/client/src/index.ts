@@ -21,13 +21,13 @@ export { findCustomKind } from './custom-kinds.js';
 export { EndpointSyncLimiter } from './endpoint-sync-limiter.js';
 export { type EventInput, EventRecorder } from './events.js';
 export { type Health, HealthChecks, type OpenProbe, wireProbes } from './health-checks.js';
+export { type EndpointChange, endpointChanges, podSubject } from './incident-subjects.js';
 export { type Index, Informer, type InformerHandlers, keyOf, splitKey } from './informer.js';
 export { electionTimes, LeaderElector } from './leader-election.js';
 export { describeApiMessage } from './message-label.js';
 export { renewNodeLease } from './node-lease.js';
-export { type ProcessWatch, type WatchProcess, createWatchableProcess } from './process-watch.js';
+export { createWatchableProcess, type ProcessWatch, type WatchProcess } from './process-watch.js';
 export { QueueMetrics } from './queue-metrics.js';
-export { type EndpointChange, endpointChanges, podSubject } from './incident-subjects.js';
 export type * from './transport.js';
 export { apiTransportOver, connectApiserver, writeMayHaveExecuted } from './wire-transport.js';
 export {

@@ -20,8 +20,8 @@ const warnAfterMs = 30_000;
 
 export interface InformerHandlers<T> {
   /**
-   * `oldObject` is undefined for a new object; otherwise it has the same uid. The trace belongs to the write that
-   * caused the change, if it is known.
+   * `oldObject` is undefined for a new object; otherwise it has the same uid. The trace belongs to the write
+   * that caused the change, if it is known.
    */
   changed?(object: T, oldObject: T | undefined, trace: Traceparent | undefined): void;
   deleted?(object: T, trace: Traceparent | undefined): void;
@@ -252,9 +252,11 @@ export class Informer<T extends KubeObject> {
     const cachedObject = this.#objects.get(key);
     // The object was deleted and created again while the watch was interrupted. The UIDs differ, so report
     // the old object as deleted first.
-    if (cachedObject !== undefined && cachedObject.metadata.uid !== object.metadata.uid) this.#remove(cachedObject, undefined);
+    if (cachedObject !== undefined && cachedObject.metadata.uid !== object.metadata.uid)
+      this.#remove(cachedObject, undefined);
     const oldObject = this.#objects.get(key);
-    if (oldObject !== undefined && oldObject.metadata.resourceVersion === object.metadata.resourceVersion) return;
+    if (oldObject !== undefined && oldObject.metadata.resourceVersion === object.metadata.resourceVersion)
+      return;
     shareParts(object, oldObject ?? this.#lastAdded);
     if (oldObject === undefined) this.#lastAdded = object;
     this.#objects.set(key, object);

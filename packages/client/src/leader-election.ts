@@ -114,7 +114,10 @@ export class LeaderElector {
     this.#leases = options.client.for<Lease>(leaseKind);
     // The longest normal gap between two observations is one request plus the pause after it.
     const { world } = options;
-    this.#observedTime = new ObservedTime(world.clock, timingsOf(world).leasePollMs + electionTimes.retryPeriodMs);
+    this.#observedTime = new ObservedTime(
+      world.clock,
+      timingsOf(world).leasePollMs + electionTimes.retryPeriodMs,
+    );
   }
 
   get isLeader(): boolean {
@@ -152,7 +155,11 @@ export class LeaderElector {
         this.#hasLed = true;
         this.#termController = new AbortController();
         leaderWork = this.#options.lead(this.#termController.signal);
-      } else if (this.#termController !== undefined && !holdsLease && (isPastDeadline || this.#isHeldByAnother())) {
+      } else if (
+        this.#termController !== undefined &&
+        !holdsLease &&
+        (isPastDeadline || this.#isHeldByAnother())
+      ) {
         log.warn({ lease: this.#options.name, identity }, 'stopped leading');
         recordLeaseLost(this.#options, isPastDeadline ? electionTimes.renewDeadlineMs : undefined);
         this.#termController.abort();
@@ -191,7 +198,9 @@ export class LeaderElector {
     }
     const remainingMs = this.#isHeldByAnother() ? this.#untilExpiryMs() : 0;
     const isShortLease = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;
-    const pollMs = isShortLease ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leasePollMs;
+    const pollMs = isShortLease
+      ? urgentTimes.leaseDurationMs / 4
+      : timingsOf(this.#options.world).leasePollMs;
     return remainingMs > 0 ? Math.min(pollMs, remainingMs + 1) : retryPeriodMs;
   }
 
@@ -206,9 +215,14 @@ export class LeaderElector {
       const lease = await this.#getLease();
       if (lease === undefined) return await this.#createLease();
       this.#observe(lease);
-      if (this.#isHeldByAnother() && this.#untilExpiryMs() > 0 && !(await this.#hasHolderExited())) return false;
+      if (this.#isHeldByAnother() && this.#untilExpiryMs() > 0 && !(await this.#hasHolderExited()))
+        return false;
       const expiredAfterMs = this.#untilExpiryMs() > 0 ? undefined : this.#leaseDurationMs();
-      const takeover = { previousHolder: this.#lastHolder, isReleased: !this.#isHeldByAnother(), expiredAfterMs };
+      const takeover = {
+        previousHolder: this.#lastHolder,
+        isReleased: !this.#isHeldByAnother(),
+        expiredAfterMs,
+      };
       const timeMs = this.#options.tracer?.nowMs();
       this.#observe(await this.#leases.update(this.#withSelfAsHolder(lease), this.#callOptions()));
       if (this.#termController === undefined)

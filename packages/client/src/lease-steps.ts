@@ -1,7 +1,7 @@
 // Records leader election events as trace steps, each with its possible causes. Incident reports are built
 // from these steps.
 
-import { failureCauseOf, type StepCause, type Subject, formatSeconds, type Tracer } from '@kubelab/telemetry';
+import { failureCauseOf, formatSeconds, type StepCause, type Subject, type Tracer } from '@kubelab/telemetry';
 
 /**
  * If a Lease expires within this time after its holder stopped leading, the two events belong to the same
@@ -38,7 +38,11 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
     tracer?.recordStep({ kind: 'lease.acquired', subject, text, causes: [cause] });
   };
   if (previousHolder === undefined || previousHolder === identity) {
-    const startupCause = { kind: 'component.started', subject: `component/${identity}`, withinMs: 60_000 } as const;
+    const startupCause = {
+      kind: 'component.started',
+      subject: `component/${identity}`,
+      withinMs: 60_000,
+    } as const;
     recordAcquired(takeover.hasLed ? previousLossCause : startupCause);
     return;
   }
@@ -58,7 +62,12 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
     text: `finds the Lease ${name} free: its holder ${previousHolder} ${reason}`,
     causes: [
       { ...failureCauseOf(previousHolder), inferred: hasExpired ? true : undefined },
-      { ...previousLossCause, subject: `component/${previousHolder}`, withinMs: sameOutageWindowMs, inferred: true },
+      {
+        ...previousLossCause,
+        subject: `component/${previousHolder}`,
+        withinMs: sameOutageWindowMs,
+        inferred: true,
+      },
     ],
     wait,
     timeMs,

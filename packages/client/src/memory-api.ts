@@ -56,7 +56,10 @@ export class MemoryApi implements ApiTransport {
     const objects = this.#objectsOf(resource);
     const key = objectKey(object);
     const type = objects.has(key) ? 'MODIFIED' : 'ADDED';
-    const storedObject = this.#withNextRevision({ ...object, metadata: { uid: `uid-${key}`, ...object.metadata } });
+    const storedObject = this.#withNextRevision({
+      ...object,
+      metadata: { uid: `uid-${key}`, ...object.metadata },
+    });
     objects.set(key, storedObject);
     this.#notifyWatchers(resource, type, storedObject, trace);
   }
@@ -201,7 +204,9 @@ export class MemoryApi implements ApiTransport {
       return jsonResponse(200, { kind: 'Status', status: 'Success' });
     }
     const isStrategic = request.headers?.['content-type']?.includes('strategic') === true;
-    const patchedObject = isStrategic ? strategicMergePatch(kind.schema, storedObject, body) : mergePatch(storedObject, body);
+    const patchedObject = isStrategic
+      ? strategicMergePatch(kind.schema, storedObject, body)
+      : mergePatch(storedObject, body);
     if (!isKubeObject(patchedObject)) return errorResponse(400, 'not an object');
     this.put(resource, patchedObject, trace);
     return jsonResponse(200, patchedObject);
@@ -215,7 +220,13 @@ export class MemoryApi implements ApiTransport {
     const condition = { type: 'PodScheduled', status: 'True' };
     const status = { ...(isObject(pod.status) ? pod.status : {}), conditions: [condition] };
     this.put('pods', { ...pod, spec: { ...spec, nodeName: target.name }, status });
-    return jsonResponse(201, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 });
+    return jsonResponse(201, {
+      kind: 'Status',
+      apiVersion: 'v1',
+      metadata: {},
+      status: 'Success',
+      code: 201,
+    });
   }
 }
 
@@ -238,7 +249,8 @@ function parsePath(path: string): RequestTarget | undefined {
   const [root, ...segments] = parts;
   const group = root === 'api' ? '' : (segments.shift() ?? '');
   const version = segments.shift() ?? '';
-  const namespace = segments[0] === 'namespaces' && segments.length > 2 ? segments.splice(0, 2)[1] : undefined;
+  const namespace =
+    segments[0] === 'namespaces' && segments.length > 2 ? segments.splice(0, 2)[1] : undefined;
   const [resource = '', name, subresource = ''] = segments;
   const kind = findResource(group, version, resource);
   if (kind === undefined) return undefined;

@@ -51,7 +51,10 @@ function computeLabel(payload: Uint8Array): Label {
     if (kindAndName.name === '' || kindAndName.kind === '')
       kindAndName = scanKindAndName(bytes.toString('utf8', eventPrefix.length, size));
   const { kind, name } = kindAndName;
-  return { kind: `watch ${resourceByKind.get(kind) ?? `${kind.toLowerCase()}s`} ${type}`, key: `${kind}/${name}` };
+  return {
+    kind: `watch ${resourceByKind.get(kind) ?? `${kind.toLowerCase()}s`} ${type}`,
+    key: `${kind}/${name}`,
+  };
 }
 
 /**

@@ -94,7 +94,9 @@ export class QueueMetrics {
   #updateGauges(): void {
     const nowMs = this.#world.clock.monotonicMs();
     for (const [name, queuedAtMs] of this.#queuedAtMs) {
-      const runningSeconds = [...(this.#startedAtMs.get(name)?.values() ?? [])].map((sinceMs) => (nowMs - sinceMs) / 1000);
+      const runningSeconds = [...(this.#startedAtMs.get(name)?.values() ?? [])].map(
+        (sinceMs) => (nowMs - sinceMs) / 1000,
+      );
       this.#depth.set({ name }, queuedAtMs.size);
       this.#unfinishedWork.set(
         { name },

@@ -98,9 +98,13 @@ export class WorkQueue {
 
   #recordTrace(key: string, trace: Traceparent): void {
     const existingCause = this.#causesByKey.get(key);
-    if (existingCause === undefined || !isSampled(existingCause.trace)) this.#causesByKey.set(key, { trace, earlierTraces: noTraces });
+    if (existingCause === undefined || !isSampled(existingCause.trace))
+      this.#causesByKey.set(key, { trace, earlierTraces: noTraces });
     else if (isSampled(trace) && trace !== existingCause.trace)
-      this.#causesByKey.set(key, { trace, earlierTraces: [...existingCause.earlierTraces.slice(1 - linkedTracesMax), existingCause.trace] });
+      this.#causesByKey.set(key, {
+        trace,
+        earlierTraces: [...existingCause.earlierTraces.slice(1 - linkedTracesMax), existingCause.trace],
+      });
   }
 
   done(key: string): void {
@@ -192,7 +196,8 @@ async function reconcileOne(
     const isExpectedError =
       error instanceof ApiError &&
       (error.code === 409 || error.code === 404 || error.code >= 500 || wasObjectRecreated(error));
-    if (isExpectedError) log.debug({ controller: name, key, trace, error: error.message }, 'reconcile is retried');
+    if (isExpectedError)
+      log.debug({ controller: name, key, trace, error: error.message }, 'reconcile is retried');
     else log.error({ controller: name, key, trace, error }, 'reconcile failed; it is retried');
     queue.retry(key, trace);
   } finally {

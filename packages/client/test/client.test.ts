@@ -42,10 +42,16 @@ t.test("each verb has the method, path, query and body of Kubernetes' API", asyn
     await call();
     const sentRequest = transport.requests.pop();
     t.strictSame(
-      [`${sentRequest?.method} ${sentRequest?.path}`, JSON.stringify(sentRequest?.query), textOf(sentRequest?.body)].map(
-        (text) => text ?? '{}',
-      ),
-      [methodAndPath.replace(' ', ' /api/v1/namespaces/shop/'), JSON.stringify(query), JSON.stringify(body) ?? ''],
+      [
+        `${sentRequest?.method} ${sentRequest?.path}`,
+        JSON.stringify(sentRequest?.query),
+        textOf(sentRequest?.body),
+      ].map((text) => text ?? '{}'),
+      [
+        methodAndPath.replace(' ', ' /api/v1/namespaces/shop/'),
+        JSON.stringify(query),
+        JSON.stringify(body) ?? '',
+      ],
     );
   }
 });
@@ -99,7 +105,10 @@ t.test('a watch throws on error responses, ERROR events and malformed lines', as
   await t.rejects(collectWatchEvents(streamOf([jsonLine(status)], 400)), { code: 400 });
   await t.rejects(collectWatchEvents(streamOf([jsonLine({ type: 'ERROR', object: status })])), { code: 400 });
   for (const value of [null, 5, { type: 'ADDED' }, { object: pod }, { type: 'ERROR', object: {} }])
-    await t.rejects(collectWatchEvents(streamOf([jsonLine(value)])), { code: 500, message: /not understood/ });
+    await t.rejects(collectWatchEvents(streamOf([jsonLine(value)])), {
+      code: 500,
+      message: /not understood/,
+    });
 });
 
 t.test("a node's Lease is created once, and then renewed", async (t) => {

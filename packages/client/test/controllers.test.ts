@@ -73,7 +73,9 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   api.remove('pods', 'a');
   await host.advanceTime(1);
   abortController.abort();
-  await host.runUntilSettled(Promise.all([controllersDone, runControllers([controller], dependencies, abortController.signal)]));
+  await host.runUntilSettled(
+    Promise.all([controllersDone, runControllers([controller], dependencies, abortController.signal)]),
+  );
   api.remove('pods', 'b');
   await host.advanceTime(1);
   t.strictSame([observations, host.logMessages], [['2 pods', 'deleted'], []]);

@@ -18,7 +18,8 @@ async function simulateSyncs(
   let changeCount = 0;
   const limiter = EndpointSyncLimiter.createIfNeeded(world, () => {
     const capturedCount = changeCount;
-    return () => syncs.push(`${capturedCount} at ${((world.clock.monotonicMs() - startedAtMs) / 1000).toFixed(1)}`);
+    return () =>
+      syncs.push(`${capturedCount} at ${((world.clock.monotonicMs() - startedAtMs) / 1000).toFixed(1)}`);
   });
   const changeEndpoints = () => {
     changeCount += 1;
@@ -40,7 +41,14 @@ t.test('the first change applies immediately, and later ones after the minimum s
 });
 
 t.test('the endpoint delay applies to every change', async (t) => {
-  t.strictSame(await simulateSyncs({ isStrict: true, endpointDelayMs: 3_000 }, [0, 500]), ['1 at 3.0', '2 at 4.0']);
+  t.strictSame(await simulateSyncs({ isStrict: true, endpointDelayMs: 3_000 }, [0, 500]), [
+    '1 at 3.0',
+    '2 at 4.0',
+  ]);
   t.strictSame(await simulateSyncs({ endpointDelayMs: 3_000 }, [0, 500]), ['1 at 3.0', '2 at 3.5']);
-  t.strictSame(await simulateSyncs({ endpointDelayMs: 3_000 }, [0, 2_000], 1_000), [], 'stop() cancels syncs');
+  t.strictSame(
+    await simulateSyncs({ endpointDelayMs: 3_000 }, [0, 2_000], 1_000),
+    [],
+    'stop() cancels syncs',
+  );
 });

@@ -14,7 +14,10 @@ t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
   const generateName = createNameGenerator();
   const firstResult = correlator.correlate(makeEvent('no'), 0, generateName);
-  t.strictSame([firstResult.message, firstResult.record.count, firstResult.record.name], ['no', 1, 'event-1']);
+  t.strictSame(
+    [firstResult.message, firstResult.record.count, firstResult.record.name],
+    ['no', 1, 'event-1'],
+  );
   const secondResult = correlator.correlate(makeEvent('no'), 1_000, generateName);
   t.strictSame([secondResult.record.count, secondResult.record.name], [2, 'event-1']);
   const otherReasonResult = correlator.correlate(makeEvent('no', 'web', 'Pulled'), 1_000, generateName);
@@ -51,7 +54,8 @@ t.test(
 t.test('after ten minutes without similar events, events are written one by one again', async (t) => {
   const correlator = new EventCorrelator();
   const generateName = createNameGenerator();
-  for (let index = 0; index < 11; index += 1) correlator.correlate(makeEvent(`pod ${index}`), 0, generateName);
+  for (let index = 0; index < 11; index += 1)
+    correlator.correlate(makeEvent(`pod ${index}`), 0, generateName);
   t.match(correlator.correlate(makeEvent('pod 11'), 599_000, generateName).message, /^\(combined/);
   t.equal(correlator.correlate(makeEvent('pod 12'), 599_000 + 600_001, generateName).message, 'pod 12');
 });
@@ -61,13 +65,18 @@ t.test(
   async (t) => {
     const correlator = new EventCorrelator();
     const generateName = createNameGenerator();
-    const isWrittenAt = (atMs: number) => !correlator.correlate(makeEvent('again'), atMs, generateName).dropped;
+    const isWrittenAt = (atMs: number) =>
+      !correlator.correlate(makeEvent('again'), atMs, generateName).dropped;
     const initialBurst = Array.from({ length: 40 }, () => isWrittenAt(0)).filter(Boolean);
     t.equal(initialBurst.length, 25);
     t.equal(isWrittenAt(299_000), false);
     t.equal(isWrittenAt(300_000), true);
     t.equal(isWrittenAt(300_001), false);
-    t.equal(correlator.correlate(makeEvent('again', 'db'), 0, generateName).dropped, false, 'the limit is per object');
+    t.equal(
+      correlator.correlate(makeEvent('again', 'db'), 0, generateName).dropped,
+      false,
+      'the limit is per object',
+    );
     t.equal(correlator.correlate(makeEvent('again'), 600_000, generateName).record.count, 44);
   },
 );

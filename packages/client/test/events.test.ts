@@ -53,7 +53,8 @@ t.test('similar events are combined in the API; a deleted Event is created again
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
   const { storedEvents, transport } = fakeEventApi();
   const recorder = new EventRecorder({ world, log, client: new Client(transport), component: 'kubelet' });
-  const recordFailure = (message: string) => recorder.record(pod, { type: 'Warning', reason: 'Failed', message });
+  const recordFailure = (message: string) =>
+    recorder.record(pod, { type: 'Warning', reason: 'Failed', message });
   for (let index = 0; index < 12; index += 1) recordFailure(`try ${index}`);
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
   t.equal(storedEvents.size, 10);
@@ -111,7 +112,8 @@ t.test('a recorder rate-limits bursts, survives API errors, and writes nothing a
   api.injectError = undefined;
   const childRecorder = recorder.forComponent('other');
   t.equal(recorder.forComponent('other'), childRecorder);
-  for (const reason of ['Begun', 'Waiting']) recorder.record(pod, { ...pulledEvent, type: 'Warning', reason });
+  for (const reason of ['Begun', 'Waiting'])
+    recorder.record(pod, { ...pulledEvent, type: 'Warning', reason });
   recorder.stop();
   childRecorder.record(pod, pulledEvent);
   await advanceTime(1);

@@ -6,7 +6,15 @@ import t, { type Test } from 'tap';
 import { connectCluster } from '../src/connect.js';
 import { serveGateway } from '../src/program/gateway.adapter.js';
 import { tls } from './loopback-tls.js';
-import { jsonLine, readAll, jsonResponse, ScriptedTransport, simulatedHost, streamOf, textOf } from './support.js';
+import {
+  jsonLine,
+  jsonResponse,
+  readAll,
+  ScriptedTransport,
+  simulatedHost,
+  streamOf,
+  textOf,
+} from './support.js';
 
 const listPodsRequest = { method: 'GET', path: '/api/v1/pods' } as const;
 const trustedCa = { 'certificate-authority-data': btoa(tls.caPem) };
@@ -15,7 +23,11 @@ const trustedCa = { 'certificate-authority-data': btoa(tls.caPem) };
  * Starts a gateway in front of a fake API, and connects to it through a kubeconfig. "own" is the bearer token
  * that the gateway has issued to the program.
  */
-async function connectToGateway(t: Test, user: object = { token: 'own' }, clusterTlsFields: object = trustedCa) {
+async function connectToGateway(
+  t: Test,
+  user: object = { token: 'own' },
+  clusterTlsFields: object = trustedCa,
+) {
   const host = simulatedHost();
   const api = new ScriptedTransport();
   const gateway = await serveGateway({ transport: api, tls, log: host.log, token: 'own' });
@@ -103,7 +115,8 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
 t.test('watches and followed logs are streamed, and end when the upstream stream fails', async (t) => {
   const { api, transport } = await connectToGateway(t);
   api.onStream = () => streamOf([jsonLine(1), jsonLine(2)]);
-  const readStream = async (request: object) => (await readAll(transport.stream({ ...listPodsRequest, ...request }))).join('');
+  const readStream = async (request: object) =>
+    (await readAll(transport.stream({ ...listPodsRequest, ...request }))).join('');
   for (const request of [
     { query: { watch: 'true' } },
     { query: { follow: '1' } },

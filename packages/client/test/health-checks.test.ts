@@ -17,8 +17,8 @@ t.test('a paused component is slow, then down, and healthy again when it respond
   const healthChecks = new HealthChecks(world, wireProbes(host, tls));
   const componentNames = ['ready', 'starting', 'absent'];
   healthChecks.setTargets(componentNames.map((name) => makeTarget(name)));
-  // Advances time, then returns the health of the three components in the order of `componentNames`. "well" means
-  // healthy.
+  // Advances time, then returns the health of the three components in the order of `componentNames`. "well"
+  // means healthy.
   const healthAfter = async (durationMs: number) => {
     await advanceTime(durationMs);
     await runUntilSettled(new Promise<void>((resolve) => healthChecks.whenFresh(resolve)));

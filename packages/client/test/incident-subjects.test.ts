@@ -2,7 +2,11 @@ import t from 'tap';
 import { endpointChanges } from '../src/incident-subjects.js';
 
 t.test("a Service's endpoint changes list only pods that became ready or stopped being ready", async (t) => {
-  const makeEndpoint = (name: string, conditions = {}) => ({ addresses: [], targetRef: { name }, conditions });
+  const makeEndpoint = (name: string, conditions = {}) => ({
+    addresses: [],
+    targetRef: { name },
+    conditions,
+  });
   const oldEndpoints = ['same', 'sick', 'ending', 'gone'].map((name) => makeEndpoint(name));
   const newEndpoints = [
     makeEndpoint('same', { ready: true }),

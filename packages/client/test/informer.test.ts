@@ -33,7 +33,11 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
     makeConfigMap('gone', 'c', 1),
     makeConfigMap('again', 'd', 1),
   ];
-  const makeList = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: storedConfigMaps });
+  const makeList = () => ({
+    kind: 'ConfigMapList',
+    metadata: { resourceVersion: '9' },
+    items: storedConfigMaps,
+  });
   const transport: ApiTransport = {
     request: async () => ({ code: 200, headers: {}, body: encode(makeList()) }),
     stream: async () => expiredWatch,
@@ -44,13 +48,18 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   const changes: string[] = [];
   const describe = ({ metadata }: ConfigMap) => `${metadata.name}/${metadata.uid}`;
   informer.addHandlers({
-    changed: (current, old) => changes.push(old === undefined ? `+${describe(current)}` : `~${describe(current)}`),
+    changed: (current, old) =>
+      changes.push(old === undefined ? `+${describe(current)}` : `~${describe(current)}`),
     deleted: (old) => changes.push(`-${describe(old)}`),
   });
   informer.start();
   await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => changes.length === 4 });
   t.strictSame(changes.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
-  storedConfigMaps = [makeConfigMap('same', 'a', 1), makeConfigMap('changed', 'b', 5), makeConfigMap('again', 'e', 6)];
+  storedConfigMaps = [
+    makeConfigMap('same', 'a', 1),
+    makeConfigMap('changed', 'b', 5),
+    makeConfigMap('again', 'e', 6),
+  ];
   await simulation.run({ untilMs: simulation.nowMs + 10_000 });
   t.strictSame(
     changes,
@@ -86,7 +95,10 @@ async function recordWatchTimes(errorResponse: Pick<ApiStream, 'code' | 'headers
 
 t.test('failed watches are retried with backoff, and not before Retry-After', async (t) => {
   const timesWithoutRetryAfter = await recordWatchTimes({ code: 429, headers: {} });
-  t.ok(timesWithoutRetryAfter.length > 5 && timesWithoutRetryAfter.length < 20, `${timesWithoutRetryAfter.length} watches in 30 s`);
+  t.ok(
+    timesWithoutRetryAfter.length > 5 && timesWithoutRetryAfter.length < 20,
+    `${timesWithoutRetryAfter.length} watches in 30 s`,
+  );
   const timesWithRetryAfter = await recordWatchTimes({ code: 429, headers: { 'retry-after': '8' } });
   t.strictSame(
     timesWithRetryAfter.map((timeMs) => Math.floor(timeMs / 1000)),

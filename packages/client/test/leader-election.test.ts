@@ -1,5 +1,5 @@
 import { silentTelemetry } from '@kubelab/telemetry';
-import { waitForAbort, createSimulation } from '@kubelab/world';
+import { createSimulation, waitForAbort } from '@kubelab/world';
 import t from 'tap';
 import { Client } from '../src/client.js';
 import { holderAnnotations, LeaderElector } from '../src/leader-election.js';

@@ -28,7 +28,8 @@ class Election {
     const host = simulatedHost(identity, simulation);
     const { world, log, tls, telemetry, steps } = host;
     const transport = new ScriptedTransport();
-    transport.onRequest = (request) => (this.disconnectedElectors.has(identity) ? jsonResponse('down', 503) : this.#respond(request));
+    transport.onRequest = (request) =>
+      this.disconnectedElectors.has(identity) ? jsonResponse('down', 503) : this.#respond(request);
     await host.runUntilSettled(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
     const elector = new LeaderElector({
       world,
@@ -74,7 +75,11 @@ class Election {
 
 async function startTwoElectors(options: Partial<ElectionOptions> = {}) {
   const election = new Election();
-  return { election, a: await election.startElector('a', options), b: await election.startElector('b', options) };
+  return {
+    election,
+    a: await election.startElector('a', options),
+    b: await election.startElector('b', options),
+  };
 }
 
 t.test('the holder renews without reading, and a standby reads from the cache', async (t) => {
@@ -144,7 +149,10 @@ t.test('only the holder releases the Lease when it stops, after its work has fin
   t.equal(election.termChanges.at(-1), '+b 4');
   t.match(b.steps[0], { text: /a has released it/, wait: undefined });
   election.disconnectedElectors.add('b');
-  await t.resolves(election.host.runUntilSettled(b.elector.stop()), 'stop() resolves even if the release fails');
+  await t.resolves(
+    election.host.runUntilSettled(b.elector.stop()),
+    'stop() resolves even if the release fails',
+  );
 });
 
 t.test('a crashed holder is replaced immediately, a paused one when its Lease expires', async (t) => {

@@ -29,7 +29,10 @@ t.test('objects are created, patched, bound and deleted as by an apiserver', asy
   await pods.delete(podRef);
   for (const call of [bind, () => pods.get('shop', 'web'), () => client.read('/api/v1/others', {})])
     await t.rejects(call, { code: 404 });
-  t.strictSame([api.writes.length, api.writeCount('POST pods'), api.writeCount('POST pods/binding')], [8, 2, 3]);
+  t.strictSame(
+    [api.writes.length, api.writeCount('POST pods'), api.writeCount('POST pods/binding')],
+    [8, 2, 3],
+  );
 });
 
 t.test('a watch delivers the changes of one kind after a resourceVersion, until aborted', async (t) => {
@@ -42,7 +45,11 @@ t.test('a watch delivers the changes of one kind after a resourceVersion, until 
   api.put('pods', pod);
   putNamespace('old');
   const abortController = new AbortController();
-  const nextActions = [() => putNamespace('new'), () => api.remove('namespaces', 'old'), () => abortController.abort()];
+  const nextActions = [
+    () => putNamespace('new'),
+    () => api.remove('namespaces', 'old'),
+    () => abortController.abort(),
+  ];
   const eventTypes: string[] = [];
   for await (const { type } of namespaces.watch({ resourceVersion }, abortController.signal)) {
     eventTypes.push(type);

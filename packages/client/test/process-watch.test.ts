@@ -7,7 +7,8 @@ t.test('a process watch reports an exit only while nothing listens at its addres
   const host = simulatedHost();
   const { simulation, tls, advanceTime, runUntilSettled } = host;
   const address = { host: 'server', port: 1 };
-  const startServer = () => runUntilSettled(serveWire(simulatedHost('server', simulation), { address, tls, services: [] }));
+  const startServer = () =>
+    runUntilSettled(serveWire(simulatedHost('server', simulation), { address, tls, services: [] }));
   const clientProcess = createWatchableProcess(host, {
     name: 'client',
     address: { host: '127.0.0.1', port: 2 },
@@ -18,7 +19,11 @@ t.test('a process watch reports an exit only while nothing listens at its addres
   const watch = clientProcess.watch({ address, to: 'server', onExit: () => exitCount++ });
   const stateAfterTenSeconds = async () => {
     await advanceTime(10_000);
-    return { ends: exitCount, hasResponded: watch.hasResponded, hasEnded: await runUntilSettled(watch.confirmExited()) };
+    return {
+      ends: exitCount,
+      hasResponded: watch.hasResponded,
+      hasEnded: await runUntilSettled(watch.confirmExited()),
+    };
   };
   t.strictSame(await stateAfterTenSeconds(), { ends: 1, hasResponded: false, hasEnded: true });
   await startServer();

@@ -14,7 +14,7 @@ import { InferredTraces } from '../src/program/inferred-traces.js';
 import { ObservedLease } from '../src/program/observed-lease.js';
 import type { ApiRequest } from '../src/transport.js';
 import { tls } from './loopback-tls.js';
-import { jsonLine, readAll, jsonResponse, ScriptedTransport, simulatedHost, streamOf } from './support.js';
+import { jsonLine, jsonResponse, readAll, ScriptedTransport, simulatedHost, streamOf } from './support.js';
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
@@ -57,7 +57,12 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     address: { host: '127.0.0.1', port: 6486 },
     lead: async (signal) => void termSignals.push(signal),
   });
-  const observeLeaseRequest = async (method: ApiRequest['method'], name: string, holderIdentity: string, code = 200) => {
+  const observeLeaseRequest = async (
+    method: ApiRequest['method'],
+    name: string,
+    holderIdentity: string,
+    code = 200,
+  ) => {
     const path = `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`;
     const spec = { holderIdentity, leaseDurationSeconds: 15 };
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec };
@@ -89,7 +94,9 @@ t.test('a write continues the trace of the object that it references, for up to 
   const object = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'default', name: 'web', uid } };
   traces.recordWatchChunk('/api/v1/pods', encode({ type: 'ADDED', object }), podTrace);
   const inferTraceId = (method: ApiRequest['method'], path: string, body = '') =>
-    traces.traceFor({ method, path: `/api/v1/namespaces/default/${path}`, body: Buffer.from(body) })?.slice(3, 35);
+    traces
+      .traceFor({ method, path: `/api/v1/namespaces/default/${path}`, body: Buffer.from(body) })
+      ?.slice(3, 35);
   t.equal(inferTraceId('POST', 'services/web'), undefined);
   t.equal(inferTraceId('GET', 'pods/web'), undefined);
   t.equal(inferTraceId('POST', 'pods/web/binding'), 'a'.repeat(32));
@@ -116,7 +123,11 @@ t.test('a write continues the trace of the object that it references, for up to 
 
 t.test('the output and the exit of a program are reported', async (t) => {
   const lines: string[] = [];
-  const options = { directory: '/', env: { WORD: 'last' }, onOutput: (line: string) => void lines.push(line) };
+  const options = {
+    directory: '/',
+    env: { WORD: 'last' },
+    onOutput: (line: string) => void lines.push(line),
+  };
   const child = await startChild({
     ...options,
     path: '/bin/sh',
@@ -167,7 +178,8 @@ t.test(
       api.onRequest = () => jsonResponse({}, code);
       if (code !== undefined) await transport.request({ method: 'GET', path: '/api' });
       const readyStates: boolean[] = [];
-      for (const pauseMs of [900, 200, 4_000]) readyStates.push(await advanceTime(pauseMs).then(hostedProgram.ready));
+      for (const pauseMs of [900, 200, 4_000])
+        readyStates.push(await advanceTime(pauseMs).then(hostedProgram.ready));
       t.equal(readyStates.join(), expected);
     }
   },
@@ -197,7 +209,10 @@ t.test('a program gets JSON if it accepts that, except for ControllerRevisions',
 
 t.test("a program's failure has its last eight lines, without stack frames", async (t) => {
   const script = 'printf "%s\\n" 1 2 3 4 5 6 7 "W0102 odd" "E0102 bad" "  at main"; exit 3';
-  const { hostedProgram, runUntilSettled, advanceTime, simulation, logMessages } = await hostScript(t, script);
+  const { hostedProgram, runUntilSettled, advanceTime, simulation, logMessages } = await hostScript(
+    t,
+    script,
+  );
   while (hostedProgram.program.failure() === undefined) await sleep(5);
   const { message } = await runUntilSettled(hostedProgram.failed);
   t.equal(message, '/bin/sh ended with exit code 3\n2\n3\n4\n5\n6\n7\nW0102 odd\nE0102 bad');
@@ -239,7 +254,10 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
       metadata: { name: 'lock' },
       spec,
     });
-    const { body } = await observedLease.observe({ method: 'PUT', path: `${leasesPath}/lock`, ...request }, response);
+    const { body } = await observedLease.observe(
+      { method: 'PUT', path: `${leasesPath}/lock`, ...request },
+      response,
+    );
     t.strictSame([observedLease.role, body === response.body], [role, true]);
   }
   t.match(host.steps, [

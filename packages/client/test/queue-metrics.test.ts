@@ -35,7 +35,11 @@ t.test(
     }, 10);
     await advanceTime(3_010);
     const label = '{name="deployment"}';
-    t.equal(metricValue(`workqueue_adds_total${label}`), 2, 'a key that is already queued is not counted again');
+    t.equal(
+      metricValue(`workqueue_adds_total${label}`),
+      2,
+      'a key that is already queued is not counted again',
+    );
     t.equal(metricValue(`workqueue_depth${label}`), 2);
     const key = await queue.take();
     world.timers.setTimeout(() => queue.add('a'), 1_000);

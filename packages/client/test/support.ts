@@ -8,7 +8,11 @@ import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from '../src/tr
 export const textOf = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 export const jsonLine = (value: unknown): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
 const headers = { 'content-type': 'application/json' };
-export const jsonResponse = (value: unknown, code = 200): ApiResponse => ({ code, headers, body: jsonLine(value) });
+export const jsonResponse = (value: unknown, code = 200): ApiResponse => ({
+  code,
+  headers,
+  body: jsonLine(value),
+});
 
 /** Creates a stream that yields the chunks in order. If a chunk is an Error, the stream throws it. */
 export function streamOf(chunks: readonly (Uint8Array | Error)[], code = 200): ApiStream {
@@ -47,8 +51,8 @@ export class ScriptedTransport implements ApiTransport {
 }
 
 /**
- * A host in virtual time that records its incident steps, warnings and errors. `advanceTime` advances the time, and
- * `runUntilSettled` runs the simulation until a promise settles.
+ * A host in virtual time that records its incident steps, warnings and errors. `advanceTime` advances the
+ * time, and `runUntilSettled` runs the simulation until a promise settles.
  */
 export function simulatedHost(name = 'client', simulation = createSimulation({ seed: 1 })) {
   simulation.makeDiskInstant(name);

@@ -66,7 +66,10 @@ t.test('reads are retried, and writes only if they were certainly not executed',
     );
     t.equal(await runUntilSettled(outcome), expected, `${method} ${code}`);
   }
-  t.strictSame([statusErrors.timeout(''), statusErrors.internal('')].map(writeMayHaveExecuted), [true, false]);
+  t.strictSame([statusErrors.timeout(''), statusErrors.internal('')].map(writeMayHaveExecuted), [
+    true,
+    false,
+  ]);
 });
 
 t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
@@ -75,12 +78,16 @@ t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
     callCount += 1;
     throw new WireError('unavailable', 'starting', { retryable: true });
   });
-  const error = await runUntilSettled(transport.request({ deadlineMs: 390, ...getRequest })).catch((error) => error);
+  const error = await runUntilSettled(transport.request({ deadlineMs: 390, ...getRequest })).catch(
+    (error) => error,
+  );
   t.strictSame([callCount, error.code, writeMayHaveExecuted(error)], [4, 503, false]);
 });
 
 t.test('an unanswered request times out at its deadline', async (t) => {
-  const { transport, runUntilSettled, advanceTime, simulation } = await connectToFakeServer(() => new Promise(() => {}));
+  const { transport, runUntilSettled, advanceTime, simulation } = await connectToFakeServer(
+    () => new Promise(() => {}),
+  );
   await advanceTime(1_000);
   await t.rejects(runUntilSettled(transport.request({ deadlineMs: 2_000, ...getRequest })), { code: 504 });
   t.equal(Math.round(simulation.nowMs / 1000), 3);

@@ -208,7 +208,14 @@ t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
 
 t.test('the cause of a key is its latest sampled trace, with up to 16 earlier ones', async (t) => {
   const { queue } = setUp();
-  for (const trace of [unsampledTrace(1), sampledTrace(2), sampledTrace(3), sampledTrace(3), unsampledTrace(4)]) queue.add('a', trace);
+  for (const trace of [
+    unsampledTrace(1),
+    sampledTrace(2),
+    sampledTrace(3),
+    sampledTrace(3),
+    unsampledTrace(4),
+  ])
+    queue.add('a', trace);
   t.strictSame(queue.takeCause('a'), { trace: sampledTrace(3), earlierTraces: [sampledTrace(2)] });
   t.equal(queue.takeCause('a'), undefined, 'a cause is returned once');
 

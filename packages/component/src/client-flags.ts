@@ -59,11 +59,19 @@ function parseProgramArgs(json: string): string[] {
  * arguments with defaults for them. `generateName` must return a unique name, because that name is the holder
  * identity in leader election.
  */
-export function withKubeconfigDefaults(args: readonly string[], generateName: () => string): readonly string[] {
+export function withKubeconfigDefaults(
+  args: readonly string[],
+  generateName: () => string,
+): readonly string[] {
   const hasFlag = (flag: string) => args.some((argument) => argument.split('=')[0] === `--${flag}`);
   const isEmptyKubeconfigFlag = (argument: string, index: number) =>
     argument === '--kubeconfig=' || (argument === '--kubeconfig' && args[index + 1] === '');
   if (!hasFlag('kubeconfig') || args.some(isEmptyKubeconfigFlag)) return args;
   const noServerFlags = ['--listen=127.0.0.1:0', '--ca-file=', '--cert-file=', '--key-file='];
-  return [`--name=${generateName()}`, '--apiserver=', ...(hasFlag('cert-file') ? [] : noServerFlags), ...args];
+  return [
+    `--name=${generateName()}`,
+    '--apiserver=',
+    ...(hasFlag('cert-file') ? [] : noServerFlags),
+    ...args,
+  ];
 }

@@ -43,7 +43,8 @@ function createThrottlingReader(): () => Pick<ReturnType<CpuTimes>, 'cpuLimit' |
   const readStat = createFileReader(`${cgroupRoot}/${layout.stat}`);
   const limitReaders = layout.limit.map((name) => createFileReader(`${cgroupRoot}/${name}`));
   return () => {
-    const throttledMs = Number(/^throttled_(?:usec|time) (\d+)$/m.exec(readStat())?.[1] ?? 0) / layout.unitsPerMs;
+    const throttledMs =
+      Number(/^throttled_(?:usec|time) (\d+)$/m.exec(readStat())?.[1] ?? 0) / layout.unitsPerMs;
     if (throttledMs === 0) return {};
     // Without a limit, the quota is `max` or -1.
     const [quota = 0, period = 1] = limitReaders.flatMap((read) => read().trim().split(' ')).map(Number);

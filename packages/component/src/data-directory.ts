@@ -47,7 +47,9 @@ async function lockDirectory({ disk }: World, directory: string, name: string) {
 
 /** Creates an error that tells the user how to solve the problem. */
 export function dataDirectoryError(directory: string, error: DiskError): Error {
-  return new Error(`data directory ${directory} cannot be used: ${describeDiskError(error)}`, { cause: error });
+  return new Error(`data directory ${directory} cannot be used: ${describeDiskError(error)}`, {
+    cause: error,
+  });
 }
 
 function describeDiskError({ code, message }: DiskError): string {

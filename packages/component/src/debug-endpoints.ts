@@ -19,7 +19,9 @@ export function debugEndpoints(options: EndpointOptions): WireService['pages'] {
     'kubelab_component_ready',
     '1 if the component is ready. A standby is ready, too.',
   );
-  const roleGauge = metrics.gauge('kubelab_component_role', '1 for the current role of the component.', ['role']);
+  const roleGauge = metrics.gauge('kubelab_component_role', '1 for the current role of the component.', [
+    'role',
+  ]);
   metrics.onCollect(() => {
     const component = options.running();
     readyGauge.set({}, component?.ready() === true ? 1 : 0);

@@ -13,9 +13,9 @@ import { isRecord } from '@kubelab/world/helpers';
 import { type ComponentFaults, type RunningComponent, requireOperator } from './contract.js';
 import { debugEndpoints, isAllowedForNonOperator } from './debug-endpoints.js';
 import type { DiskFault, DnsFault, WorldFaults } from './faulty-world.js';
-import { type Feed, streamFeed, wantsFollow } from './stream-feed.js';
 import { journalMethod, journalStream } from './journal-service.js';
 import { messageLog, messagesFeed } from './messages-feed.js';
+import { type Feed, streamFeed, wantsFollow } from './stream-feed.js';
 
 /** Limit of spans in one response. */
 const spansMax = 8_192;
@@ -193,7 +193,12 @@ function parseSkewRequest(head: unknown): number {
 
 function parseLinkRequest(head: unknown): { to: string; faults: readonly LinkFault[] } {
   const rawFaults = isRecord(head) ? (Array.isArray(head.faults) ? head.faults : [head.fault]) : [];
-  if (!isRecord(head) || typeof head.to !== 'string' || rawFaults.length === 0 || !rawFaults.every(isRecord)) {
+  if (
+    !isRecord(head) ||
+    typeof head.to !== 'string' ||
+    rawFaults.length === 0 ||
+    !rawFaults.every(isRecord)
+  ) {
     throw new WireError(
       'invalidArgument',
       'expected { to: NAME or *, fault: { blocked, delayMs, jitterMs, lossRate, ... } }, or faults: a list of these',

@@ -5,8 +5,8 @@ import {
   type FaultActivity,
   FaultError,
   faultLimits,
-  type ResolvedSide,
   parseFault,
+  type ResolvedSide,
 } from '@kubelab/chaos';
 import { noBytes, WireError, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';

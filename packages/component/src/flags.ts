@@ -57,8 +57,8 @@ export class FlagError extends Error {
 }
 
 /**
- * Parses a command line. `fileValues` has the values from --peers-file, which override the command line. Throws
- * FlagError with the name of the flag and the expected value.
+ * Parses a command line. `fileValues` has the values from --peers-file, which override the command line.
+ * Throws FlagError with the name of the flag and the expected value.
  */
 export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   specs: S,
@@ -71,7 +71,8 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
     const defaultText = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
     // The command line may be older than the file, so a flag that the file leaves out has its default.
     const ignoresCommandLine = fileValues !== undefined && spec.changes === true && defaultText !== undefined;
-    const text = fileValues?.[name] ?? (ignoresCommandLine ? defaultText : (commandLineValues[name] ?? defaultText));
+    const text =
+      fileValues?.[name] ?? (ignoresCommandLine ? defaultText : (commandLineValues[name] ?? defaultText));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
     const value = parseValue(name, spec.kind, text);
     values[name] = spec.changes === true ? new LiveValue(value) : value;
@@ -81,8 +82,8 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
 }
 
 /**
- * Copies the values in `updatedFlags` to the flags that can change at run time. Returns the names of the flags
- * that changed.
+ * Copies the values in `updatedFlags` to the flags that can change at run time. Returns the names of the
+ * flags that changed.
  */
 export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
   flags: Flags<S>,
@@ -160,7 +161,9 @@ const ipv4CidrPattern = /^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/;
 const ipv6CidrPattern = /^(?=.*:)[\da-f:]+(\d{1,3}(\.\d{1,3}){3})?\/\d{1,3}$/i;
 
 function isOneOfEachFamily(ranges: readonly string[]): boolean {
-  const families = ranges.map((range) => [ipv4CidrPattern, ipv6CidrPattern].findIndex((family) => family.test(range)));
+  const families = ranges.map((range) =>
+    [ipv4CidrPattern, ipv6CidrPattern].findIndex((family) => family.test(range)),
+  );
   return !families.includes(-1) && new Set(families).size === families.length;
 }
 

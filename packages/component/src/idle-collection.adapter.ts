@@ -63,7 +63,10 @@ interface Usage {
  * Returns a function that checks CPU and memory usage, and calls `collect` if the process is idle and a
  * collection is due.
  */
-export function createIdleCollector(collect: () => Promise<void>, readUsage: () => Usage): () => Promise<void> {
+export function createIdleCollector(
+  collect: () => Promise<void>,
+  readUsage: () => Usage,
+): () => Promise<void> {
   /** Memory use after the latest collection. */
   let retainedUsage = { bytes: 0, bufferBytes: 0 };
   /** Startup counts as busy. Its garbage is collected at the first idle check. */
@@ -74,7 +77,8 @@ export function createIdleCollector(collect: () => Promise<void>, readUsage: () 
     const isIdle = cpuMs - lastCpuMs < idleCpuMsMax;
     lastCpuMs = cpuMs;
     checksSinceCollection += 1;
-    const hasGrown = bytes >= Math.max(retainedUsage.bytes + growthBytesMin, retainedUsage.bytes * growthFactorMin);
+    const hasGrown =
+      bytes >= Math.max(retainedUsage.bytes + growthBytesMin, retainedUsage.bytes * growthFactorMin);
     const isUrgent = hasGrown && bufferBytes - retainedUsage.bufferBytes >= bufferGrowthBytesMax;
     const isDue = isUrgent || checksSinceCollection >= (hasGrown ? checksWhileGrowing : checksWhileStable);
     if (!isIdle || !isDue) return;

@@ -14,9 +14,9 @@ export { FlagError, type FlagSpec, type Flags, helpText, parseFlags } from './fl
 export { maintainHealthFiles } from './health-files.adapter.js';
 export { type JournalHead, journalMethod, journalStream } from './journal-service.js';
 export { recordCrash, withLifecycleSteps } from './lifecycle-steps.js';
+export { NftablesWatch } from './nftables-watch.js';
 export * from './node-fault-service.js';
 export { PackedBytes } from './packed-bytes.js';
 export { type ComponentDefinition, commonFlags, runComponent } from './run.adapter.js';
 export { expiredFile, holdPortOffset } from './self-control.adapter.js';
-export { NftablesWatch } from './nftables-watch.js';
 export { sampleUsage } from './usage-samples.js';

@@ -46,7 +46,8 @@ export function journalStream({ timers }: World, journal: Journal): StreamHandle
     const unsubscribe = journal.follow((event) => {
       const delayMs = event === 'steps' ? stepDelayMs : defaultDelayMs;
       if (event === 'flush') sendPending();
-      else if (!isBlocked && !timersByDelay.has(delayMs)) timersByDelay.set(delayMs, timers.setTimeout(sendPending, delayMs));
+      else if (!isBlocked && !timersByDelay.has(delayMs))
+        timersByDelay.set(delayMs, timers.setTimeout(sendPending, delayMs));
     });
     try {
       stream.send({ head: { run: journal.run }, payload: new Uint8Array(0) });

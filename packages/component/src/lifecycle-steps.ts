@@ -55,7 +55,8 @@ export async function withLifecycleSteps(
         inferredCause('command.given'),
         { ...inferredCause('fault.injected'), subject: `process/${instance}` },
       ];
-      if (!isStopping) tracer.recordStep({ kind: 'component.stopping', subject, text: 'is told to stop', causes });
+      if (!isStopping)
+        tracer.recordStep({ kind: 'component.stopping', subject, text: 'is told to stop', causes });
       isStopping = true;
       journal.flush();
       // Yields to the event loop, so that the step is sent even if the component stops synchronously.

@@ -1,11 +1,16 @@
 // Provides a component's recorded network messages to the `debug.messages` RPC, as a one-time log or as a
 // live feed.
 
-import { matchesKind, type MessageCollector, type MessageListener, type MessageLog } from '@kubelab/telemetry';
+import {
+  type MessageCollector,
+  type MessageListener,
+  type MessageLog,
+  matchesKind,
+} from '@kubelab/telemetry';
 import { type CapturedRecord, ContentBudget } from '@kubelab/telemetry/contents';
 import { isRecord } from '@kubelab/world/helpers';
-import type { Feed } from './stream-feed.js';
 import { journalMethod } from './journal-service.js';
+import type { Feed } from './stream-feed.js';
 
 /** Messages of the debug service itself are omitted. */
 const monitoringMethods = new Set([
@@ -28,7 +33,8 @@ export function messageLog(messages: MessageCollector, kind: string): MessageLog
   const log = messages.readLog();
   const seenRoutes = new Set<string>();
   const records = log.records.filter((record) => {
-    if (matchesKind(record.kind, kind) || record.hop !== undefined || record.source !== undefined) return true;
+    if (matchesKind(record.kind, kind) || record.hop !== undefined || record.source !== undefined)
+      return true;
     const routeKey = `${record.from} ${record.to} ${record.kind}`;
     return !seenRoutes.has(routeKey) && seenRoutes.add(routeKey);
   });
@@ -45,15 +51,20 @@ export function messagesFeed(
   sinceMs: number,
   head: unknown,
 ): Feed<CapturedRecord> {
-  const followedComponents = isRecord(head) && Array.isArray(head.contentsOf) ? new Set(head.contentsOf) : undefined;
+  const followedComponents =
+    isRecord(head) && Array.isArray(head.contentsOf) ? new Set(head.contentsOf) : undefined;
   const contentBudget = new ContentBudget();
   return {
     recentRecords: messages.recent().filter((record) => record.timeMs > sinceMs && isClusterTraffic(record)),
     subscribe: (listener) => {
       const onMessage: MessageListener = (record, readContent) => {
         if (!isClusterTraffic(record)) return;
-        const includesContent = followedComponents !== undefined && (record.direction === 'send' || !followedComponents.has(record.from));
-        listener(includesContent ? { content: contentBudget.capture(record, readContent), ...record } : record);
+        const includesContent =
+          followedComponents !== undefined &&
+          (record.direction === 'send' || !followedComponents.has(record.from));
+        listener(
+          includesContent ? { content: contentBudget.capture(record, readContent), ...record } : record,
+        );
       };
       const unsubscribe = messages.follow(onMessage, { wantsContents: followedComponents !== undefined });
       messages.watchers.add(listener);
@@ -62,7 +73,8 @@ export function messagesFeed(
         unsubscribe();
       };
     },
-    serialize: (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined)),
+    serialize: (record) =>
+      Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined)),
     onDrained: () => contentBudget.refill(),
   };
 }

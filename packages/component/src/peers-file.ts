@@ -6,7 +6,10 @@ import { FlagError } from './flags.js';
  * file such as `{ "format": 1, "flags": { "apiserver": "HOST:PORT,...", "has-standby": true } }` as strings.
  * Throws FlagError if the file has another form, or a flag that is not in `knownFlags`.
  */
-export function decodePeersFile(data: Uint8Array | string, knownFlags: readonly string[]): Record<string, string> {
+export function decodePeersFile(
+  data: Uint8Array | string,
+  knownFlags: readonly string[],
+): Record<string, string> {
   const { flags } = decodeDocument('the file', data, 1);
   if (typeof flags !== 'object' || flags === null || Array.isArray(flags))
     throw new FlagError('"flags" must be an object, such as { "apiserver": "127.0.0.1:6454" }');

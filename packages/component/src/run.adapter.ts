@@ -6,11 +6,11 @@ import { oldestVersion, parseVersion, versionRange, versionText } from '@kubelab
 import { expiryOf, loadTls } from '@kubelab/pki/load';
 import {
   createTelemetry,
-  readExportSettings,
   exportSpans,
   formatLogLine,
   type LogLevel,
   logFileMiB,
+  readExportSettings,
   registerProcessMetrics,
   type Telemetry,
 } from '@kubelab/telemetry';
@@ -25,7 +25,6 @@ import { collectGarbage } from '@kubelab/world/garbage-collector';
 import { addressAttemptTimeoutMs, messageOf } from '@kubelab/world/helpers';
 import { behaviourFlags, readBehaviour } from './behaviour-flags.js';
 import { createBriefLog } from './brief-log.js';
-import { createGcTrigger } from './large-message-gc.js';
 import { withKubeconfigDefaults } from './client-flags.js';
 import type { ComponentConfig, RunningComponent } from './contract.js';
 import { createCpuTimesReader } from './cpu-times.adapter.js';
@@ -34,9 +33,10 @@ import { faultyWorld } from './faulty-world.js';
 import { FlagError, type FlagSpec, type Flags, helpText, parseFlags, updateFlags } from './flags.js';
 import { type HealthFiles, maintainHealthFiles } from './health-files.adapter.js';
 import { collectGarbageWhenIdle } from './idle-collection.adapter.js';
+import { createGcTrigger } from './large-message-gc.js';
 import { recordCrash, withLifecycleSteps } from './lifecycle-steps.js';
 import { withMachineWatch } from './machine-watch.adapter.js';
-import { watchPeersFile, readPeersFile } from './peers-file.adapter.js';
+import { readPeersFile, watchPeersFile } from './peers-file.adapter.js';
 import { announceReady } from './ready-notice.adapter.js';
 import { selfControlService } from './self-control.adapter.js';
 import { sampleUsage } from './usage-samples.js';
@@ -128,7 +128,8 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
     const componentArgs = [...impliedArgs, ...selectArgs(args, specs, definition.flags)];
     const knownFlags = [...Object.keys(definition.flags), 'kubernetes-version'];
     const readFileFlags = () => (peersPath === '' ? undefined : readPeersFile(peersPath, knownFlags));
-    const readVersion = () => requireVersion(readFileFlags()?.['kubernetes-version'] ?? commonValues['kubernetes-version']);
+    const readVersion = () =>
+      requireVersion(readFileFlags()?.['kubernetes-version'] ?? commonValues['kubernetes-version']);
     const readFlags = () => parseFlags(definition.flags, componentArgs, readFileFlags());
     await startAndServe(definition, commonValues, readFlags, readVersion);
   } catch (error) {
@@ -156,7 +157,11 @@ function requireVersion(text: string): KubernetesVersion {
  * Stops the process if the peers file names another Kubernetes version. This is how upgrades work under
  * Docker Compose, which then restarts the component.
  */
-function stopForUpgrade({ log }: Telemetry, currentVersion: KubernetesVersion, desiredVersion: KubernetesVersion): void {
+function stopForUpgrade(
+  { log }: Telemetry,
+  currentVersion: KubernetesVersion,
+  desiredVersion: KubernetesVersion,
+): void {
   if (versionText(currentVersion) === versionText(desiredVersion)) return;
   log.info({ version: versionText(desiredVersion) }, 'the version of Kubernetes has changed');
   process.kill(process.pid, 'SIGTERM');
@@ -240,7 +245,11 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   try {
     const isStandalone = commonValues['cert-file'] === '' && 'program' in definition.flags;
     const tls = isStandalone ? noCertificate : await loadComponentTls(world, telemetry, commonValues);
-    const tlsFiles = { ca: commonValues['ca-file'], cert: commonValues['cert-file'], key: commonValues['key-file'] };
+    const tlsFiles = {
+      ca: commonValues['ca-file'],
+      cert: commonValues['cert-file'],
+      key: commonValues['key-file'],
+    };
     const selfControl = selfControlService({
       context: { world, telemetry, links: createLinks() },
       name: commonValues.name,
@@ -274,11 +283,21 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     // and Swarm's DNS resolves only healthy containers.
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     if (directory !== '')
-      healthFiles = maintainHealthFiles({ directory, name: commonValues.name, running: readiness, log: telemetry.log });
+      healthFiles = maintainHealthFiles({
+        directory,
+        name: commonValues.name,
+        running: readiness,
+        log: telemetry.log,
+      });
     component = await withLifecycleSteps(
       world,
       telemetry,
-      () => definition.start(componentWorld, { ...config, dnsFaults: () => faultInjection.faults.dns ?? [] }, flags),
+      () =>
+        definition.start(
+          componentWorld,
+          { ...config, dnsFaults: () => faultInjection.faults.dns ?? [] },
+          flags,
+        ),
       createCpuTimesReader(),
     );
   } catch (error) {
@@ -298,7 +317,9 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
 function createComponentWorld(host: string): World {
   const world = createRealWorld({ host });
   const machinesDirectory = process.env.KUBELAB_MACHINES_DIRECTORY ?? '';
-  return machinesDirectory === '' ? world : { ...world, network: withMachineWatch(world.network, machinesDirectory) };
+  return machinesDirectory === ''
+    ? world
+    : { ...world, network: withMachineWatch(world.network, machinesDirectory) };
 }
 
 /** Call this before the component starts: the start may wait for a peer that is added to the file later. */

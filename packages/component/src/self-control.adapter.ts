@@ -195,7 +195,10 @@ export function expiredFile(path: string): string {
   return path.replace(/\.(crt|key)$/, '.expired.$1');
 }
 
-async function runWithExpiredCertificate(options: SelfControlOptions, afterResponse: (work: () => void) => void): Promise<void> {
+async function runWithExpiredCertificate(
+  options: SelfControlOptions,
+  afterResponse: (work: () => void) => void,
+): Promise<void> {
   const { tlsFiles, name } = options;
   const expiredPaths = new Map([tlsFiles.cert, tlsFiles.key].map((path) => [path, expiredFile(path)]));
   if (![...expiredPaths.values()].every((path) => existsSync(path)))
@@ -212,7 +215,8 @@ async function runWithExpiredCertificate(options: SelfControlOptions, afterRespo
   const notAfter = new Date(expiryOf(readFileSync(expiredFile(tlsFiles.cert), 'utf8'))).toISOString();
   await serveOnHoldPort(options, holdService('expired', 'renew', renew, notAfter));
   const args = process.argv.slice(1).map((argument) => {
-    const [validPath = '', expiredPath = ''] = [...expiredPaths].find(([path]) => argument.endsWith(path)) ?? [];
+    const [validPath = '', expiredPath = ''] =
+      [...expiredPaths].find(([path]) => argument.endsWith(path)) ?? [];
     return validPath === '' ? argument : `${argument.slice(0, -validPath.length)}${expiredPath}`;
   });
   const startExpiredProcess = async () => {

@@ -43,7 +43,10 @@ export function watchProcessStalls(
     const throttledMs = (sample.throttledMs ?? 0) - (previousSample.throttledMs ?? 0);
     const cpuLimit = throttledMs > elapsedMs / 2 ? (sample.cpuLimit ?? previousSample.cpuLimit) : undefined;
     // Depending on the kernel, the time in the run queue may not include throttling.
-    const waitedMs = Math.max(sample.waitedMs - previousSample.waitedMs, cpuLimit === undefined ? 0 : throttledMs);
+    const waitedMs = Math.max(
+      sample.waitedMs - previousSample.waitedMs,
+      cpuLimit === undefined ? 0 : throttledMs,
+    );
     const unexplainedMs = elapsedMs - tickMs - waitedMs - (sample.ranMs - previousSample.ranMs);
     previousSample = sample;
     timer = timers.setTimeout(tick, tickMs);
@@ -56,7 +59,9 @@ export function watchProcessStalls(
       return;
     }
     const shouldReport =
-      cpuLimit !== reportedLimit || elapsedMs - tickMs > stallThresholdMs || sample.atMs - shortageReportedAtMs > shortageReportIntervalMs;
+      cpuLimit !== reportedLimit ||
+      elapsedMs - tickMs > stallThresholdMs ||
+      sample.atMs - shortageReportedAtMs > shortageReportIntervalMs;
     if (waitedMs < Math.max(stallThresholdMs, elapsedMs / 2) || !shouldReport) return;
     shortageReportedAtMs = sample.atMs;
     reportedLimit = cpuLimit;

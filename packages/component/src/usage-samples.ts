@@ -1,4 +1,4 @@
-import { scheduleSampling, buildSample, type UsageValues } from '@kubelab/history/usage';
+import { buildSample, scheduleSampling, type UsageValues } from '@kubelab/history/usage';
 import type { Distribution, MetricValues, Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
@@ -84,7 +84,8 @@ function latencyBetween(previous: Distribution | undefined, current: Distributio
   let lowerBound = 0;
   for (const [bucket, upperBound] of current.bounds.entries()) {
     const bucketCount = (current.counts[bucket] ?? 0) - (previous?.counts[bucket] ?? 0);
-    if (bucketCount >= rank) return { mean, p99: lowerBound + ((upperBound - lowerBound) * rank) / bucketCount };
+    if (bucketCount >= rank)
+      return { mean, p99: lowerBound + ((upperBound - lowerBound) * rank) / bucketCount };
     rank -= bucketCount;
     lowerBound = upperBound;
   }

@@ -31,7 +31,10 @@ async function loadCredentials(name: string): Promise<TlsMaterial> {
   });
 }
 
-/** Accepts WebSockets and closes them. `sessionResumptions` records for each one whether it resumed a TLS session. */
+/**
+ * Accepts WebSockets and closes them. `sessionResumptions` records for each one whether it resumed a TLS
+ * session.
+ */
 async function startWebSocketServer(tls: TlsMaterial) {
   const sessionResumptions: boolean[] = [];
   const server = createHttps({
@@ -56,7 +59,9 @@ async function startWebSocketServer(tls: TlsMaterial) {
 }
 
 t.test('a second connection resumes the TLS session', async (t) => {
-  const { server, sessionResumptions, port } = await startWebSocketServer(await loadCredentials('apiserver-0'));
+  const { server, sessionResumptions, port } = await startWebSocketServer(
+    await loadCredentials('apiserver-0'),
+  );
   t.teardown(() => server.close());
   const tls = await loadCredentials('scheduler-0');
   const connectAndGetPeer = async (material: TlsMaterial) => {
@@ -73,13 +78,20 @@ t.test('a second connection resumes the TLS session', async (t) => {
   const firstPeerName = await connectAndGetPeer(tls);
   t.equal(await connectAndGetPeer(tls), firstPeerName, 'a resumed session reports the same peer name');
   await connectAndGetPeer({ ...tls });
-  t.strictSame(sessionResumptions, [false, true, false], 'a different credentials object starts a new session');
+  t.strictSame(
+    sessionResumptions,
+    [false, true, false],
+    'a different credentials object starts a new session',
+  );
 });
 
 t.test('a failed connection attempt has the error code timeout, aborted, tls or refused', async (t) => {
   const tls = await loadCredentials('scheduler-0');
   const acceptedSockets: Socket[] = [];
-  const unresponsiveServer = createServer((socket) => void acceptedSockets.push(socket)).listen(0, '127.0.0.1');
+  const unresponsiveServer = createServer((socket) => void acceptedSockets.push(socket)).listen(
+    0,
+    '127.0.0.1',
+  );
   await once(unresponsiveServer, 'listening');
   const port = (unresponsiveServer.address() as AddressInfo).port;
   const tryConnect = (signal?: AbortSignal, material = tls) =>

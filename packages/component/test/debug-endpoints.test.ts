@@ -35,7 +35,15 @@ async function httpsGet(port: number, path: string, certName: string | undefined
   const clientCertificate = material === undefined ? {} : { cert: material.certPem, key: material.keyPem };
   return new Promise((resolve, reject) => {
     const httpRequest = request(
-      { host: '127.0.0.1', port, path, ca: caPem, servername: 'scheduler-0', agent: false, ...clientCertificate },
+      {
+        host: '127.0.0.1',
+        port,
+        path,
+        ca: caPem,
+        servername: 'scheduler-0',
+        agent: false,
+        ...clientCertificate,
+      },
       (response) => {
         let text = '';
         response.setEncoding('utf8');

@@ -93,7 +93,9 @@ t.test('clock skew does not affect the timestamps of recorded messages', async (
     const client = dialWire(b, { addresses: [address], tls, to: 'a' });
     await client.request('echo', { head: {}, payload: noBytes });
     await client.close();
-    const timestamps = [a, b].flatMap(({ telemetry }) => telemetry.messages.recent().map(({ timeMs }) => timeMs));
+    const timestamps = [a, b].flatMap(({ telemetry }) =>
+      telemetry.messages.recent().map(({ timeMs }) => timeMs),
+    );
     t.equal(timestamps.length, 4, 'both sides record the request and the response');
     t.ok(Math.max(...timestamps) - Math.min(...timestamps) < 1_000);
   });

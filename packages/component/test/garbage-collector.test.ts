@@ -27,6 +27,9 @@ t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cac
     "the young generation's memory is released",
   );
   const unusedAfter = unusedOldSpaceBytes();
-  t.ok(unusedAfter < unusedBefore / 2, `from ${unusedBefore} to ${unusedAfter} bytes, among ${objects.length} objects`);
+  t.ok(
+    unusedAfter < unusedBefore / 2,
+    `from ${unusedBefore} to ${unusedAfter} bytes, among ${objects.length} objects`,
+  );
   t.equal(cachedDataVersionTag(), codeCacheTag);
 });

@@ -34,7 +34,12 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   const directory = t.testdir();
   const hasHealthFile = (state: string) => existsSync(join(directory, `tiny-0.${state}`));
   let isReady = false;
-  const healthFiles = maintainHealthFiles({ directory, name: 'tiny-0', running: { ready: () => isReady }, log });
+  const healthFiles = maintainHealthFiles({
+    directory,
+    name: 'tiny-0',
+    running: { ready: () => isReady },
+    log,
+  });
   t.teardown(() => healthFiles.stop());
   t.strictSame([hasHealthFile('running'), hasHealthFile('ready')], [true, false]);
   const pendingCheck = runHealthCheck(directory);
@@ -45,7 +50,11 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   t.match(await runHealthCheck(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');
   t.match(await runHealthCheck(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });
   healthFiles.stop();
-  t.strictSame([hasHealthFile('running'), hasHealthFile('ready')], [false, false], 'stop() removes both files');
+  t.strictSame(
+    [hasHealthFile('running'), hasHealthFile('ready')],
+    [false, false],
+    'stop() removes both files',
+  );
 });
 
 t.test('the liveness check detects a component that hangs', async (t) => {

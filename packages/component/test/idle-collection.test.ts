@@ -4,8 +4,8 @@ import { createIdleCollector } from '../src/idle-collection.adapter.js';
 const mebibyte = 2 ** 20;
 
 /**
- * A fake process for `createIdleCollector`, in which a garbage collection frees all garbage. `live` is the memory
- * that it still needs.
+ * A fake process for `createIdleCollector`, in which a garbage collection frees all garbage. `live` is the
+ * memory that it still needs.
  */
 function fakeProcess() {
   const usage = { live: 20 * mebibyte, garbage: 10 * mebibyte, buffers: 0, cpuMs: 0, collections: 0 };
@@ -41,10 +41,14 @@ t.test('garbage is collected after a burst', async (t) => {
   const { usage, runChecks } = fakeProcess();
   t.equal(await runChecks(1), 0, 'no collection during the start');
   t.equal(await runChecks(1), 1, 'the garbage from startup is collected');
-  t.equal(await runChecks(5), 0, "no further collection without new garbage");
+  t.equal(await runChecks(5), 0, 'no further collection without new garbage');
   usage.garbage += mebibyte;
   t.equal(await runChecks(10), 0, '1 MiB of growth triggers no collection');
-  t.equal(await runChecks(10, { cpuMs: 10_000, garbage: 10 * mebibyte }), 0, "no collection while the process is busy");
+  t.equal(
+    await runChecks(10, { cpuMs: 10_000, garbage: 10 * mebibyte }),
+    0,
+    'no collection while the process is busy',
+  );
   t.equal(await runChecks(1), 1, 'one collection after the burst');
   usage.buffers += 10 * mebibyte;
   t.equal(await runChecks(1), 1, 'large buffer growth triggers a collection at the next check');

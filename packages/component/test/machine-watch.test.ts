@@ -27,7 +27,10 @@ const unresponsiveConnection: Connection = {
 t.test("a machine's exit cuts its connections and refuses new ones, until it starts again", async (t) => {
   const folder = t.testdir();
   const listen = () => Promise.reject(new Error('nobody listens in this test'));
-  const network = withMachineWatch({ listen, connect: async () => unresponsiveConnection }, `${folder}/alive`);
+  const network = withMachineWatch(
+    { listen, connect: async () => unresponsiveConnection },
+    `${folder}/alive`,
+  );
   const tls = { caPem: '', certPem: '', keyPem: '', identity };
   const connect = (host: string) =>
     network.connect({ address: { host, port: 1 }, tls, messageBytesMax: 1, timeoutMs: 1 });
@@ -48,5 +51,6 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     await t.rejects(connect(host), { code: 'refused', machine: 'machine-1' });
     rmSync(lockPath);
   }
-  for (const unwatchedHost of ['apiserver-0', '192.0.2.102', '..']) t.equal(await connect(unwatchedHost), unresponsiveConnection);
+  for (const unwatchedHost of ['apiserver-0', '192.0.2.102', '..'])
+    t.equal(await connect(unwatchedHost), unresponsiveConnection);
 });

@@ -3,7 +3,7 @@ import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parseFlags, updateFlags } from '../src/flags.js';
-import { watchPeersFile, readPeersFile } from '../src/peers-file.adapter.js';
+import { readPeersFile, watchPeersFile } from '../src/peers-file.adapter.js';
 
 const specs = {
   apiserver: { kind: 'addresses', changes: true, description: '' },
@@ -33,7 +33,9 @@ t.test('the error for an invalid peers file has its path and the reason', async 
     number: ['{"flags":{"apiserver":1}}', /must be a string/],
     newer: ['{"format":2,"flags":{}}', /format/],
   } as const;
-  const folder = t.testdir(Object.fromEntries(Object.entries(invalidFiles).map(([name, [text]]) => [name, text])));
+  const folder = t.testdir(
+    Object.fromEntries(Object.entries(invalidFiles).map(([name, [text]]) => [name, text])),
+  );
   for (const [name, [, reason]] of Object.entries(invalidFiles))
     t.throws(() => readPeersFile(`${folder}/${name}`, knownFlags), { name: 'FlagError', message: reason });
   t.throws(() => readPeersFile(`${folder}/none`, knownFlags), /--peers-file .*none cannot be used/);

@@ -225,7 +225,9 @@ t.test("after expire, clients reject the component's certificate until it is ren
   await sendRequest(port, 'debug.process', { action: 'expire' });
   const statusOrError = () =>
     sendRequest(port, 'debug.status', {}, { deadlineMs: 500 }).catch((error: unknown) => String(error));
-  await waitUntil(async () => /x509: certificate has expired or is not yet valid/.test(String(await statusOrError())));
+  await waitUntil(async () =>
+    /x509: certificate has expired or is not yet valid/.test(String(await statusOrError())),
+  );
   t.match(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'expired', notAfter: /^\d{4}-/ });
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'renew' });
   t.equal(await waitForExit(), 0);
@@ -248,9 +250,13 @@ t.test('with --exit-with-parent a component exits when the process that started 
     require('node:child_process').spawn(process.execPath, command, options);
     setInterval(() => {}, 1_000);`;
   for (const stdinMode of ['pipe', 'ignore']) {
-    const parent = spawn(process.execPath, ['-e', script, stdinMode, ...componentArgs(), '--exit-with-parent'], {
-      stdio: 'ignore',
-    });
+    const parent = spawn(
+      process.execPath,
+      ['-e', script, stdinMode, ...componentArgs(), '--exit-with-parent'],
+      {
+        stdio: 'ignore',
+      },
+    );
     await waitUntil(async () => (await tryGetStatus(port)) !== undefined);
     parent.kill('SIGKILL');
     await waitUntil(async () => (await tryGetStatus(port)) === undefined);

@@ -9,7 +9,7 @@ import { watchProcessStalls } from '../src/stall-steps.js';
  */
 const cases = [
   ['a pause', { ranMs: 0, waitedMs: 100 }, ['component.stalled']],
-  ["waiting for a free CPU", { ranMs: 100, waitedMs: 4_800 }, ['machine.overloaded']],
+  ['waiting for a free CPU', { ranMs: 100, waitedMs: 4_800 }, ['machine.overloaded']],
   [
     'a CPU limit',
     { ranMs: 50, waitedMs: 0, throttledMs: 4_900, cpuLimit: 0.01 },
@@ -35,7 +35,9 @@ for (const [reason, cpuTimesAfterStall, expectedStepKinds] of cases)
       destination,
       keepsJournal: true,
     });
-    watchProcessStalls(world, telemetry, () => (simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0 } : cpuTimesAfterStall));
+    watchProcessStalls(world, telemetry, () =>
+      simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0 } : cpuTimesAfterStall,
+    );
     simulation.pause('dns-0');
     simulation.world('other').timers.setTimeout(() => simulation.resume('dns-0'), 5_000);
     await simulation.run({ untilMs: 20_000 });

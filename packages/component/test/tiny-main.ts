@@ -4,9 +4,9 @@ import { runComponent, withoutDiskFaults } from '../src/index.js';
 /* A component that does no work, for tests of the debug service. */
 await runComponent({
   component: 'tiny',
-  about: "A test component that does no work.",
+  about: 'A test component that does no work.',
   example: '',
-  flags: { file: { kind: 'path', description: "marker file to write when the whole node is stopped" } },
+  flags: { file: { kind: 'path', description: 'marker file to write when the whole node is stopped' } },
   start: async (world, config, { file }) => {
     const { telemetry, links, tls, listen, debug } = config;
     const service: WireService = {

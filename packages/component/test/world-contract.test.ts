@@ -13,7 +13,12 @@ import t, { type Test } from 'tap';
 const host = '127.0.0.1';
 const realWorld = createRealWorld({ host });
 const directory = t.testdir();
-const certificateRequest = (name: string) => ({ name, commonName: name, organizations: ['tests'], hosts: [host] });
+const certificateRequest = (name: string) => ({
+  name,
+  commonName: name,
+  organizations: ['tests'],
+  hosts: [host],
+});
 await ensurePki(realWorld, directory, [certificateRequest('server'), certificateRequest('client')]);
 const loadTlsFor = (name: string) =>
   loadTls(realWorld, {
@@ -64,11 +69,14 @@ async function connectPair(t: Test, world: World, port = 0) {
   const accept = (connection: Connection) => acceptedConnections.push(recordConnection(connection));
   const listener = await world.network.listen({ ...serverOptions, address: { host, port }, accept });
   t.teardown(() => listener.close());
-  const client = recordConnection(await world.network.connect({ ...clientOptions, address: listener.address }));
+  const client = recordConnection(
+    await world.network.connect({ ...clientOptions, address: listener.address }),
+  );
   await waitUntil(world, () => acceptedConnections.length > 0);
   const [server] = acceptedConnections;
   if (server === undefined) throw new Error('expected an accepted connection');
-  const waitUntilClosed = () => waitUntil(world, () => client.closeEvents.length > 0 && server.closeEvents.length > 0);
+  const waitUntilClosed = () =>
+    waitUntil(world, () => client.closeEvents.length > 0 && server.closeEvents.length > 0);
   return { listener, client, server, waitUntilClosed };
 }
 
@@ -84,18 +92,24 @@ testInEachWorld('messages arrive whole and in order, from a known peer', async (
   t.equal(client.connection.peer.commonName, 'server');
 });
 
-testInEachWorld("a close is delivered after the last message, and exactly once to each side", async (t, world) => {
-  // Several rounds, because the simulated delays are random.
-  for (let round = 0; round < 5; round += 1) {
-    const { client, server, waitUntilClosed } = await connectPair(t, world);
-    client.connection.send(toBuffers('last'));
-    client.connection.close(1000, 'done');
-    client.connection.close(1000, 'again');
-    client.connection.send(toBuffers('late'));
-    await waitUntilClosed();
-    t.strictSame([server.messages, server.closeEvents, client.closeEvents], [['last'], ['1000 done'], ['1000 done']]);
-  }
-});
+testInEachWorld(
+  'a close is delivered after the last message, and exactly once to each side',
+  async (t, world) => {
+    // Several rounds, because the simulated delays are random.
+    for (let round = 0; round < 5; round += 1) {
+      const { client, server, waitUntilClosed } = await connectPair(t, world);
+      client.connection.send(toBuffers('last'));
+      client.connection.close(1000, 'done');
+      client.connection.close(1000, 'again');
+      client.connection.send(toBuffers('late'));
+      await waitUntilClosed();
+      t.strictSame(
+        [server.messages, server.closeEvents, client.closeEvents],
+        [['last'], ['1000 done'], ['1000 done']],
+      );
+    }
+  },
+);
 
 testInEachWorld("a message above the receiver's limit closes the connection", async (t, world) => {
   for (const [sender, receiver, limit] of [
@@ -127,7 +141,7 @@ testInEachWorld('closing a listener ends its own connections and frees its addre
   t.strictSame(otherPair.client.closeEvents, []);
 });
 
-testInEachWorld("a file can be written and read at an offset, and truncated", async (t, { disk }, folder) => {
+testInEachWorld('a file can be written and read at an offset, and truncated', async (t, { disk }, folder) => {
   const path = `${folder}/file`;
   await t.rejects(disk.open(path), { code: 'notFound' });
   const file = await disk.open(path, { create: true });
@@ -150,19 +164,22 @@ testInEachWorld('a file shares no memory with its writer or reader', async (t, {
   t.equal(textOf(await disk.readFile(path)), 'kept');
 });
 
-testInEachWorld("files can be listed and renamed, and directories are removed recursively", async (t, { disk }, folder) => {
-  await disk.makeDirectory(`${folder}/outer/inner`);
-  for (const name of ['b', 'a', 'outer/c']) await disk.writeFileAtomic(`${folder}/${name}`, name);
-  t.strictSame(await disk.list(folder), ['a', 'b', 'outer']);
-  t.equal(await disk.fileSize(`${folder}/outer/inner`), undefined);
-  await disk.rename(`${folder}/a`, `${folder}/b`);
-  t.equal(textOf(await disk.readFile(`${folder}/b`)), 'a');
-  for (const name of ['outer', 'absent']) await disk.remove(`${folder}/${name}`);
-  t.strictSame([await disk.list(folder), await disk.exists(`${folder}/outer`)], [['b'], false]);
-});
+testInEachWorld(
+  'files can be listed and renamed, and directories are removed recursively',
+  async (t, { disk }, folder) => {
+    await disk.makeDirectory(`${folder}/outer/inner`);
+    for (const name of ['b', 'a', 'outer/c']) await disk.writeFileAtomic(`${folder}/${name}`, name);
+    t.strictSame(await disk.list(folder), ['a', 'b', 'outer']);
+    t.equal(await disk.fileSize(`${folder}/outer/inner`), undefined);
+    await disk.rename(`${folder}/a`, `${folder}/b`);
+    t.equal(textOf(await disk.readFile(`${folder}/b`)), 'a');
+    for (const name of ['outer', 'absent']) await disk.remove(`${folder}/${name}`);
+    t.strictSame([await disk.list(folder), await disk.exists(`${folder}/outer`)], [['b'], false]);
+  },
+);
 
 testInEachWorld(
-  "a directory lock is exclusive, and a second caller can wait for its release",
+  'a directory lock is exclusive, and a second caller can wait for its release',
   async (t, { disk, timers }, folder) => {
     const firstLock = await disk.lock(folder, { holder: 'member', waitMs: 0 });
     const pendingLock = disk.lock(folder, { holder: 'member', waitMs: 20_000 });

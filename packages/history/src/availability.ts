@@ -15,7 +15,13 @@ export interface Interval {
  * - `endpoints`: the Service had no ready endpoint
  * - `components`: every component on the path was down or not responding
  */
-export type EvidenceSource = 'etcd-requests' | 'connections' | 'sockets' | 'client' | 'endpoints' | 'components';
+export type EvidenceSource =
+  | 'etcd-requests'
+  | 'connections'
+  | 'sockets'
+  | 'client'
+  | 'endpoints'
+  | 'components';
 
 export interface StateInterval extends Interval {
   /** `up` needs an observed success. `down` means that at least some requests failed or would have failed. */

@@ -36,7 +36,15 @@ export function savedIncidentMarkup(incident: Incident, options: { readonly all:
  * Wraps markup in a complete HTML document with the incident report's CSS. `styles` is additional CSS, which
  * is not escaped and must be trusted.
  */
-export function renderHtmlDocument({ title, body, styles }: { title: string; body: Markup; styles: string }): string {
+export function renderHtmlDocument({
+  title,
+  body,
+  styles,
+}: {
+  title: string;
+  body: Markup;
+  styles: string;
+}): string {
   return [
     '<!doctype html>',
     '<html lang="en">',

@@ -1,6 +1,6 @@
 import { outcomeText } from './incident-text.js';
 import type { Incident, IncidentList, IncidentStep } from './incidents.js';
-import { causesOf, componentOf, componentKindOf, stepsByNumber } from './timeline.js';
+import { causesOf, componentKindOf, componentOf, stepsByNumber } from './timeline.js';
 
 /*
  * Extracts the failover from an incident's timeline: when a component exited, which instance took over, and
@@ -50,8 +50,12 @@ export function findHandover({ steps }: Incident, exitStep: IncidentStep): Hando
   return {
     exitedInstance,
     fromMs,
-    takeoverStep: laterSteps.find((step) => isTakeoverStep(step) && componentKindOf(step.instance) === componentKindOf(exitedInstance)),
-    readyStep: laterSteps.find(({ kind, subject }) => kind === 'component.ready' && subject === exitStep.subject),
+    takeoverStep: laterSteps.find(
+      (step) => isTakeoverStep(step) && componentKindOf(step.instance) === componentKindOf(exitedInstance),
+    ),
+    readyStep: laterSteps.find(
+      ({ kind, subject }) => kind === 'component.ready' && subject === exitStep.subject,
+    ),
   };
 }
 

@@ -31,7 +31,8 @@ function causeTexts({ effect, steps }: Incident): string[] {
   const changeStep = stepsBeforeSymptom.find(({ kind }) => kind === 'app.changed');
   const findingStep = stepsBeforeSymptom.find(({ kind }) => kind === 'app.affected');
   const failureTexts = effect === undefined ? [] : [effect.failure];
-  const isSymptomFirst = symptomStep !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
+  const isSymptomFirst =
+    symptomStep !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
   if (changeStep === undefined && !isSymptomFirst) return failureTexts;
   const isChangeConfirmed = steps.some(({ causes }) =>
     causes.some(({ step, inferred }) => step === changeStep?.number && !inferred),
@@ -41,7 +42,9 @@ function causeTexts({ effect, steps }: Incident): string[] {
     ...(findingStep === undefined ? [] : [`${findingStep.instance} ${findingStep.text}.`]),
     ...(changeStep === undefined
       ? []
-      : [`${isChangeConfirmed ? 'Change' : 'Suspected change (inferred)'}: ${changeStep.instance} ${changeStep.text}`]),
+      : [
+          `${isChangeConfirmed ? 'Change' : 'Suspected change (inferred)'}: ${changeStep.instance} ${changeStep.text}`,
+        ]),
   ];
   return texts.length > 0 ? texts : ['Unknown.'];
 }
@@ -49,7 +52,9 @@ function causeTexts({ effect, steps }: Incident): string[] {
 function recoveryTexts(incident: Incident): string[] {
   const { startMs, recoveredMs, open, title, notes = [] } = incident;
   const timerWaitMs =
-    recoveredMs === undefined ? 0 : totalTimerWaitMs(timelineRows(incident, { all: true }), recoveredMs, startMs);
+    recoveredMs === undefined
+      ? 0
+      : totalTimerWaitMs(timelineRows(incident, { all: true }), recoveredMs, startMs);
   const outcome = outcomeText(incident).replace(/^./, (letter) => letter.toUpperCase());
   const timerTexts = timerWaitMs < 1 ? [] : [`Timers account for ${spanText(timerWaitMs)}.`];
   const openProblems = open.filter((text) => text !== title);

@@ -1,6 +1,6 @@
 import { element, type Markup } from './incident-markup.js';
 import { type SummarySection, summaryOf } from './incident-summary.js';
-import { pluralize, dateText, overlapText, recoveryLabel, recoveryText, spanText } from './incident-text.js';
+import { dateText, overlapText, pluralize, recoveryLabel, recoveryText, spanText } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import { type TimelineRow, totalTimerWaitMs } from './timeline.js';
 import { axisMarkup } from './timeline-axis.js';
@@ -54,7 +54,11 @@ function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
     ),
   );
   const relatedLinks = (incident.overlapping ?? []).map((otherIncident) =>
-    element('p', {}, element('a', { href: links.incident?.(otherIncident.id) }, overlapText(incident, otherIncident))),
+    element(
+      'p',
+      {},
+      element('a', { href: links.incident?.(otherIncident.id) }, overlapText(incident, otherIncident)),
+    ),
   );
   return element(
     'dl',
@@ -74,10 +78,16 @@ function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
   return element(
     'dl',
     { class: 'story-facts' },
-    recoveryTime === undefined ? undefined : renderFact(`${recoveryLabel(incident)} after`, recoveryTime, 'good'),
+    recoveryTime === undefined
+      ? undefined
+      : renderFact(`${recoveryLabel(incident)} after`, recoveryTime, 'good'),
     state === 'ongoing' && recoveryTime === undefined ? renderFact('Recovered', 'not yet', 'bad') : undefined,
     timerWaitMs < 1 ? undefined : renderFact('Spent waiting for timers', spanText(timerWaitMs), 'wait'),
     renderFact(`Steps of ${pluralize(componentCount, 'component')}`, String(steps.length)),
-    renderFact('Still open', open.length === 0 ? 'nothing' : open.join('; '), open.length === 0 ? 'plain' : 'open'),
+    renderFact(
+      'Still open',
+      open.length === 0 ? 'nothing' : open.join('; '),
+      open.length === 0 ? 'plain' : 'open',
+    ),
   );
 }

@@ -52,9 +52,12 @@ export function flowText(flow: PodFlow, formatBytes: (bytes: number) => string):
     retransmits,
   } = flow;
   const countText = `${connections} connection${connections === 1 ? '' : 's'}`;
-  if (stalled > 0) return `${stalled} of ${countText} without a response for ${Math.round(stalledMs / 1_000)} s`;
+  if (stalled > 0)
+    return `${stalled} of ${countText} without a response for ${Math.round(stalledMs / 1_000)} s`;
   const traffic =
-    sentRate + receivedRate === 0 ? 'idle' : `${formatBytes(sentRate)}/s sent, ${formatBytes(receivedRate)}/s received`;
+    sentRate + receivedRate === 0
+      ? 'idle'
+      : `${formatBytes(sentRate)}/s sent, ${formatBytes(receivedRate)}/s received`;
   return `${countText}, ${traffic}${retransmits === 0 ? '' : `, ${retransmits} retransmitted`}`;
 }
 

@@ -1,6 +1,6 @@
 import type { Effect, Interval, StateInterval } from './availability.js';
 import { classNames, element, type Markup } from './incident-markup.js';
-import { pluralize, offsetText, recoveryLabel, settingText, spanText, waitText } from './incident-text.js';
+import { offsetText, pluralize, recoveryLabel, settingText, spanText, waitText } from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { classifyWait, componentKindOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
 import { type TimeScale, timeScale } from './timeline-scale.js';
@@ -230,19 +230,27 @@ function waitBars(rows: readonly TimelineRow[], scale: TimeScale, links: Timelin
   // The label of a narrow bar is drawn beside it, and must not cover another bar.
   const isCrowded = (currentWait: Wait) =>
     rows.some(
-      ({ wait }) => wait !== undefined && (wait.fromMs >= currentWait.toMs || wait.toMs <= currentWait.fromMs),
+      ({ wait }) =>
+        wait !== undefined && (wait.fromMs >= currentWait.toMs || wait.toMs <= currentWait.fromMs),
     );
   return rows
     .toSorted((a, b) => Number(b.step.isMain) - Number(a.step.isMain))
     .flatMap(({ step, wait }) => {
-      if (wait === undefined || drawnWaits.some(({ fromMs, toMs }) => fromMs < wait.toMs && wait.fromMs < toMs))
+      if (
+        wait === undefined ||
+        drawnWaits.some(({ fromMs, toMs }) => fromMs < wait.toMs && wait.fromMs < toMs)
+      )
         return [];
       drawnWaits.push(wait);
       const [from, to] = [scale.positionOf(wait.fromMs), scale.positionOf(wait.toMs)];
       const duration = spanText(wait.toMs - wait.fromMs);
       const isNarrow = to - from < barWidthMin.duration;
       const attributes = {
-        class: classNames('story-bar', { 'is-main': step.isMain, 'is-narrow': isNarrow, 'is-late': from > 0.5 }),
+        class: classNames('story-bar', {
+          'is-main': step.isMain,
+          'is-narrow': isNarrow,
+          'is-late': from > 0.5,
+        }),
         style: rangeStyle(from, to),
         href: links.step(step.number),
         title: `${waitText(wait)} ${wait.setting} ${settingText(wait)}`,
@@ -260,7 +268,8 @@ function waitBars(rows: readonly TimelineRow[], scale: TimeScale, links: Timelin
  */
 function renderBackground(incident: Incident, scale: TimeScale): Markup {
   const { startMs, recoveredMs, state, effect, repairedMs } = incident;
-  const recoveryPosition = recoveredMs === undefined ? Number(state === 'ongoing') : scale.positionOf(recoveredMs);
+  const recoveryPosition =
+    recoveredMs === undefined ? Number(state === 'ongoing') : scale.positionOf(recoveredMs);
   const outageAttributes = {
     class: 'story-outage',
     style:
@@ -268,7 +277,10 @@ function renderBackground(incident: Incident, scale: TimeScale): Markup {
         ? rangeStyle(scale.positionOf(startMs), Math.max(scale.positionOf(startMs), recoveryPosition))
         : intervalStyle({ fromMs: startMs, toMs: repairedMs }, scale),
   };
-  const recoveryAttributes = { class: classNames('story-flag', { 'is-late': recoveryPosition > 0.5 }), style: `left:${percent(recoveryPosition)}` };
+  const recoveryAttributes = {
+    class: classNames('story-flag', { 'is-late': recoveryPosition > 0.5 }),
+    style: `left:${percent(recoveryPosition)}`,
+  };
   return element(
     'div',
     { class: 'story-scale' },

@@ -73,7 +73,9 @@ export function layOutLanes(steps: readonly IncidentStep[]): Lanes {
           .filter((effect) => effect.row === row)
           .map(({ isMain, inferred }) => ({ x, isMain, inferred })),
       ),
-      passingStrokes: uniqueStrokes(openTracks.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row))),
+      passingStrokes: uniqueStrokes(
+        openTracks.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row)),
+      ),
       leavingStroke: rowTrack === undefined ? undefined : strokeBelow(rowTrack, row),
     };
   });

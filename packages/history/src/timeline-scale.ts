@@ -31,7 +31,11 @@ interface Pause {
  */
 export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale {
   const { startMs, recoveredMs = Number.POSITIVE_INFINITY } = incident;
-  const eventTimes = [startMs, incident.recoveredMs ?? startMs, ...incident.steps.map(({ timeMs }) => timeMs)];
+  const eventTimes = [
+    startMs,
+    incident.recoveredMs ?? startMs,
+    ...incident.steps.map(({ timeMs }) => timeMs),
+  ];
   const times = [...new Set(eventTimes)].sort((a, b) => a - b);
   const pauses = times.slice(1).map((toMs, index) => ({ fromMs: times[index] ?? toMs, toMs }));
   const lengthOf = ({ fromMs, toMs }: Pause) => toMs - fromMs;
@@ -59,10 +63,16 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   const positionOf = (timeMs: number) => Math.min(1, Math.max(0, toAxisMs(timeMs) / totalMs));
   const tickIntervalMs = roundInterval(totalMs / 9);
   const linearMs = (cutPauses[0]?.fromMs ?? times.at(-1) ?? startMs) - startMs;
-  const regularTickOffsets = Array.from({ length: Math.floor(linearMs / tickIntervalMs) + 1 }, (_, index) => index * tickIntervalMs);
+  const regularTickOffsets = Array.from(
+    { length: Math.floor(linearMs / tickIntervalMs) + 1 },
+    (_, index) => index * tickIntervalMs,
+  );
   const ticks: { at: number; text: string }[] = [];
   for (const ms of [...regularTickOffsets, ...cutPauses.map(({ toMs }) => toMs - startMs)]) {
-    const tick = { at: positionOf(startMs + ms), text: ms === 0 ? '0' : spanText(ms).replace(/\.0| 0 \w+$/, '') };
+    const tick = {
+      at: positionOf(startMs + ms),
+      text: ms === 0 ? '0' : spanText(ms).replace(/\.0| 0 \w+$/, ''),
+    };
     if (tick.at - (ticks.at(-1)?.at ?? -1) >= tickDistanceMin) ticks.push(tick);
   }
   const cuts = cutPauses.map((pause) => ({
@@ -73,7 +83,9 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   return { positionOf, ticks, cuts };
 }
 
-const tickIntervalsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5];
+const tickIntervalsMs = [
+  1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5,
+];
 
 function roundInterval(minMs: number): number {
   return tickIntervalsMs.find((ms) => ms >= minMs) ?? Math.ceil(minMs / 18e5) * 18e5;

@@ -44,17 +44,28 @@ export function sequenceMarkup(
   const items = rows.flatMap((row, index) => {
     const laneRow = laneRows[index];
     if (laneRow === undefined) return [];
-    const strokesBelow = laneRow.leavingStroke === undefined ? laneRow.passingStrokes : [...laneRow.passingStrokes, laneRow.leavingStroke];
+    const strokesBelow =
+      laneRow.leavingStroke === undefined
+        ? laneRow.passingStrokes
+        : [...laneRow.passingStrokes, laneRow.leavingStroke];
     const pauseMs = (rows[index + 1]?.step.timeMs ?? 0) - row.step.timeMs;
     const recoveryCaption = `${recoveryLabel(incident)} after ${recoveryText(incident)}`;
     return [
       stepItem(incident, row, laneRow, links),
-      row === lastRowBeforeRecovery ? renderDivider('story-recovery', recoveryCaption, strokesBelow) : undefined,
-      pauseMs >= pauseDividerMinMs ? renderDivider('story-pause', `${spanText(pauseMs)} later`, strokesBelow) : undefined,
+      row === lastRowBeforeRecovery
+        ? renderDivider('story-recovery', recoveryCaption, strokesBelow)
+        : undefined,
+      pauseMs >= pauseDividerMinMs
+        ? renderDivider('story-pause', `${spanText(pauseMs)} later`, strokesBelow)
+        : undefined,
     ];
   });
   const laneLabels = lanes.map(({ instance, x }) =>
-    element('span', { 'data-family': componentKindOf(instance), style: `left:${x}px`, title: instance }, instance),
+    element(
+      'span',
+      { 'data-family': componentKindOf(instance), style: `left:${x}px`, title: instance },
+      instance,
+    ),
   );
   return element(
     'section',
@@ -160,14 +171,25 @@ function svgCell(...shapes: readonly Markup[]): Markup {
   return element('div', { class: 'story-drawing' }, element('svg', { 'aria-hidden': 'true' }, ...shapes));
 }
 
-function stepShapes(step: IncidentStep, { x, arrivingStrokes, passingStrokes, leavingStroke }: LaneRow): Markup[] {
+function stepShapes(
+  step: IncidentStep,
+  { x, arrivingStrokes, passingStrokes, leavingStroke }: LaneRow,
+): Markup[] {
   const radius = step.isMain ? 5.5 : 4;
-  const dotAttributes = { class: classNames('story-dot', { 'is-inferred': step.inferred }), cx: x, cy: dotY, r: radius };
+  const dotAttributes = {
+    class: classNames('story-dot', { 'is-inferred': step.inferred }),
+    cx: x,
+    cy: dotY,
+    r: radius,
+  };
   const renderLayer = (isMain: boolean) => {
-    const strokesInLayer = (strokes: readonly Stroke[]) => strokes.filter((stroke) => stroke.isMain === isMain);
+    const strokesInLayer = (strokes: readonly Stroke[]) =>
+      strokes.filter((stroke) => stroke.isMain === isMain);
     return [
       ...strokesInLayer(passingStrokes).map((stroke) => verticalLine(stroke, 0)),
-      ...strokesInLayer(leavingStroke === undefined ? [] : [leavingStroke]).flatMap((stroke) => arrowStart(stroke, x)),
+      ...strokesInLayer(leavingStroke === undefined ? [] : [leavingStroke]).flatMap((stroke) =>
+        arrowStart(stroke, x),
+      ),
       ...strokesInLayer(arrivingStrokes).flatMap((stroke) => arrowEnd(stroke, x, radius + 1)),
     ];
   };

@@ -42,7 +42,8 @@ export function timelineRows({ steps }: Incident, { all }: { readonly all: boole
   };
   for (const step of steps) if (step.isMain || !hiddenSteps.has(step)) showWithCauses(step);
   // Goes backwards: showing a step also shows its causes, which may already give earlier groups a row.
-  for (const group of groups.toReversed()) if (group.every((step) => hiddenSteps.has(step))) showWithCauses(group[0]);
+  for (const group of groups.toReversed())
+    if (group.every((step) => hiddenSteps.has(step))) showWithCauses(group[0]);
   const foldedByStep = new Map(
     groups.map((group) => [
       group.find((step) => !hiddenSteps.has(step)),
@@ -85,7 +86,10 @@ export function stepsByNumber(steps: readonly IncidentStep[]): ReadonlyMap<numbe
   return new Map(steps.map((step) => [step.number, step]));
 }
 
-export function causesOf(step: IncidentStep, stepByNumber: ReadonlyMap<number, IncidentStep>): IncidentStep[] {
+export function causesOf(
+  step: IncidentStep,
+  stepByNumber: ReadonlyMap<number, IncidentStep>,
+): IncidentStep[] {
   return step.causes.flatMap((cause) => stepByNumber.get(cause.step) ?? []);
 }
 

@@ -161,7 +161,9 @@ export function buildSample(
   }: { readonly scope: UsageScope; readonly timeMs: number; readonly node?: string },
   measurements: readonly Measurement[],
 ): UsageSample {
-  const presentMetrics = metricNames.filter((name) => measurements.some(({ values }) => values[name] !== undefined));
+  const presentMetrics = metricNames.filter((name) =>
+    measurements.some(({ values }) => values[name] !== undefined),
+  );
   const toCell = (value: number | undefined) => (value === undefined ? null : roundToFourDigits(value));
   const rows = measurements.map(
     ({ name, namespace = '', workload = '', values }): SampleRow => [

@@ -17,7 +17,10 @@ export function buildIncident(inputs: readonly StepInput[], fields: Partial<Inci
   const steps = sortedInputs.map(({ atMs, causedBy = [], ...step }, index) => ({
     number: index + 1,
     timeMs: startMs + atMs,
-    causes: causedBy.map((cause) => ({ step: sortedInputs.indexOf(cause) + 1, inferred: cause.inferred === true })),
+    causes: causedBy.map((cause) => ({
+      step: sortedInputs.indexOf(cause) + 1,
+      inferred: cause.inferred === true,
+    })),
     inferred: false,
     isMain: false,
     ...step,
@@ -74,11 +77,24 @@ export function nodeFailureIncident(podCount: number): Incident {
         isMain: podIndex === podCount - 1,
         ...(kind === 'pod.evicted' ? { wait } : {}),
       });
-    const evictionStep = addPodStep(notReadyStep, 5_001 - podCount + podIndex, instance, 'pod.evicted', 'evicts', `old-${podIndex}`);
+    const evictionStep = addPodStep(
+      notReadyStep,
+      5_001 - podCount + podIndex,
+      instance,
+      'pod.evicted',
+      'evicts',
+      `old-${podIndex}`,
+    );
     const creationStep = addPodStep(evictionStep, 100, instance, 'pod.created', 'creates', `new-${podIndex}`);
     const bindingStep = addPodStep(creationStep, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
     addPodStep(bindingStep, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
   }
-  addStep({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', causedBy: [nodeExit] });
+  addStep({
+    ...nodeFields,
+    atMs: 3_600_000,
+    kind: 'component.ready',
+    text: 'is ready',
+    causedBy: [nodeExit],
+  });
   return buildIncident(steps, { recoveredMs: startMs + 10_400 });
 }

@@ -1,5 +1,5 @@
-// Tests the timeline of incident reports. In the `nodeFailureIncident` fixture, a node fails, each of its pods is
-// replaced in four steps, the cluster recovers after 10.4 s, and the node returns after an hour.
+// Tests the timeline of incident reports. In the `nodeFailureIncident` fixture, a node fails, each of its
+// pods is replaced in four steps, the cluster recovers after 10.4 s, and the node returns after an hour.
 
 import t from 'tap';
 import { renderIncidentHtml } from '../src/incident-file.js';
@@ -44,7 +44,11 @@ t.test('the total timer wait includes only the main causal chain, up to the reco
   const rows = timelineRows(nodeFailureIncident(3), { all: true });
   t.equal(totalTimerWaitMs(rows, startMs + 10_400), 10_000);
   t.equal(totalTimerWaitMs(rows, startMs + 7_000), 7_000);
-  t.equal(totalTimerWaitMs(rows, startMs + 7_000, startMs + 4_000), 3_000, 'a timer may begin before the incident');
+  t.equal(
+    totalTimerWaitMs(rows, startMs + 7_000, startMs + 4_000),
+    3_000,
+    'a timer may begin before the incident',
+  );
 });
 
 t.test('the time axis is true to scale until the recovery, and compresses the following hour', async (t) => {
@@ -57,7 +61,10 @@ t.test('the time axis is true to scale until the recovery, and compresses the fo
     ticks.map(({ text }) => text),
     ['0', '2 s', '4 s', '6 s', '8 s', '10 s', '1 h'],
   );
-  const zeroLengthScale = timeScale({ ...incident, recoveredMs: startMs, steps: incident.steps.slice(0, 1) }, []);
+  const zeroLengthScale = timeScale(
+    { ...incident, recoveredMs: startMs, steps: incident.steps.slice(0, 1) },
+    [],
+  );
   t.equal(zeroLengthScale.positionOf(startMs), 0, 'a report without a duration');
 });
 
@@ -73,14 +80,19 @@ t.test('an arrow runs from its cause to its effect, and bypasses the steps in be
       const x = rows[cause.step - 1]?.leavingStroke?.x;
       t.match(rows[index]?.arrivingStrokes, [{ x, inferred: cause.inferred }]);
       t.ok(
-        rows.slice(cause.step, index).every((row) => row.x !== x && row.passingStrokes.some((line) => line.x === x)),
+        rows
+          .slice(cause.step, index)
+          .every((row) => row.x !== x && row.passingStrokes.some((line) => line.x === x)),
       );
     }
 });
 
 t.test('the HTML file contains the whole report and loads no external resources', async (t) => {
   const gaps = [{ source: 'node-2', lane: 'steps', count: 3, timeMs: startMs + 20 }];
-  const html = renderIncidentHtml({ ...nodeFailureIncident(8), open: ['node-1 is down'], gaps, omitted: 12 }, { all: false });
+  const html = renderIncidentHtml(
+    { ...nodeFailureIncident(8), open: ['node-1 is down'], gaps, omitted: 12 },
+    { all: false },
+  );
   const text = html.replace(/<style>.*<\/style>/s, '').replace(/<[^>]*>/g, '');
   for (const expectedText of [
     'controller-manager-0 marks node-1 NotReady  because of 1 (inferred)',

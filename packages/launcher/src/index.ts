@@ -1,7 +1,7 @@
 export { type Architecture, isArchitecture, launcherExecutable } from './executable.js';
-export { monitorFiles } from './monitor-files.js';
 export { capabilityNames } from './linux.js';
 export { monitorPlan } from './monitor.js';
+export { monitorFiles } from './monitor-files.js';
 export { defaultDevices } from './mounts.js';
 export { pausePlan, userNamespaceDescriptor } from './pause.js';
 export { execPlan, runPlan } from './runtime.js';

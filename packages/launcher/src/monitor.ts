@@ -1,9 +1,9 @@
-import { closeFrom, fork, killOnParentExit, open, recordProcess, writeFile } from './syscall-helpers.js';
 import type { Architecture } from './executable.js';
-import { monitorFiles } from './monitor-files.js';
 import { AT, O, PR, SIG } from './linux.js';
+import { monitorFiles } from './monitor-files.js';
 import { Plan, type Variable } from './plan.js';
 import { prepareStage, type Stage } from './stage.js';
+import { closeFrom, fork, killOnParentExit, open, recordProcess, writeFile } from './syscall-helpers.js';
 import { listenForTerminal, relayTerminal } from './terminal.js';
 
 export interface MonitorOptions {
@@ -67,7 +67,13 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
     plan.tryCall('rt_sigprocmask', setSignalMask, plan.allocateWords(0), 0, 8);
     for (const { errorContext, file } of cgroupFiles) plan.check(errorContext, plan.print(file, '0'));
     const [program = ''] = command;
-    plan.call(`exec ${program}`, 'execve', program, plan.allocateWords(...command, 0), plan.allocateWords(...options.env, 0));
+    plan.call(
+      `exec ${program}`,
+      'execve',
+      program,
+      plan.allocateWords(...command, 0),
+      plan.allocateWords(...options.env, 0),
+    );
   });
   const waitStatus = plan.variable();
   plan.call('wait for the runtime', 'wait4', runtimePid, waitStatus.address);

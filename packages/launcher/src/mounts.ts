@@ -1,3 +1,6 @@
+import { AT, errno, MS, O } from './linux.js';
+import type { Plan } from './plan.js';
+import { type Mount, type Spec, UnsupportedFeatureError } from './spec.js';
 import {
   createIfMissing,
   hideFolder,
@@ -8,9 +11,6 @@ import {
   restrictMount,
   whenFolder,
 } from './syscall-helpers.js';
-import { AT, errno, MS, O } from './linux.js';
-import type { Plan } from './plan.js';
-import { type Mount, type Spec, UnsupportedFeatureError } from './spec.js';
 
 /** The devices and links that every container has (runtime-spec, config-linux.md and runtime-linux.md). */
 export const defaultDevices = ['null', 'zero', 'full', 'random', 'urandom', 'tty'].map(
@@ -48,16 +48,22 @@ const firstSourceDescriptor = 100;
 export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): void {
   const { root, linux } = spec;
   const { terminal, cwd } = spec.process;
-  const createsDevices = !spec.mounts.some(({ type, destination }) => type === 'bind' && destination === '/dev');
+  const createsDevices = !spec.mounts.some(
+    ({ type, destination }) => type === 'bind' && destination === '/dev',
+  );
   const deviceMounts = defaultDevices.map((path) => ({
     type: 'bind',
     source: path,
     destination: path,
     options: [],
   }));
-  const mounts = [...spec.mounts.filter(({ type }) => type !== 'proc'), ...(createsDevices ? deviceMounts : [])];
+  const mounts = [
+    ...spec.mounts.filter(({ type }) => type !== 'proc'),
+    ...(createsDevices ? deviceMounts : []),
+  ];
   const mountUnderProc = mounts.find(({ destination }) => `${destination}/`.startsWith('/proc/'));
-  if (mountUnderProc !== undefined) throw new UnsupportedFeatureError(`a mount at ${mountUnderProc.destination}`);
+  if (mountUnderProc !== undefined)
+    throw new UnsupportedFeatureError(`a mount at ${mountUnderProc.destination}`);
 
   plan.call(`mount ${root.path}`, 'mount', root.path, root.path, 0, MS.BIND | MS.REC);
   const bindSources = [
@@ -86,7 +92,8 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
     if (terminal) createPath(plan, '/dev/console', 'file');
   }
   const procMounts = spec.mounts.filter(({ type }) => type === 'proc');
-  for (const path of [cwd, ...procMounts.map(({ destination }) => destination)]) createPath(plan, path, 'folder');
+  for (const path of [cwd, ...procMounts.map(({ destination }) => destination)])
+    createPath(plan, path, 'folder');
   for (const entry of procMounts) mount(plan, entry, entry.source);
   for (const path of linux.readonlyPaths) makeReadOnly(plan, path);
   for (const path of linux.maskedPaths) maskPath(plan, path, descriptorOf('/dev/null'));

@@ -1,3 +1,7 @@
+import type { Architecture } from './executable.js';
+import { MS, NEW, O, PR, SIG } from './linux.js';
+import { Plan } from './plan.js';
+import { setCapabilities } from './process.js';
 import {
   closeFrom,
   detachMounts,
@@ -12,10 +16,6 @@ import {
   sealExecutable,
   writeFile,
 } from './syscall-helpers.js';
-import type { Architecture } from './executable.js';
-import { MS, NEW, O, PR, SIG } from './linux.js';
-import { Plan } from './plan.js';
-import { setCapabilities } from './process.js';
 
 export interface PauseOptions {
   readonly architecture: Architecture;
@@ -102,7 +102,11 @@ const sleepForever = (plan: Plan) => plan.loop(() => plan.tryCall('ppoll'));
  * A child creates the namespaces and stops. This process writes the child's id maps, takes over the
  * namespaces and kills the child.
  */
-function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>, namespaceFlags: number): void {
+function makeUserNamespace(
+  plan: Plan,
+  users: NonNullable<PauseOptions['users']>,
+  namespaceFlags: number,
+): void {
   const untilStopped = 2;
   const stopSelf = () => {
     killOnParentExit(plan);

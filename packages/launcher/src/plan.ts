@@ -18,7 +18,9 @@ export type Value = number | string | Variable;
 
 /** The sign of a value. System calls return the negated errno when they fail. */
 export type Condition = 'failed' | 'succeeded' | 'zero' | 'nonzero' | 'positive';
-const signsByCondition: Readonly<Record<Condition, readonly [negative: boolean, zero: boolean, positive: boolean]>> = {
+const signsByCondition: Readonly<
+  Record<Condition, readonly [negative: boolean, zero: boolean, positive: boolean]>
+> = {
   failed: [true, false, false],
   succeeded: [false, true, true],
   zero: [false, true, false],
@@ -220,7 +222,12 @@ export class Plan {
     this.#appendStep(operations.add, [this.#errno, 0], this.#errno, [label, label, label]);
   }
 
-  #appendStep(operation: number, args: readonly Value[], result: Variable, next: readonly Label[] = []): Variable {
+  #appendStep(
+    operation: number,
+    args: readonly Value[],
+    result: Variable,
+    next: readonly Label[] = [],
+  ): Variable {
     const operands = [0, 1, 2, 3, 4, 5].map((index) => this.#addressOf(args[index] ?? 0));
     this.#steps.push({ operation, addresses: [...operands, result.address], next });
     return result;

@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
-import { whenFolder } from './syscall-helpers.js';
 import { AT, capabilityNames, PR } from './linux.js';
 import type { Plan, Variable } from './plan.js';
 import { compileProfile } from './seccomp.js';
 import { type Process, type SeccompProfile, UnsupportedFeatureError } from './spec.js';
+import { whenFolder } from './syscall-helpers.js';
 import { architectures } from './syscalls.js';
 
 /** Every kernel that Node.js runs on knows this many capabilities. */
@@ -53,7 +53,13 @@ export function execContainerProcess(
   plan.set(plan.errorOutput, 2);
   plan.set(plan.failureCode, 1);
   if (seccomp !== undefined && noNewPrivileges) setSeccompFilter(plan, seccomp);
-  plan.call(`exec ${args[0]}`, 'execve', program, plan.allocateWords(...args, 0), plan.allocateWords(...env, 0));
+  plan.call(
+    `exec ${args[0]}`,
+    'execve',
+    program,
+    plan.allocateWords(...args, 0),
+    plan.allocateWords(...env, 0),
+  );
 }
 
 export function setCapabilities(

@@ -1,11 +1,11 @@
-import { detachMounts, fork, open, pipe, sealExecutable, writeFile } from './syscall-helpers.js';
 import type { Architecture } from './executable.js';
-import { monitorFiles } from './monitor-files.js';
 import { MS, NEW, O, PR } from './linux.js';
+import { monitorFiles } from './monitor-files.js';
 import { enterRootfs } from './mounts.js';
 import { Plan, type Variable } from './plan.js';
 import { execContainerProcess } from './process.js';
 import { type IdMapping, type Namespace, type Process, type Spec, UnsupportedFeatureError } from './spec.js';
+import { detachMounts, fork, open, pipe, sealExecutable, writeFile } from './syscall-helpers.js';
 import { connectToMonitor, openTerminal } from './terminal.js';
 
 /**

@@ -12,7 +12,15 @@ import type { SyscallTable } from './syscalls.js';
 /** An instruction of classic BPF (`linux/filter.h`): code, jumps if true and if false, operand. */
 type Instruction = readonly [code: number, ifTrue: number, ifFalse: number, operand: number];
 
-const opcodes = { load: 0x20, and: 0x54, jump: 0x05, equal: 0x15, greater: 0x25, atLeast: 0x35, return: 0x06 };
+const opcodes = {
+  load: 0x20,
+  and: 0x54,
+  jump: 0x05,
+  equal: 0x15,
+  greater: 0x25,
+  atLeast: 0x35,
+  return: 0x06,
+};
 /** Offsets in the kernel's `struct seccomp_data`. */
 const offsets = { number: 0, architecture: 4, arguments: 16 };
 const instructionsMax = 4_096;
@@ -48,7 +56,8 @@ const emitReturn = (result: number): Instruction[] => [[opcodes.return, 0, 0, re
  */
 function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skipCount: number): Instruction[] {
   const [lowOffset, highOffset] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
-  const splitHalves = (value64: number) => [Math.floor(value64 / 2 ** 32) >>> 0, (value64 % 2 ** 32) >>> 0] as const;
+  const splitHalves = (value64: number) =>
+    [Math.floor(value64 / 2 ** 32) >>> 0, (value64 % 2 ** 32) >>> 0] as const;
   const [valueHigh, valueLow] = splitHalves(value);
   const [valueTwoHigh, valueTwoLow] = splitHalves(valueTwo);
   switch (op) {
@@ -121,7 +130,8 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skipCo
 /** Emits instructions that return `result` if all arguments match, and fall through otherwise. */
 function emitConditional(args: readonly ArgumentRule[], result: number): Instruction[] {
   let program = emitReturn(result);
-  for (const argument of [...args].reverse()) program = [...emitComparison(argument, program.length), ...program];
+  for (const argument of [...args].reverse())
+    program = [...emitComparison(argument, program.length), ...program];
   return program;
 }
 
@@ -141,10 +151,14 @@ function compileSyscall(rules: readonly SyscallRule[], defaultResult: number): I
     ...rules.flatMap(({ args = [], action, errnoRet }) =>
       args.length === 0
         ? []
-        : splitAlternatives(args).flatMap((comparisons) => emitConditional(comparisons, resultOf(action, errnoRet))),
+        : splitAlternatives(args).flatMap((comparisons) =>
+            emitConditional(comparisons, resultOf(action, errnoRet)),
+          ),
     ),
     ...emitReturn(
-      unconditionalRule === undefined ? defaultResult : resultOf(unconditionalRule.action, unconditionalRule.errnoRet),
+      unconditionalRule === undefined
+        ? defaultResult
+        : resultOf(unconditionalRule.action, unconditionalRule.errnoRet),
     ),
   ];
 }
@@ -163,7 +177,12 @@ function emitBinarySearch(ranges: readonly SyscallRange[]): Instruction[] {
   if (ranges.length <= 1) return [...(first?.program ?? [])];
   const middle = ranges.length >> 1;
   const [left, right] = [emitBinarySearch(ranges.slice(0, middle)), emitBinarySearch(ranges.slice(middle))];
-  return [[opcodes.atLeast, 0, 1, ranges[middle]?.firstNumber ?? 0], [opcodes.jump, 0, 0, left.length], ...left, ...right];
+  return [
+    [opcodes.atLeast, 0, 1, ranges[middle]?.firstNumber ?? 0],
+    [opcodes.jump, 0, 0, left.length],
+    ...left,
+    ...right,
+  ];
 }
 
 function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): Instruction[] {
@@ -183,8 +202,12 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
   for (let number = 0; number <= lastNumber; number += 1)
     addRange(number, compileSyscall(rules.get(number) ?? [], defaultResult));
   // Programs probe for newer calls. They fall back on ENOSYS, but treat EPERM as a failure.
-  const deniesByDefault = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
-  addRange(lastNumber + 1, emitReturn(deniesByDefault ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
+  const deniesByDefault =
+    profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
+  addRange(
+    lastNumber + 1,
+    emitReturn(deniesByDefault ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult),
+  );
   addRange(x32Bit, emitReturn(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   return [[opcodes.load, 0, 0, offsets.number], ...emitBinarySearch(ranges)];
 }
@@ -197,11 +220,18 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
  */
 export function compileProfile(profile: SeccompProfile, tables: readonly SyscallTable[]): Uint8Array {
   const { architectures: profileArchitectures = [] } = profile;
-  const coveredTables = tables.filter(({ name }, index) => index === 0 || profileArchitectures.length === 0 || profileArchitectures.includes(name));
+  const coveredTables = tables.filter(
+    ({ name }, index) =>
+      index === 0 || profileArchitectures.length === 0 || profileArchitectures.includes(name),
+  );
   const program: Instruction[] = [[opcodes.load, 0, 0, offsets.architecture]];
   for (const architecture of coveredTables) {
     const instructions = compileArchitecture(architecture, profile);
-    program.push([opcodes.equal, 1, 0, architecture.auditArch], [opcodes.jump, 0, 0, instructions.length], ...instructions);
+    program.push(
+      [opcodes.equal, 1, 0, architecture.auditArch],
+      [opcodes.jump, 0, 0, instructions.length],
+      ...instructions,
+    );
   }
   program.push(...emitReturn(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   if (program.length > instructionsMax)

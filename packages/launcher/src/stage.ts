@@ -1,3 +1,6 @@
+import type { Architecture } from './executable.js';
+import { AT, MS, NEW, O, openFlags } from './linux.js';
+import { Plan, type Variable } from './plan.js';
 import {
   createIfMissing,
   detachMounts,
@@ -8,9 +11,6 @@ import {
   restrictMount,
   whenFolder,
 } from './syscall-helpers.js';
-import type { Architecture } from './executable.js';
-import { AT, MS, NEW, O, openFlags } from './linux.js';
-import { Plan, type Variable } from './plan.js';
 
 /**
  * The files and mounts that an OCI bundle refers to, most importantly its root filesystem. The container's
@@ -134,7 +134,9 @@ function bindMount(
     const flags = O.PATH | O.CLOEXEC | openFlags[plan.architecture].NOFOLLOW;
     const childDescriptor = plan.call(`open ${sourcePath}`, 'openat', sourceDescriptor, name, flags);
     const readlinkResult = plan.tryCall('readlinkat', childDescriptor, '', plan.allocateWords(0), 1);
-    plan.when(readlinkResult, 'succeeded', () => plan.fail(`open ${sourcePath}: a part of the subPath has become a link`));
+    plan.when(readlinkResult, 'succeeded', () =>
+      plan.fail(`open ${sourcePath}: a part of the subPath has become a link`),
+    );
     plan.tryCall('close', sourceDescriptor);
     sourceDescriptor = childDescriptor;
   }
@@ -170,7 +172,10 @@ function bindFromNamespace(
   step: StageStep & { readonly type: 'borrow' },
   directory: string,
 ): void {
-  const [ownNamespace, sourceNamespace] = [open(plan, '/proc/self/ns/mnt', O.RDONLY), open(plan, step.namespace, O.RDONLY)];
+  const [ownNamespace, sourceNamespace] = [
+    open(plan, '/proc/self/ns/mnt', O.RDONLY),
+    open(plan, step.namespace, O.RDONLY),
+  ];
   plan.call(`enter ${step.namespace}`, 'setns', sourceNamespace, NEW.mount);
   const mountTree = plan.call(
     `clone ${step.source}`,

@@ -58,10 +58,11 @@ export function pipe(plan: Plan): { readonly reader: Variable; readonly writer: 
 export const killOnParentExit = (plan: Plan) => plan.tryCall('prctl', PR.SET_PDEATHSIG, SIG.KILL);
 
 /**
- * Closes all descriptors from `firstDescriptor` up. This does nothing before Linux 5.9, which is harmless because the
- * kubelet passes no further descriptors.
+ * Closes all descriptors from `firstDescriptor` up. This does nothing before Linux 5.9, which is harmless
+ * because the kubelet passes no further descriptors.
  */
-export const closeFrom = (plan: Plan, firstDescriptor: number) => plan.tryCall('close_range', firstDescriptor, 0xffffffff);
+export const closeFrom = (plan: Plan, firstDescriptor: number) =>
+  plan.tryCall('close_range', firstDescriptor, 0xffffffff);
 
 /**
  * Adds flags to a mount. It keeps the existing flags, which a user namespace may not drop
@@ -127,12 +128,24 @@ export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const bytesMax = 2_048;
   const buffer = plan.allocate(new Uint8Array(bytesMax));
   const procFd = open(plan, '/proc', O.PATH);
-  const processFd = plan.call('find the process', 'openat', procFd, plan.formatDecimal(pid).text, O.PATH | O.CLOEXEC);
+  const processFd = plan.call(
+    'find the process',
+    'openat',
+    procFd,
+    plan.formatDecimal(pid).text,
+    O.PATH | O.CLOEXEC,
+  );
   const statFd = plan.call('find the process', 'openat', processFd, 'stat', O.CLOEXEC);
   const bootIdFd = open(plan, '/proc/sys/kernel/random/boot_id', O.RDONLY);
   const recordFd = open(plan, path, O.WRONLY | O.CREAT | O.TRUNC);
   for (const source of [statFd, bootIdFd])
-    plan.call(`write ${path}`, 'write', recordFd, buffer, plan.call('read', 'read', source, buffer, bytesMax));
+    plan.call(
+      `write ${path}`,
+      'write',
+      recordFd,
+      buffer,
+      plan.call('read', 'read', source, buffer, bytesMax),
+    );
   for (const descriptor of [procFd, processFd, statFd, bootIdFd, recordFd]) plan.tryCall('close', descriptor);
 }
 
@@ -154,7 +167,14 @@ export function sealExecutable(plan: Plan, args: readonly string[]): void {
     plan.when(copyFd, 'failed', exitBlock);
     plan.call('copy the launcher', 'sendfile', copyFd, executable, 0, 2 ** 20);
     plan.call('seal the launcher', 'fcntl', copyFd, addSeals, allSeals);
-    plan.tryCall('execveat', copyFd, '', plan.allocateWords(...args, 0), plan.allocateWords(0), AT.EMPTY_PATH);
+    plan.tryCall(
+      'execveat',
+      copyFd,
+      '',
+      plan.allocateWords(...args, 0),
+      plan.allocateWords(0),
+      AT.EMPTY_PATH,
+    );
     plan.tryCall('close', copyFd);
   });
   plan.tryCall('close', executable);

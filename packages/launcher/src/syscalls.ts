@@ -154,7 +154,11 @@ export interface SyscallTable {
 
 const x86_64 = { name: 'SCMP_ARCH_X86_64', auditArch: 0xc000003e, syscalls: parseSyscallList(x64Syscalls) };
 const i386 = { name: 'SCMP_ARCH_X86', auditArch: 0x40000003, syscalls: parseSyscallList(x86Syscalls) };
-const aarch64 = { name: 'SCMP_ARCH_AARCH64', auditArch: 0xc00000b7, syscalls: parseSyscallList(arm64Syscalls) };
+const aarch64 = {
+  name: 'SCMP_ARCH_AARCH64',
+  auditArch: 0xc00000b7,
+  syscalls: parseSyscallList(arm64Syscalls),
+};
 
 /** The tables of each machine architecture: the native one first, then the one for 32-bit programs. */
 export const architectures: Readonly<Record<Architecture, readonly [SyscallTable, ...SyscallTable[]]>> = {

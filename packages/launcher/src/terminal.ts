@@ -1,7 +1,7 @@
-import { fork, killOnParentExit, open, pipe } from './syscall-helpers.js';
-import { monitorFiles } from './monitor-files.js';
 import { AT, O } from './linux.js';
+import { monitorFiles } from './monitor-files.js';
 import type { Plan, Value, Variable } from './plan.js';
+import { fork, killOnParentExit, open, pipe } from './syscall-helpers.js';
 
 /**
  * This file builds the launcher steps for both ends of OCI's console socket. The runtime opens a terminal
@@ -23,7 +23,10 @@ const socketAddress = (plan: Plan) => plan.allocate(Buffer.from(`\x01\0${monitor
 function descriptorMessage(plan: Plan): { readonly header: number; readonly descriptor: Variable } {
   const iovec = plan.allocateWords('/dev/ptmx', 9);
   const controlMessage = plan.allocateWords(20, 1 + 2 ** 32, 0);
-  return { header: plan.allocateWords(0, 0, iovec, 1, controlMessage, 24, 0), descriptor: { address: controlMessage + 16 } };
+  return {
+    header: plan.allocateWords(0, 0, iovec, 1, controlMessage, 24, 0),
+    descriptor: { address: controlMessage + 16 },
+  };
 }
 
 export function listenForTerminal(plan: Plan): Variable {

@@ -2,9 +2,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { fork, pipe } from '../src/syscall-helpers.js';
 import { type Architecture, launcherExecutable, machineCode } from '../src/executable.js';
 import { Plan } from '../src/plan.js';
+import { fork, pipe } from '../src/syscall-helpers.js';
 
 const isInstalled = (program: string) => spawnSync(program, ['--version']).status === 0;
 const targets = [

@@ -1,12 +1,12 @@
 import {
   type Cidr,
+  canonicalCidr,
   type NetworkPolicy,
   type NetworkPolicyPeer,
   type NetworkPolicyPort,
   parseCidr,
   type Requirement,
   requirementsOf,
-  canonicalCidr,
 } from '@kubelab/api';
 import type { Direction, Protocol } from './contract.js';
 
@@ -65,7 +65,9 @@ export function compilePolicy({ metadata, spec = {} }: NetworkPolicy): CompiledP
       ingress: policyTypes.includes('Ingress')
         ? ingress.map(({ from, ports }) => compileRule(from, ports))
         : undefined,
-      egress: policyTypes.includes('Egress') ? egress.map(({ to, ports }) => compileRule(to, ports)) : undefined,
+      egress: policyTypes.includes('Egress')
+        ? egress.map(({ to, ports }) => compileRule(to, ports))
+        : undefined,
     },
   };
 }

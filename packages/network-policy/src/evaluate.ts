@@ -47,8 +47,8 @@ function isSamePod(from: Party, to: Party): boolean {
 }
 
 /**
- * Whether `party` is the node on which the pod `counterpart` runs. Such traffic is always allowed, so that the
- * kubelet's probes work.
+ * Whether `party` is the node on which the pod `counterpart` runs. Such traffic is always allowed, so that
+ * the kubelet's probes work.
  */
 function isNodeOf(party: Party, counterpart: Party): boolean {
   if (!('pod' in counterpart) || !hasOwnNetwork(counterpart.pod)) return false;

@@ -1,6 +1,6 @@
-export { allowed } from './evaluate.js';
 export type { Peer, Ports, Rule } from './compile.js';
 export type * from './contract.js';
+export { allowed } from './evaluate.js';
 export { faultNames, filterTableName, packetFilterCondition, serviceTableName } from './packet-filter.js';
 export { type ObjectCache, PolicyFeed, type PolicyFeedOptions } from './policy-feed.js';
 export {

@@ -66,7 +66,8 @@ export class PolicyFeed {
       cache.addHandlers({ changed: invalidate, deleted: invalidate });
     this.#nodes?.addHandlers({
       changed: (node, oldObject) => {
-        if (JSON.stringify(node.status?.addresses) !== JSON.stringify(oldObject?.status?.addresses)) invalidate();
+        if (JSON.stringify(node.status?.addresses) !== JSON.stringify(oldObject?.status?.addresses))
+          invalidate();
       },
       deleted: invalidate,
     });

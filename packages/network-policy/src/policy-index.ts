@@ -70,7 +70,8 @@ export class PolicyIndex {
     this.ingressServers = ingressServers(slices);
     const runningPods = pods.filter((pod) => hasOwnNetwork(pod) && !isFinished(pod));
     this.pods = [...runningPods, ...this.dnsServers.map(({ pod }) => pod)];
-    for (const pod of runningPods) for (const address of addressesOf(pod)) this.#podsByAddress.set(address, pod);
+    for (const pod of runningPods)
+      for (const address of addressesOf(pod)) this.#podsByAddress.set(address, pod);
   }
 
   /**
@@ -104,10 +105,12 @@ export class PolicyIndex {
     const cached = this.#selectingPolicies[direction].get(pod);
     if (cached !== undefined) return cached;
     const { namespace, labels } = this.factsOf(pod);
-    const selectingPolicies = (this.#policiesByNamespace.get(namespace) ?? []).flatMap(({ key, podSelector, rules: rulesByDirection }) => {
-      const rules = rulesByDirection[direction];
-      return rules !== undefined && matchesAll(podSelector, labels) ? [{ key, rules }] : [];
-    });
+    const selectingPolicies = (this.#policiesByNamespace.get(namespace) ?? []).flatMap(
+      ({ key, podSelector, rules: rulesByDirection }) => {
+        const rules = rulesByDirection[direction];
+        return rules !== undefined && matchesAll(podSelector, labels) ? [{ key, rules }] : [];
+      },
+    );
     this.#selectingPolicies[direction].set(pod, selectingPolicies);
     return selectingPolicies;
   }
@@ -196,6 +199,9 @@ export function includesPort(
   if (ports.protocol !== protocol) return false;
   if ('first' in ports) return port >= ports.first && port <= ports.last;
   return (target?.ports ?? []).some(
-    (containerPort) => containerPort.name === ports.name && containerPort.protocol === protocol && containerPort.number === port,
+    (containerPort) =>
+      containerPort.name === ports.name &&
+      containerPort.protocol === protocol &&
+      containerPort.number === port,
   );
 }

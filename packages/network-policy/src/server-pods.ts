@@ -17,7 +17,11 @@ const serviceNameLabel = 'kubernetes.io/service-name';
 /** The port that policies name for DNS. */
 export const dnsPort = 53;
 
-const dnsComponent: ServerComponent = { name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' }, port: () => dnsPort };
+const dnsComponent: ServerComponent = {
+  name: 'kube-dns',
+  labels: { 'k8s-app': 'kube-dns' },
+  port: () => dnsPort,
+};
 const ingressComponent: ServerComponent = {
   name: 'kubelab-ingress',
   labels: { 'app.kubernetes.io/name': 'kubelab-ingress' },
@@ -37,15 +41,21 @@ export interface ServerPod {
   }[];
 }
 
-export const dnsServers = (slices: readonly EndpointSlice[]): ServerPod[] => findServerPods(dnsComponent, slices);
-export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] => findServerPods(ingressComponent, slices);
+export const dnsServers = (slices: readonly EndpointSlice[]): ServerPod[] =>
+  findServerPods(dnsComponent, slices);
+export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] =>
+  findServerPods(ingressComponent, slices);
 
 /**
  * Returns a synthetic pod that represents the ingress controller as the source of connections to backend
  * pods.
  */
 export function ingressControllerAt(address: string): Pod {
-  const ports = ['http', 'https'].map((name) => ({ name, protocol: 'TCP', policyPort: ingressComponent.port(name) }));
+  const ports = ['http', 'https'].map((name) => ({
+    name,
+    protocol: 'TCP',
+    policyPort: ingressComponent.port(name),
+  }));
   return makeServerPod(ingressComponent, address, ports);
 }
 
@@ -53,7 +63,9 @@ function findServerPods(component: ServerComponent, slices: readonly EndpointSli
   return slices.flatMap(({ metadata, endpoints = [], ports = [] }) => {
     const isComponentSlice =
       metadata.namespace === namespace && metadata.labels?.[serviceNameLabel] === component.name;
-    const serverEndpoints = isComponentSlice ? endpoints.filter(({ targetRef }) => targetRef?.kind !== 'Pod') : [];
+    const serverEndpoints = isComponentSlice
+      ? endpoints.filter(({ targetRef }) => targetRef?.kind !== 'Pod')
+      : [];
     const serverPorts = ports.flatMap(({ name = '', port, protocol }) =>
       port === undefined
         ? []
@@ -67,7 +79,10 @@ function findServerPods(component: ServerComponent, slices: readonly EndpointSli
           ],
     );
     return serverEndpoints.flatMap(({ addresses }) =>
-      addresses.map((address) => ({ pod: makeServerPod(component, address, serverPorts), ports: serverPorts })),
+      addresses.map((address) => ({
+        pod: makeServerPod(component, address, serverPorts),
+        ports: serverPorts,
+      })),
     );
   });
 }

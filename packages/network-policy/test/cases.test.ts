@@ -1,7 +1,15 @@
 import type { EndpointSlice, NetworkPolicy, Pod } from '@kubelab/api';
 import t from 'tap';
 import { allowed, ingressControllerAt, PolicyIndex } from '../src/index.js';
-import { labelSelector, namespaces, pods, makePolicy, verdictFor, selectNamespace, selectPod } from './fixtures.js';
+import {
+  labelSelector,
+  makePolicy,
+  namespaces,
+  pods,
+  selectNamespace,
+  selectPod,
+  verdictFor,
+} from './fixtures.js';
 
 /**
  * Connections with their expected verdicts. "x/b -> y/a:80" is a TCP connection from pod b in namespace x to
@@ -39,7 +47,9 @@ const cases: readonly Case[] = [
   },
   {
     title: 'without policyTypes, egress rules isolate egress, and ingress as well',
-    policies: [makePolicy({ podSelector: selectPod('b'), egress: [{ to: [{ podSelector: selectPod('c') }] }] })],
+    policies: [
+      makePolicy({ podSelector: selectPod('b'), egress: [{ to: [{ podSelector: selectPod('c') }] }] }),
+    ],
     denied: ['x/b -> x/a:80', 'y/b -> x/b:80'],
     permitted: ['x/b -> x/c:80'],
   },
@@ -163,7 +173,7 @@ const cases: readonly Case[] = [
     denied: ['y/b -> x/b:79', 'y/b -> x/b:83'],
   },
   {
-    title: "policies are additive, regardless of their order",
+    title: 'policies are additive, regardless of their order',
     policies: [
       denyIngress,
       makePolicy({ podSelector: selectPod('b'), ingress: [{ from: [{ podSelector: {} }] }] }),
@@ -215,7 +225,7 @@ const cases: readonly Case[] = [
     denied: ['198.51.100.7 -> x/b:80', 'x/b -> y/b:80'],
   },
   {
-    title: "traffic between a pod and its own node is always allowed, unlike traffic with other nodes",
+    title: 'traffic between a pod and its own node is always allowed, unlike traffic with other nodes',
     policies: [denyIngress, denyEgress],
     permitted: ['192.0.2.1 -> x/a:80', '192.0.2.2 -> x/b:80', 'x/a -> 192.0.2.1:6443'],
     denied: ['192.0.2.2 -> x/a:80', 'x/a -> 192.0.2.2:6443'],
@@ -231,8 +241,10 @@ t.test('connections that policies allow and refuse', async (t) => {
   for (const { title, policies, permitted = [], denied = [] } of cases)
     t.test(title, async (t) => {
       for (const orderedPolicies of [policies, [...policies].reverse()]) {
-        for (const connection of permitted) t.equal(verdictFor(orderedPolicies, connection).allowed, true, connection);
-        for (const connection of denied) t.equal(verdictFor(orderedPolicies, connection).allowed, false, connection);
+        for (const connection of permitted)
+          t.equal(verdictFor(orderedPolicies, connection).allowed, true, connection);
+        for (const connection of denied)
+          t.equal(verdictFor(orderedPolicies, connection).allowed, false, connection);
       }
     });
 });
@@ -257,11 +269,23 @@ t.test('changing the labels of a pod or namespace changes the verdict', async (t
     ...namespace,
     metadata: { ...namespace.metadata, labels: { ns: 'other' } },
   }));
-  t.equal(isAllowed({ pods, namespaces: relabelledNamespaces }, 'y/c -> x/b:80'), false, "after relabelling the source namespace");
+  t.equal(
+    isAllowed({ pods, namespaces: relabelledNamespaces }, 'y/c -> x/b:80'),
+    false,
+    'after relabelling the source namespace',
+  );
   const [withSourceRelabelled, withTargetRelabelled] = [withPodLabel('y/b', 'c'), withPodLabel('x/b', 'a')];
   const withPods = (changedPods: readonly Pod[]) => ({ pods: changedPods, namespaces });
-  t.equal(isAllowed(withPods(withSourceRelabelled), 'y/b -> x/b:80'), true, "after relabelling the source pod");
-  t.equal(isAllowed(withPods(withTargetRelabelled), 'y/a -> x/b:80'), true, "after relabelling the target pod");
+  t.equal(
+    isAllowed(withPods(withSourceRelabelled), 'y/b -> x/b:80'),
+    true,
+    'after relabelling the source pod',
+  );
+  t.equal(
+    isAllowed(withPods(withTargetRelabelled), 'y/a -> x/b:80'),
+    true,
+    'after relabelling the target pod',
+  );
 });
 
 t.test('pods with hostNetwork count as their node', async (t) => {
@@ -274,9 +298,20 @@ t.test('pods with hostNetwork count as their node', async (t) => {
   };
   const objects = { pods: [...pods, hostNetworkPod], namespaces };
   const allowFromB = makePolicy({ ...allPods, ingress: [{ from: [{ podSelector: selectPod('b') }] }] });
-  t.equal(verdictFor([allowFromB], 'x/host -> x/a:80', objects).allowed, false, 'selectors ignore the hostNetwork pod');
-  t.equal(verdictFor([allowFromB], 'x/host -> x/b:80', objects).allowed, true, 'x/host is on the node of x/b');
-  t.strictSame(verdictFor([denyIngress], 'y/a -> x/host:80', objects).ingress, { allowed: true, reason: 'notPod' });
+  t.equal(
+    verdictFor([allowFromB], 'x/host -> x/a:80', objects).allowed,
+    false,
+    'selectors ignore the hostNetwork pod',
+  );
+  t.equal(
+    verdictFor([allowFromB], 'x/host -> x/b:80', objects).allowed,
+    true,
+    'x/host is on the node of x/b',
+  );
+  t.strictSame(verdictFor([denyIngress], 'y/a -> x/host:80', objects).ingress, {
+    allowed: true,
+    reason: 'notPod',
+  });
 });
 
 t.test('the verdict names the policy and the rule', async (t) => {
@@ -374,7 +409,11 @@ t.test(
     t.equal(isDnsAllowed([denyEgress], '127.32.0.230'), false);
     t.equal(isDnsAllowed([denyEgress, allowDns], '127.32.0.230'), true);
     t.equal(isDnsAllowed([denyEgress, allowDns], '127.32.0.240'), false);
-    t.equal(isDnsAllowed([denyEgress, allowDns], '127.32.0.230', 6443), false, 'another port of the DNS address');
+    t.equal(
+      isDnsAllowed([denyEgress, allowDns], '127.32.0.230', 6443),
+      false,
+      'another port of the DNS address',
+    );
     const party = new PolicyIndex({ policies: [], pods, namespaces, slices }).partyAt('127.32.0.230');
     t.strictSame(
       party,

@@ -42,13 +42,19 @@ export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, namespace
           },
         ],
       },
-      status: { podIP: `10.244.${nodeNumber}.${10 * (namespaceIndex + 1) + podIndex}`, hostIP: `192.0.2.${nodeNumber}` },
+      status: {
+        podIP: `10.244.${nodeNumber}.${10 * (namespaceIndex + 1) + podIndex}`,
+        hostIP: `192.0.2.${nodeNumber}`,
+      },
     };
   }),
 );
 
 /** The policy is in namespace x by default. */
-export function makePolicy(spec: NetworkPolicySpec, { name = 'policy', namespace = 'x' } = {}): NetworkPolicy {
+export function makePolicy(
+  spec: NetworkPolicySpec,
+  { name = 'policy', namespace = 'x' } = {},
+): NetworkPolicy {
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name, namespace }, spec };
 }
 

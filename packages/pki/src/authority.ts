@@ -40,10 +40,18 @@ export interface IssueOptions {
   readonly serialNumber: Uint8Array;
 }
 
-export async function createAuthority(commonName: string, options: IssueOptions): Promise<CertificateKeyPair> {
+export async function createAuthority(
+  commonName: string,
+  options: IssueOptions,
+): Promise<CertificateKeyPair> {
   const { publicKey, privateKey: keyPem } = generateKeys();
   const subject = { name: encodeName(commonName, []), publicKey };
-  const fields = { subject, issuer: subject, extensions: authorityExtensions(subject), ...validityFields(options) };
+  const fields = {
+    subject,
+    issuer: subject,
+    extensions: authorityExtensions(subject),
+    ...validityFields(options),
+  };
   return { certPem: signCertificate(fields, createPrivateKey(keyPem)), keyPem };
 }
 
@@ -118,7 +126,10 @@ export function authorityProblem(authority: CertificateKeyPair, untilMs: number)
   return Date.parse(validTo) < untilMs ? `it expires on ${validTo}` : undefined;
 }
 
-function parsePair({ certPem, keyPem }: CertificateKeyPair): { readonly certificate: X509Certificate } | undefined {
+function parsePair({
+  certPem,
+  keyPem,
+}: CertificateKeyPair): { readonly certificate: X509Certificate } | undefined {
   try {
     const certificate = new X509Certificate(certPem);
     return certificate.checkPrivateKey(createPrivateKey(keyPem)) ? { certificate } : undefined;

@@ -29,7 +29,8 @@ export function decodeElements(der: Uint8Array): Element[] {
     const [tag = 0, firstLengthByte = 0] = der.subarray(offset, offset + 2);
     const lengthByteCount = firstLengthByte < 0x80 ? 0 : firstLengthByte & 0x7f;
     const lengthOctets = der.subarray(offset + 2, offset + 2 + lengthByteCount);
-    const length = firstLengthByte < 0x80 ? firstLengthByte : lengthOctets.reduce((sum, digit) => sum * 256 + digit, 0);
+    const length =
+      firstLengthByte < 0x80 ? firstLengthByte : lengthOctets.reduce((sum, digit) => sum * 256 + digit, 0);
     const bodyStart = offset + 2 + lengthByteCount;
     if (firstLengthByte === 0x80 || bodyStart + length > der.length) throw new Error('an element is cut off');
     parsedElements.push({ tag, body: der.subarray(bodyStart, bodyStart + length) });

@@ -8,10 +8,10 @@ export { adminName, type ClusterIdentities, componentCertificates, groups } from
 export { type KubeconfigOptions, kubeconfig } from './kubeconfig.js';
 export { loadTls } from './load.js';
 export {
-  type RequestedCertificate,
-  readRequest,
   csrProblem,
   csrPublicKey,
+  type RequestedCertificate,
+  readRequest,
   signRequest,
 } from './sign-request.js';
 export { type CertificateRequest, ensurePki, reissueCertificate } from './store.js';

@@ -40,7 +40,9 @@ export function subjectOf(namespace: string, name: string): string {
 export function signToken(key: SigningKey | 'unsigned', issuer: string, claims: TokenClaims): string {
   const { namespace, serviceAccount, pod, secret, node, warnAfter } = claims;
   const optionalClaims = { pod, secret, node, warnafter: warnAfter };
-  const presentClaims = Object.fromEntries(Object.entries(optionalClaims).filter(([, value]) => value !== undefined));
+  const presentClaims = Object.fromEntries(
+    Object.entries(optionalClaims).filter(([, value]) => value !== undefined),
+  );
   return signJwt(key, {
     aud: claims.audiences,
     exp: claims.expires,
@@ -79,7 +81,10 @@ export function readLegacyClaims(claims: JwtClaims): LegacyClaims | undefined {
     return typeof value === 'string' ? value : '';
   };
   const [namespace, secretName] = [stringClaim('namespace'), stringClaim('secret.name')];
-  const serviceAccount = { name: stringClaim('service-account.name'), uid: stringClaim('service-account.uid') };
+  const serviceAccount = {
+    name: stringClaim('service-account.name'),
+    uid: stringClaim('service-account.uid'),
+  };
   const isComplete = namespace !== '' && secretName !== '' && serviceAccount.name !== '';
   if (!isComplete || claims.sub !== subjectOf(namespace, serviceAccount.name)) return undefined;
   return { namespace, secretName, serviceAccount };

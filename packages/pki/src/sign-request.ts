@@ -2,7 +2,7 @@
 
 import type { Pkcs10CertificateRequest } from '@peculiar/x509';
 import { type CertificateKeyPair, serialText } from './authority.js';
-import { type SubjectNames, parseSubjectNames } from './subject.js';
+import { parseSubjectNames, type SubjectNames } from './subject.js';
 
 /** The contents of a PKCS #10 certificate request. */
 export interface RequestedCertificate extends SubjectNames {
@@ -21,12 +21,15 @@ export async function readRequest(pem: string): Promise<RequestedCertificate | u
   const request = await parseVerifiedRequest(pem);
   if (request === undefined) return undefined;
   const altNames = (await subjectAltNamesOf(request))?.names.items ?? [];
-  const namesOfType = (type: string) => altNames.filter((name) => name.type === type).map((name) => name.value);
+  const namesOfType = (type: string) =>
+    altNames.filter((name) => name.type === type).map((name) => name.value);
   return {
     ...parseSubjectNames(new Uint8Array(request.subjectName.toArrayBuffer())),
     dnsNames: namesOfType('dns'),
     ipAddresses: namesOfType('ip'),
-    otherNames: altNames.filter((name) => name.type !== 'dns' && name.type !== 'ip').map((name) => name.value),
+    otherNames: altNames
+      .filter((name) => name.type !== 'dns' && name.type !== 'ip')
+      .map((name) => name.value),
   };
 }
 
@@ -121,9 +124,13 @@ export async function signRequest(
     subject: request.subjectName,
     issuer: issuer.subjectName,
     publicKey: request.publicKey,
-    signingKey: await crypto.subtle.importKey('pkcs8', authorityKey, { name: 'ECDSA', namedCurve: 'P-256' }, false, [
-      'sign',
-    ]),
+    signingKey: await crypto.subtle.importKey(
+      'pkcs8',
+      authorityKey,
+      { name: 'ECDSA', namedCurve: 'P-256' },
+      false,
+      ['sign'],
+    ),
     signingAlgorithm: { name: 'ECDSA', hash: 'SHA-256' },
     serialNumber: serialText(options.serialNumber),
     notBefore: new Date(options.nowMs - backdateMs),

@@ -1,11 +1,11 @@
 import { DiskError, type World } from '@kubelab/world';
 import {
-  type CertificateKeyPair,
   authorityProblem,
+  type CertificateKeyPair,
   type CertificateSubject,
   createAuthority,
-  issueCertificate,
   isCertificateUsable,
+  issueCertificate,
 } from './authority.js';
 import { acceptedKeysPem, generateSigningKeyPem, parseServiceAccountKeys } from './service-account-keys.js';
 
@@ -132,10 +132,12 @@ async function ensureCertificate(
 async function ensureServiceAccountKeys(world: PkiWorld, directory: string): Promise<void> {
   const existingKeyPem = await readText(world, `${directory}/sa.key`);
   const keyPem = existingKeyPem ?? generateSigningKeyPem();
-  if (existingKeyPem === undefined) await world.disk.writeFileAtomic(`${directory}/sa.key`, keyPem, { mode: 0o600 });
+  if (existingKeyPem === undefined)
+    await world.disk.writeFileAtomic(`${directory}/sa.key`, keyPem, { mode: 0o600 });
   const existingPublicKeys = (await readText(world, `${directory}/sa.pub`)) ?? '';
   const updatedPublicKeys = acceptedKeysPem(parseServiceAccountKeys(keyPem, existingPublicKeys));
-  if (updatedPublicKeys !== existingPublicKeys) await world.disk.writeFileAtomic(`${directory}/sa.pub`, updatedPublicKeys, { mode: 0o644 });
+  if (updatedPublicKeys !== existingPublicKeys)
+    await world.disk.writeFileAtomic(`${directory}/sa.pub`, updatedPublicKeys, { mode: 0o644 });
 }
 
 function issueOptions(world: PkiWorld, days: number) {

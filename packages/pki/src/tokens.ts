@@ -10,8 +10,8 @@ export {
 } from './jwt.js';
 export {
   generateSigningKeyPem,
-  type ServiceAccountKeys,
   parseServiceAccountKeys,
+  type ServiceAccountKeys,
 } from './service-account-keys.js';
 export {
   type BoundObject,

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { readRequest, csrProblem } from '../src/sign-request.js';
+import { csrProblem, readRequest } from '../src/sign-request.js';
 
 // Made by `openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:CURVE -subj /CN=a`.
 const p224Csr = `-----BEGIN CERTIFICATE REQUEST-----

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { createSimulation, type World } from '@kubelab/world';
 import t from 'tap';
-import { createAuthority, issueCertificate, isCertificateUsable } from '../src/authority.js';
+import { createAuthority, isCertificateUsable, issueCertificate } from '../src/authority.js';
 import {
   type CertificateRequest,
   componentCertificates,
@@ -72,7 +72,7 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
       return readPkiFile(world, 'node-1.crt');
     };
     const originalPem = await ensureCertificate();
-    t.equal(await ensureCertificate(), originalPem, "an unchanged request keeps the certificate");
+    t.equal(await ensureCertificate(), originalPem, 'an unchanged request keeps the certificate');
     const withOtherName = await ensureCertificate({ commonName: 'system:node:node-2' });
     t.not(withOtherName, originalPem, 'another name');
     const withExtraGroup = await ensureCertificate({ organizations: ['system:nodes', 'more'] });
@@ -162,10 +162,18 @@ t.test('a certificate can be replaced by an expired one, and the next start rene
     await reissueCertificate(world, directory, request, { expired: true });
     const nowMs = world.clock.nowMs();
     const expiredCertificate = new X509Certificate(await readPkiFile(world, 'node-1.crt'));
-    t.ok(Date.parse(expiredCertificate.validTo) < nowMs && Date.parse(expiredCertificate.validTo) > nowMs - 120_000);
-    t.ok(expiredCertificate.verify(new X509Certificate(await readPkiFile(world, 'ca.crt')).publicKey), 'signed by the same CA');
+    t.ok(
+      Date.parse(expiredCertificate.validTo) < nowMs &&
+        Date.parse(expiredCertificate.validTo) > nowMs - 120_000,
+    );
+    t.ok(
+      expiredCertificate.verify(new X509Certificate(await readPkiFile(world, 'ca.crt')).publicKey),
+      'signed by the same CA',
+    );
     await ensurePki(world, directory, [request]);
-    t.ok(Date.parse(new X509Certificate(await readPkiFile(world, 'node-1.crt')).validTo) > nowMs + 300 * dayMs);
+    t.ok(
+      Date.parse(new X509Certificate(await readPkiFile(world, 'node-1.crt')).validTo) > nowMs + 300 * dayMs,
+    );
     const previousPem = await readPkiFile(world, 'node-1.crt');
     await reissueCertificate(world, directory, request);
     t.not(await readPkiFile(world, 'node-1.crt'), previousPem, 'a valid certificate is replaced too');
@@ -177,7 +185,11 @@ t.test('OpenSSL reads unusual names, addresses and dates as they were given', as
   const authority = await createAuthority('ça', options);
   const addresses = ['::', '::1', 'fd00::', 'FD00:0:a::1:20', '1:2:3:4:5:6:7:8', '::ffff:1.2.3.4'];
   const dnsNames = Array.from({ length: 40 }, (_, index) => `*.name-${index}.example`);
-  const subject = { commonName: 'zoë, O=a', organizations: ['b+c', '#d'], hosts: [...addresses, ...dnsNames] };
+  const subject = {
+    commonName: 'zoë, O=a',
+    organizations: ['b+c', '#d'],
+    hosts: [...addresses, ...dnsNames],
+  };
   const pair = await issueCertificate(authority, subject, options);
   const certificate = new X509Certificate(pair.certPem);
   t.strictSame(
@@ -187,7 +199,10 @@ t.test('OpenSSL reads unusual names, addresses and dates as they were given', as
   t.equal(certificate.checkHost('a.name-39.example'), dnsNames[39]);
   t.equal(certificate.validFrom, 'Dec 30 23:00:00 2049 GMT');
   t.equal(certificate.validTo, 'Jan  2 00:00:00 2050 GMT');
-  t.ok(isCertificateUsable(authority, pair, { ...subject, untilMs: options.nowMs }), 'subject and signature are right');
+  t.ok(
+    isCertificateUsable(authority, pair, { ...subject, untilMs: options.nowMs }),
+    'subject and signature are right',
+  );
   const { privateKey } = generateKeyPairSync('ed25519');
   const keyPem = String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
   await t.rejects(issueCertificate({ ...authority, keyPem }, subject, options), /must be ECDSA/);

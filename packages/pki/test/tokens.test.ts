@@ -3,10 +3,10 @@ import t from 'tap';
 import { ensurePki } from '../src/index.js';
 import {
   generateSigningKeyPem,
+  parseServiceAccountKeys,
   readLegacyClaims,
   readSigningKey,
   readTokenClaims,
-  parseServiceAccountKeys,
   signLegacyToken,
   signToken,
   type TokenClaims,
@@ -52,14 +52,19 @@ t.test('service account token claims survive signing and parsing, and invalid cl
   const verifiedLegacyClaims = verifyJwt([key], signLegacyToken(key, legacyClaims));
   t.strictSame(readLegacyClaims(verifiedLegacyClaims ?? {}), legacyClaims);
   t.equal(readLegacyClaims(verifiedClaims ?? {}), undefined);
-  t.equal(verifyJwt([readSigningKey(generateSigningKeyPem())], signLegacyToken(key, legacyClaims)), undefined);
+  t.equal(
+    verifyJwt([readSigningKey(generateSigningKeyPem())], signLegacyToken(key, legacyClaims)),
+    undefined,
+  );
   t.end();
 });
 
 t.test('after a key rotation, tokens of the previous key are still accepted', async (t) => {
   await withSimulatedWorld(async (world) => {
-    const readPkiFile = async (name: string) => Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
-    const loadKeys = async () => parseServiceAccountKeys(await readPkiFile('sa.key'), await readPkiFile('sa.pub'));
+    const readPkiFile = async (name: string) =>
+      Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
+    const loadKeys = async () =>
+      parseServiceAccountKeys(await readPkiFile('sa.key'), await readPkiFile('sa.pub'));
     await ensurePki(world, '/pki', []);
     const originalKeys = await loadKeys();
     const token = signToken(originalKeys.signingKey, 'i', claims);

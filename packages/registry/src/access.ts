@@ -34,7 +34,8 @@ export async function readDefaultCredentials(
   for (const path of hostsFolders.map((folder) => `${folder}/config.json`)) {
     const text = await readOptionalFile(world, path);
     try {
-      const [credentials] = text === undefined ? [] : credentialsFor(reference, [{ '.dockerconfigjson': text }]);
+      const [credentials] =
+        text === undefined ? [] : credentialsFor(reference, [{ '.dockerconfigjson': text }]);
       if (credentials !== undefined) return credentials;
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
@@ -72,7 +73,11 @@ export function messageForUser({ hostsFolders, shownFolder }: RegistryFolders, m
     return message
       .split(userFolder)
       .join(hostsFolders.find((path) => path.endsWith('/kubelab/certs.d')) ?? firstFolder);
-  const rewrittenMessage = message.split(userFolder).join(firstFolder).split(`${firstFolder}/`).join(`${shownFolder}/`);
+  const rewrittenMessage = message
+    .split(userFolder)
+    .join(firstFolder)
+    .split(`${firstFolder}/`)
+    .join(`${shownFolder}/`);
   const [, scheme, host = '', port = '', variable] =
     /the proxy (\w+):\/\/(\S+?)(:\d+)? of (\w+)/.exec(message) ?? [];
   if (!isLoopback(host)) return rewrittenMessage;

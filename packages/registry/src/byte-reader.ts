@@ -22,7 +22,8 @@ export class ByteReader {
 
   /** Returns the next bytes. Returns fewer only at the end of the stream. */
   async take(byteCount: number): Promise<Buffer> {
-    const taken = this.#buffer.length < byteCount ? await this.peek(byteCount) : this.#buffer.subarray(0, byteCount);
+    const taken =
+      this.#buffer.length < byteCount ? await this.peek(byteCount) : this.#buffer.subarray(0, byteCount);
     this.#buffer = this.#buffer.subarray(taken.length);
     return taken;
   }

@@ -9,7 +9,7 @@ import {
   RegistryError,
   retryAfterMsMax,
 } from './contract.js';
-import { toConnectionError, isBrokenConnection, isWithoutTls, readStatusError } from './failure.js';
+import { isBrokenConnection, isWithoutTls, readStatusError, toConnectionError } from './failure.js';
 import type { RegistryHost } from './hosts.js';
 import type { Http, HttpRequest, HttpResponse, TlsSettings } from './http.adapter.js';
 import { type ImageReference, isDigest } from './reference.js';
@@ -68,7 +68,11 @@ export class RegistryClient {
   /** Returns the digest of a tag without counting as a pull. Undefined: the registry does not report it. */
   async fetchDigest(tag: string): Promise<string | undefined> {
     const request: RegistryRequest = { method: 'HEAD', headers: { accept: manifestTypes } };
-    const { headers, discard } = await this.#request(`manifests/${tag}`, request, ({ canResolveTags }) => canResolveTags);
+    const { headers, discard } = await this.#request(
+      `manifests/${tag}`,
+      request,
+      ({ canResolveTags }) => canResolveTags,
+    );
     discard();
     const digest = headers['docker-content-digest'];
     return digest !== undefined && isDigest(digest) ? digest : undefined;
@@ -87,7 +91,10 @@ export class RegistryClient {
     const algorithm = isDigest(expectedDigest) ? (expectedDigest.split(':')[0] ?? '') : 'sha256';
     const digest = `${algorithm}:${createHash(algorithm).update(bytes).digest('hex')}`;
     if (isDigest(expectedDigest) && expectedDigest !== digest)
-      throw new RegistryError('invalid', `the manifest is damaged: its digest is ${digest}, not ${expectedDigest}`);
+      throw new RegistryError(
+        'invalid',
+        `the manifest is damaged: its digest is ${digest}, not ${expectedDigest}`,
+      );
     const mediaType = (response.headers['content-type'] ?? '').split(';')[0]?.trim() ?? '';
     return { descriptor: { mediaType, digest, size: bytes.length }, bytes };
   }
@@ -311,7 +318,9 @@ function mayRetry({ status, headers }: HttpResponse): boolean {
 function retryDelayMs(response: HttpResponse | undefined, attempt: number, { clock, random }: World): number {
   const retryAfter = response?.headers['retry-after'];
   if (retryAfter === undefined) return initialBackoffMs * 2 ** (attempt - 1) * (1 + random.next());
-  const requestedMs = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - clock.nowMs();
+  const requestedMs = /^\d+$/.test(retryAfter)
+    ? Number(retryAfter) * 1000
+    : Date.parse(retryAfter) - clock.nowMs();
   if (requestedMs > retryAfterMsMax)
     throw new RegistryError(
       'unavailable',

@@ -18,7 +18,8 @@ const zstdPieceBytes = 128 * 1024;
 const gzipMagic = Buffer.from([0x1f, 0x8b]);
 
 const isGzip = (firstBytes: Buffer): boolean => firstBytes.subarray(0, 2).equals(gzipMagic);
-export const isCompressed = (firstBytes: Buffer): boolean => isGzip(firstBytes) || isZstd(firstBytes.subarray(0, 4));
+export const isCompressed = (firstBytes: Buffer): boolean =>
+  isGzip(firstBytes) || isZstd(firstBytes.subarray(0, 4));
 
 /**
  * Returns the content of a stream that may be compressed with gzip or zstd. Looks at the first bytes, because
@@ -47,7 +48,8 @@ async function* pipeThrough(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip):
 /** Node.js has zstd from 22.15 on. Its decoder stops after one frame, so each frame gets a new decoder. */
 function unzstd(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const createNativeDecoder = propertiesOf(zlib).createZstdDecompress;
-  if (typeof createNativeDecoder === 'function') return pipeThrough(frame, createNativeDecoder({ chunkSize: zstdPieceBytes }));
+  if (typeof createNativeDecoder === 'function')
+    return pipeThrough(frame, createNativeDecoder({ chunkSize: zstdPieceBytes }));
   return unzstdInJs(frame);
 }
 

@@ -49,7 +49,8 @@ async function appendResponse(writer: BlobWriter, { descriptor, open, signal }: 
     for await (const chunk of chunks) {
       signal?.throwIfAborted();
       receivedBytes += chunk.length;
-      if (receivedBytes > size) throw new RegistryError('invalid', `blob ${digest} is longer than ${size} bytes`);
+      if (receivedBytes > size)
+        throw new RegistryError('invalid', `blob ${digest} is longer than ${size} bytes`);
       yield chunk;
     }
   }

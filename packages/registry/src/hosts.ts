@@ -92,7 +92,15 @@ function defaultHostOf(registry: string): RegistryHost {
   const url = new URL(`https://${host}/v2/`);
   const allowsPlainHttp = isLoopback(url.hostname);
   const directory = `${userFolder}/${folderNameOf(registry)}`;
-  return { url, namespace: undefined, canResolveTags: true, headers: {}, tls: undefined, allowsPlainHttp, directory };
+  return {
+    url,
+    namespace: undefined,
+    canResolveTags: true,
+    headers: {},
+    tls: undefined,
+    allowsPlainHttp,
+    directory,
+  };
 }
 
 interface HostsFile {
@@ -118,7 +126,10 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
       const headerOffset = file.text.search(
         new RegExp(`\\[\\s*host\\.["']?${escapeRegExp(server)}["']?\\s*]`, 'i'),
       );
-      return { server, table: createTable({ ...file, path }, propertiesOf(settings), Math.max(headerOffset, 0)) };
+      return {
+        server,
+        table: createTable({ ...file, path }, propertiesOf(settings), Math.max(headerOffset, 0)),
+      };
     })
     .filter(({ table }) => capabilitiesOf(table).some((name) => name === 'pull' || name === 'resolve'));
   const hosts = await Promise.all(
@@ -213,7 +224,8 @@ function capabilitiesOf({ field, error }: Table): readonly string[] {
   if (!Array.isArray(rawCapabilities)) throw error('capabilities', 'must be a list like ["pull", "resolve"]');
   const capabilityNames = rawCapabilities.map((name) => String(name).toLowerCase());
   const unknownCapability = capabilityNames.find((name) => !knownCapabilities.includes(name));
-  if (unknownCapability !== undefined) throw error('capabilities', `are ${knownCapabilities.join(', ')}, not '${unknownCapability}'`);
+  if (unknownCapability !== undefined)
+    throw error('capabilities', `are ${knownCapabilities.join(', ')}, not '${unknownCapability}'`);
   return capabilityNames.length === 0 ? knownCapabilities : capabilityNames;
 }
 
@@ -267,7 +279,8 @@ async function loadTlsSettings(
   const read = async (name: string) => {
     const filePath = name.startsWith('/') ? name : `${directory}/${name}`;
     const text = await readOptionalFile(world, filePath, readPemFile);
-    if (text === undefined) throw new RegistryError('invalid', `${path} names ${filePath}, which does not exist`);
+    if (text === undefined)
+      throw new RegistryError('invalid', `${path} names ${filePath}, which does not exist`);
     return text;
   };
   const toFileNames = (value: unknown) => [value ?? []].flat().map(String);

@@ -13,7 +13,7 @@ import type { Duplex } from 'node:stream';
 import { connect as connectTls, createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 import { addressAttemptTimeoutMs, propertiesOf } from '@kubelab/world/helpers';
 import { idleMsMax } from './contract.js';
-import { type ProxySettings, createProxyError, selectProxy } from './proxy.js';
+import { createProxyError, type ProxySettings, selectProxy } from './proxy.js';
 
 export interface TlsSettings {
   /** Certificate authorities in PEM, in addition to those of this machine. */
@@ -77,7 +77,8 @@ export function createHttp(options: HttpOptions): Http {
   return {
     send: async ({ url, method, headers, tls, signal }) => {
       const requestOptions = { method, headers, ...(signal === undefined ? {} : { signal }) };
-      if (url.protocol === 'https:') return sendRequest(requestHttps(url, { ...requestOptions, agent: httpsAgentFor(tls) }));
+      if (url.protocol === 'https:')
+        return sendRequest(requestHttps(url, { ...requestOptions, agent: httpsAgentFor(tls) }));
       const proxy = selectProxy(url, options.proxies);
       if (proxy === undefined) return sendRequest(requestHttp(url, { ...requestOptions, agent: httpAgent }));
       // A proxy gets the whole URL of requests without TLS.
@@ -217,7 +218,11 @@ class TunnelAgent extends HttpsAgent {
     const socket = await dial(this.#options, proxyAddress);
     const proxySocket =
       proxy.protocol === 'https:'
-        ? await this.#startTls(socket, { servername: serverName(proxyAddress.host), host: proxyAddress.host, ca: trustedCas() })
+        ? await this.#startTls(socket, {
+            servername: serverName(proxyAddress.host),
+            host: proxyAddress.host,
+            ca: trustedCas(),
+          })
         : socket;
     return openTunnel(proxySocket, target, proxyAuthorization(proxy));
   }
@@ -285,7 +290,11 @@ function waitForConnect(socket: Socket): Promise<Duplex> {
 }
 
 /** Asks the proxy at the other end of `socket` to connect it to the target (RFC 9110, CONNECT). */
-function openTunnel(socket: Duplex, { host, port }: Target, headers: Record<string, string>): Promise<Duplex> {
+function openTunnel(
+  socket: Duplex,
+  { host, port }: Target,
+  headers: Record<string, string>,
+): Promise<Duplex> {
   const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   return new Promise((resolve, reject) => {
     const request = requestHttp({

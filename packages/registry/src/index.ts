@@ -19,7 +19,7 @@ export { type LoadOptions, loadImages } from './load.js';
 export { type ImageListing, type ImageManager, isImageProblem, manageImages } from './manager.js';
 export { choosePlatform, isIndex } from './platform.js';
 export { type ProxySettings, proxySettings } from './proxy.js';
-export { type DownloadingImage, blobsOf, pullImage } from './pull.js';
+export { blobsOf, type DownloadingImage, pullImage } from './pull.js';
 export { whyUnreachable } from './reachability.js';
 export {
   familiarName,

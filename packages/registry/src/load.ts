@@ -169,7 +169,11 @@ function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): str
   return qualifyNames(options, isUnnamed ? [] : [fullName])[0] ?? fullName;
 }
 
-async function importVerifiedBlob({ path }: LoadOptions, source: ImageSource, { digest }: Descriptor): Promise<void> {
+async function importVerifiedBlob(
+  { path }: LoadOptions,
+  source: ImageSource,
+  { digest }: Descriptor,
+): Promise<void> {
   if (!isDigest(digest))
     throw new RegistryError('invalid', `${path}: ${JSON.stringify(digest)} is not a digest`);
   const storedBlob = await source.importBlob(`blobs/${digest.replace(':', '/')}`);
@@ -216,7 +220,8 @@ async function archiveSource(store: ImageStore, file: ImageFile): Promise<ImageS
     }
     next = await entries.next();
     // Older versions of `docker save` write a shared layer once, and use symlinks for further images.
-    if (entry.type === 'symlink') symlinkTargets.set(entry.path, posix.join(posix.dirname(entry.path), entry.target));
+    if (entry.type === 'symlink')
+      symlinkTargets.set(entry.path, posix.join(posix.dirname(entry.path), entry.target));
     if (entry.type !== 'file') continue;
     const { sizeBytes } = entry;
     async function* content() {

@@ -36,7 +36,8 @@ export function selectProxy(url: URL, { httpProxy, httpsProxy, noProxy }: ProxyS
     .split(',')
     .map((entry) => entry.trim().toLowerCase())
     .filter((entry) => entry !== '');
-  if (noProxyEntries.some((entry) => matchesNoProxy(url.hostname.toLowerCase(), port, entry))) return undefined;
+  if (noProxyEntries.some((entry) => matchesNoProxy(url.hostname.toLowerCase(), port, entry)))
+    return undefined;
   const address = proxySetting.includes('://') ? proxySetting : `http://${proxySetting}`;
   if (URL.canParse(address) && /^https?:/i.test(address)) return new URL(address);
   // The error omits the variable's value, which may contain a password.
@@ -87,7 +88,8 @@ function isInCidr(host: string, cidr: string): boolean {
   const [network = '', prefixLength = ''] = cidr.split('/');
   const [address, networkAddress] = [ipv4ToNumber(host), ipv4ToNumber(network)];
   const prefixBits = Number(prefixLength);
-  if (address === undefined || networkAddress === undefined || !(prefixBits >= 0 && prefixBits <= 32)) return false;
+  if (address === undefined || networkAddress === undefined || !(prefixBits >= 0 && prefixBits <= 32))
+    return false;
   const blockSize = 2 ** (32 - prefixBits);
   return Math.floor(address / blockSize) === Math.floor(networkAddress / blockSize);
 }

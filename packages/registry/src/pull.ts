@@ -85,7 +85,8 @@ async function fetchImage(
   const { store, world } = options;
   const { name, reference } = target;
   const storedImage = await store.find(name);
-  if (storedImage?.source === 'registry' && (await isCurrent(store, client, reference, storedImage))) return storedImage;
+  if (storedImage?.source === 'registry' && (await isCurrent(store, client, reference, storedImage)))
+    return storedImage;
   const rootDescriptor = await resolveReference(store, client, target);
   const index = await store.readJson<ImageIndex & { readonly schemaVersion?: number }>(rootDescriptor.digest);
   if (index.schemaVersion === 1)
@@ -154,7 +155,9 @@ async function fetchDocument(
   return descriptor;
 }
 
-/** Returns this machine's manifest, also from an index inside the index. `storeDocument` stores a document. */
+/**
+ * Returns this machine's manifest, also from an index inside the index. `storeDocument` stores a document.
+ */
 export async function resolveManifest(
   { store, architecture }: Pick<PullOptions, 'store' | 'architecture'>,
   rootIndex: ImageIndex,
@@ -207,7 +210,8 @@ async function fetchBlobs(
       layers,
       waitForBlob: ({ digest }) => downloads.get(digest)?.promise ?? Promise.resolve(),
     });
-  const combinedSignal = signal === undefined ? abortOnFailure.signal : AbortSignal.any([signal, abortOnFailure.signal]);
+  const combinedSignal =
+    signal === undefined ? abortOnFailure.signal : AbortSignal.any([signal, abortOnFailure.signal]);
   const runWorker = async () => {
     for (let blob = queue.shift(); blob !== undefined; blob = queue.shift()) {
       const { digest } = blob;

@@ -1,4 +1,9 @@
-import { messageForUser, type RegistryFolders, readDefaultCredentials, withUserFacingErrors } from './access.js';
+import {
+  messageForUser,
+  type RegistryFolders,
+  readDefaultCredentials,
+  withUserFacingErrors,
+} from './access.js';
 import { RegistryClient } from './client.js';
 import { RegistryError } from './contract.js';
 import { loadRegistryHosts, type RegistryHost } from './hosts.js';
@@ -12,7 +17,9 @@ import type { ImageReference } from './reference.js';
  */
 const responseMsMax = 6_000;
 
-export interface ReachabilityOptions extends RegistryFolders, Pick<PullOptions, 'world' | 'http' | 'credentials'> {
+export interface ReachabilityOptions
+  extends RegistryFolders,
+    Pick<PullOptions, 'world' | 'http' | 'credentials'> {
   /** The time that each server has for its response. Default: 6 s. */
   readonly responseTimeoutMs?: number | undefined;
 }
@@ -60,9 +67,11 @@ async function probeHost(
     },
   };
   const { signal } = controller;
-  // The client skips hosts without `canResolveTags`. Turn the flag on so that the host is probed, unless the host
-  // is a mirror and the image has no digest.
-  const hosts = [{ ...host, canResolveTags: host.canResolveTags || !isMirror || reference.digest !== undefined }];
+  // The client skips hosts without `canResolveTags`. Turn the flag on so that the host is probed, unless the
+  // host is a mirror and the image has no digest.
+  const hosts = [
+    { ...host, canResolveTags: host.canResolveTags || !isMirror || reference.digest !== undefined },
+  ];
   const client = new RegistryClient({ world, http: observedHttp, hosts, reference, credentials, signal });
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.
   const describeTimeout = () =>
@@ -75,7 +84,9 @@ async function probeHost(
   try {
     return await Promise.race([
       world.timers.sleep(responseTimeoutMs, signal).then(describeTimeout, describeTimeout),
-      client.fetchDigest(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, describeFailure),
+      client
+        .fetchDigest(reference.digest ?? reference.tag ?? 'latest')
+        .then(() => undefined, describeFailure),
     ]);
   } finally {
     controller.abort();

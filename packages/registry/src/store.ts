@@ -84,7 +84,8 @@ export class ImageStore {
     if (digest === undefined) return this.#readRecord<StoredImage>(this.#nameFile(name));
     return (await this.list()).find((image) => {
       const storedReference = parseReference(image.name);
-      const isSameRepository = storedReference.registry === registry && storedReference.repository === repository;
+      const isSameRepository =
+        storedReference.registry === registry && storedReference.repository === repository;
       return isSameRepository && (image.digest === digest || image.manifest.digest === digest);
     });
   }
@@ -268,7 +269,12 @@ export class ImageStore {
     const startedAtMs = clock.nowMs();
     let wanted: readonly Descriptor[] = [];
     const writeProgress = async () => {
-      const record = { name, startedAtMs, updatedAtMs: clock.nowMs(), ...(await this.#measureProgress(wanted)) };
+      const record = {
+        name,
+        startedAtMs,
+        updatedAtMs: clock.nowMs(),
+        ...(await this.#measureProgress(wanted)),
+      };
       await this.#writeUnflushed(`${path}.tmp`, record);
       await disk.rename(`${path}.tmp`, path);
     };
@@ -321,9 +327,13 @@ export class ImageStore {
   }
 
   /** Returns how many bytes of these blobs are on disk, including partial downloads. */
-  async #measureProgress(requiredBlobs: readonly Descriptor[]): Promise<Pick<PullProgress, 'doneBytes' | 'totalBytes'>> {
+  async #measureProgress(
+    requiredBlobs: readonly Descriptor[],
+  ): Promise<Pick<PullProgress, 'doneBytes' | 'totalBytes'>> {
     const sizes = await Promise.all(
-      requiredBlobs.map(async ({ digest, size }) => ((await this.hasBlob(digest)) ? size : this.#partialBytes(digest))),
+      requiredBlobs.map(async ({ digest, size }) =>
+        (await this.hasBlob(digest)) ? size : this.#partialBytes(digest),
+      ),
     );
     const sum = (numbers: readonly number[]) => numbers.reduce((total, size) => total + size, 0);
     return { doneBytes: sum(sizes), totalBytes: sum(requiredBlobs.map(({ size }) => size)) };
@@ -353,7 +363,8 @@ export class ImageStore {
           if (!neededDigests.has(`${algorithm}:${hex}`))
             await disk.remove(`${this.directory}/blobs/${algorithm}/${hex}`);
       for (const name of await this.#listFolder('checksums'))
-        if (!neededDigests.has(name.replace('-', ':'))) await disk.remove(`${this.directory}/checksums/${name}`);
+        if (!neededDigests.has(name.replace('-', ':')))
+          await disk.remove(`${this.directory}/checksums/${name}`);
       for (const name of await this.#listFolder('pulls'))
         await disk.remove(`${this.directory}/locks/${pullLockName(name)}`);
       for (const folder of ['partial', 'pulls'])

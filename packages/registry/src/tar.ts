@@ -191,7 +191,12 @@ class Extensions {
     for (let at = 0; at < content.length; ) {
       const spaceIndex = content.indexOf(0x20, at);
       const length = Number(content.toString('latin1', at, spaceIndex));
-      if (spaceIndex < 0 || !Number.isSafeInteger(length) || length <= spaceIndex - at || at + length > content.length)
+      if (
+        spaceIndex < 0 ||
+        !Number.isSafeInteger(length) ||
+        length <= spaceIndex - at ||
+        at + length > content.length
+      )
         throw new TarError('a pax header that cannot be read');
       const record = content.toString('latin1', spaceIndex + 1, at + length - 1);
       const equalsIndex = record.indexOf('=');
@@ -240,5 +245,6 @@ function requireSize(value: number): number {
 function verifyChecksum(header: Buffer): void {
   let sum = 0;
   for (let at = 0; at < blockBytes; at += 1) sum += at >= 148 && at < 156 ? 0x20 : (header[at] ?? 0);
-  if (readNumberField(header, 148, 8) !== sum) throw new TarError('this is not a tar archive, or it is damaged');
+  if (readNumberField(header, 148, 8) !== sum)
+    throw new TarError('this is not a tar archive, or it is damaged');
 }

@@ -29,7 +29,11 @@ export function isZstd(leadingBytes: Buffer): boolean {
  * caller reads each frame to its end. Rejects with TarError if the stream is cut off or is not zstd.
  */
 export async function* readZstdFrames(source: ByteReader): AsyncGenerator<AsyncGenerator<Buffer>> {
-  for (let leadingBytes = await source.peek(magicBytes); leadingBytes.length > 0; leadingBytes = await source.peek(magicBytes)) {
+  for (
+    let leadingBytes = await source.peek(magicBytes);
+    leadingBytes.length > 0;
+    leadingBytes = await source.peek(magicBytes)
+  ) {
     if (!isZstd(leadingBytes)) throw new TarError('other data follows the zstd frames');
     if (leadingBytes.readUInt32LE() === frameMagic) yield readFrame(source);
     else {

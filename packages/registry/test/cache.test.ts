@@ -21,7 +21,8 @@ import { setUp, world } from './pull-support.js';
 async function setUpCache(t: Test) {
   const { directory: folder, registry, pull } = await setUp(t);
   const directory = join(folder, 'cache');
-  const openTestCache = (bytesMax = 10_000) => openCache(world.disk, { directory, bytesMax }, world.disk.remove);
+  const openTestCache = (bytesMax = 10_000) =>
+    openCache(world.disk, { directory, bytesMax }, world.disk.remove);
   /** Pulls the image into a new store, as a test with a temporary cluster does. */
   const pullIntoNewStore = async () => {
     const cache = await openTestCache();
@@ -36,7 +37,16 @@ async function setUpCache(t: Test) {
   const layer = randomBytes(1_000);
   registry.addImage('app', 'latest', [layer]);
   const layerDownloadCount = () => registry.countRequests(new RegExp(`GET .*${digestOf(layer)}`));
-  return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open: openTestCache, run: pullIntoNewStore, downloads: layerDownloadCount };
+  return {
+    folder,
+    directory,
+    root: join(directory, 'layers-1'),
+    registry,
+    layer,
+    open: openTestCache,
+    run: pullIntoNewStore,
+    downloads: layerDownloadCount,
+  };
 }
 
 t.test('a later pull reuses cached layers, but notices a moved tag or revoked credentials', async (t) => {

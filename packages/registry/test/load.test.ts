@@ -38,7 +38,8 @@ function writeLayout(write: (path: string, data: Buffer | object) => void, folde
   const layer = randomBytes(2_000_000);
   const manifests = ['arm64', 'amd64'].map((architecture) => {
     const config = writeBlob({ architecture, os: 'linux' }, 'application/vnd.oci.image.config.v1+json');
-    const layers = architecture === 'amd64' ? [writeBlob(layer, 'application/vnd.oci.image.layer.v1.tar')] : [];
+    const layers =
+      architecture === 'amd64' ? [writeBlob(layer, 'application/vnd.oci.image.layer.v1.tar')] : [];
     const manifest = writeBlob({ schemaVersion: 2, config, layers }, manifestType);
     return { ...manifest, platform: { os: 'linux', architecture } };
   });

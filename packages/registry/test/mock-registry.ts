@@ -120,7 +120,9 @@ export class MockRegistry {
       'content-type': type,
       'content-length': body.length,
       'docker-content-digest': digestOf(bytes),
-      ...(rangeStart === undefined ? {} : { 'content-range': `bytes ${rangeStart}-${bytes.length - 1}/${bytes.length}` }),
+      ...(rangeStart === undefined
+        ? {}
+        : { 'content-range': `bytes ${rangeStart}-${bytes.length - 1}/${bytes.length}` }),
     });
     response.end(request.method === 'HEAD' ? undefined : body);
   }

@@ -108,7 +108,9 @@ t.test('a registry that is the target of a redirect gets its own token, and no p
   targetRegistry.addImage('moved/app', 'latest', [randomBytes(10)]);
   sourceRegistry.intercept = ({ url = '', headers }, response) => {
     if (headers.authorization?.startsWith('Basic '))
-      response.writeHead(307, { location: `http://${targetRegistry.host}${url.replace('/app/', '/moved/app/')}` });
+      response.writeHead(307, {
+        location: `http://${targetRegistry.host}${url.replace('/app/', '/moved/app/')}`,
+      });
     else response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' });
     response.end();
     return true;
@@ -116,7 +118,10 @@ t.test('a registry that is the target of a redirect gets its own token, and no p
   targetRegistry.intercept = ({ url, headers }, response) => {
     if (headers.authorization === 'Bearer good') return false;
     if (url === '/token?scope=repository%3Amoved%2Fapp%3Apull') response.end('{"token":"good"}');
-    else response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${targetRegistry.host}/token"` }).end();
+    else
+      response
+        .writeHead(401, { 'www-authenticate': `Bearer realm="http://${targetRegistry.host}/token"` })
+        .end();
     return true;
   };
   await pull(`${host}/app`, { credentials: { username: 'a', password: 'b' } });

@@ -109,7 +109,8 @@ t.test('the advice for a registry without TLS works, and leaves _default alone',
   const { registry, pull, writeHostsToml, host, directory } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
   writeHostsToml('_default', '');
-  const [, hostsTomlPath = '', advisedLine = ''] = /top of (\S+): (.*)/.exec(await errorMessageOf(pull(`${host}/app`))) ?? [];
+  const [, hostsTomlPath = '', advisedLine = ''] =
+    /top of (\S+): (.*)/.exec(await errorMessageOf(pull(`${host}/app`))) ?? [];
   t.not(dirname(hostsTomlPath), join(directory, 'certs.d/_default'));
   writeTextFile(hostsTomlPath, advisedLine);
   await t.resolves(pull(`${host}/app`));

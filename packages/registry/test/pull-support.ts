@@ -33,10 +33,21 @@ export async function setUp(t: Test, tls?: { readonly cert: string; readonly key
       proxies?: typeof noProxies;
     } = {},
   ) => {
-    const http = createHttp({ proxies: overrides.proxies ?? noProxies, egressSocket: overrides.egressSocket });
+    const http = createHttp({
+      proxies: overrides.proxies ?? noProxies,
+      egressSocket: overrides.egressSocket,
+    });
     try {
       return await pullImage(
-        { world, store, http, hostsFolders: [certsFolder], architecture: 'amd64', credentials: undefined, ...overrides },
+        {
+          world,
+          store,
+          http,
+          hostsFolders: [certsFolder],
+          architecture: 'amd64',
+          credentials: undefined,
+          ...overrides,
+        },
         parseReference(name),
       );
     } finally {

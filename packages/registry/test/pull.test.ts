@@ -7,7 +7,7 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 import t from 'tap';
 import { createHttp, ImageStore } from '../src/index.js';
 import { digestOf, MockRegistry, manifestType } from './mock-registry.js';
-import { randomLayer, noProxies, setUp, world } from './pull-support.js';
+import { noProxies, randomLayer, setUp, world } from './pull-support.js';
 
 t.test('an image is fetched once; later pulls only check whether the tag has moved', async (t) => {
   const { registry, store, pull, host } = await setUp(t);

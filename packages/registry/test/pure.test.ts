@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { parseChallenges } from '../src/authorization.js';
 import { credentialsFor, decompress, parseReference } from '../src/index.js';
-import { selectProxy, proxySettings } from '../src/proxy.js';
+import { proxySettings, selectProxy } from '../src/proxy.js';
 
 const pullSecret = (auths: object) => ({
   '.dockerconfigjson': JSON.stringify({ auths }),
@@ -19,18 +19,35 @@ t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
   t.strictSame(credentialsFor(parseReference('nginx'), [hubSecret]), [{ username: 'hub', password: 'a:b' }]);
   t.strictSame(matchingUsernames('docker.io/team/x', hubSecret), ['hub']);
   t.strictSame(matchingUsernames('ghcr.io/team/x', hubSecret), []);
-  const pathSecret = pullSecret({ 'r.io': authEntry('all'), 'r.io/team': authEntry('team'), 'r.io/other': authEntry('other') });
-  t.strictSame(matchingUsernames('r.io/teams/x', pathSecret), ['team', 'all'], 'a path matches as a string prefix');
-  const wildcardSecret = pullSecret({ '*.example.com': authEntry('wild'), 'https://r.example.com:5000': authEntry('port') });
+  const pathSecret = pullSecret({
+    'r.io': authEntry('all'),
+    'r.io/team': authEntry('team'),
+    'r.io/other': authEntry('other'),
+  });
+  t.strictSame(
+    matchingUsernames('r.io/teams/x', pathSecret),
+    ['team', 'all'],
+    'a path matches as a string prefix',
+  );
+  const wildcardSecret = pullSecret({
+    '*.example.com': authEntry('wild'),
+    'https://r.example.com:5000': authEntry('port'),
+  });
   t.strictSame(matchingUsernames('a.example.com/x', wildcardSecret), ['wild']);
   t.strictSame(matchingUsernames('example.com/x', wildcardSecret), []);
   t.strictSame(matchingUsernames('r.example.com:5000/x', wildcardSecret), ['port']);
-  t.strictSame(matchingUsernames('r.io/x', pullSecret({ 'r.io': authEntry('new') }), pullSecret({ 'r.io': authEntry('old') })), [
-    'new',
-    'old',
-  ]);
+  t.strictSame(
+    matchingUsernames(
+      'r.io/x',
+      pullSecret({ 'r.io': authEntry('new') }),
+      pullSecret({ 'r.io': authEntry('old') }),
+    ),
+    ['new', 'old'],
+  );
   const passwordSecret = pullSecret({ 'r.io': { username: 'u', password: 'p' } });
-  t.strictSame(credentialsFor(parseReference('r.io/x'), [passwordSecret]), [{ username: 'u', password: 'p' }]);
+  t.strictSame(credentialsFor(parseReference('r.io/x'), [passwordSecret]), [
+    { username: 'u', password: 'p' },
+  ]);
   const legacySecret = { '.dockercfg': JSON.stringify({ 'r.io': authEntry('cfg') }) };
   t.strictSame(matchingUsernames('r.io/x', legacySecret), ['cfg']);
   t.throws(() => matchingUsernames('r.io/x', { '.dockerconfigjson': 'no JSON' }), SyntaxError);
@@ -108,7 +125,15 @@ t.test('layers may be plain, gzip or zstd, whatever their media type', async (t)
   const skippableFrame = Buffer.from('5a2a4d1803000000616263', 'hex');
   const shortFrame = Buffer.from('28b52ffd20052b000021', 'hex');
   const emptyFrame = Buffer.from('28b52ffd2000010000', 'hex');
-  const frames = Buffer.concat([skippableFrame, zstdFrame, shortFrame, skippableFrame, emptyFrame, zstdFrame, skippableFrame]);
+  const frames = Buffer.concat([
+    skippableFrame,
+    zstdFrame,
+    shortFrame,
+    skippableFrame,
+    emptyFrame,
+    zstdFrame,
+    skippableFrame,
+  ]);
   t.equal(await decompressToText(frames), `${text}!!!!!${text}`, 'several frames, as in zstd:chunked');
   await t.rejects(decompressToText(Buffer.concat([zstdFrame, Buffer.from('text')])), /other data follows/);
 });

@@ -95,14 +95,16 @@ class StoreClient implements Store {
   async range(request: RangeRequest, options?: StoreCallOptions): Promise<RangeResponse> {
     const message = { head: null, payload: encodeRange(request) };
     return decodeRangeResponse(
-      (await this.#callWithRetries('store.range', message, resolveCallOptions(options, { write: false }))).payload,
+      (await this.#callWithRetries('store.range', message, resolveCallOptions(options, { write: false })))
+        .payload,
     );
   }
 
   async txn(request: TxnRequest, options?: StoreCallOptions): Promise<TxnResponse> {
     const message = { head: null, payload: encodeTxn(request) };
     return decodeTxnResponse(
-      (await this.#callWithRetries('store.txn', message, resolveCallOptions(options, { write: true }))).payload,
+      (await this.#callWithRetries('store.txn', message, resolveCallOptions(options, { write: true })))
+        .payload,
     );
   }
 
@@ -117,7 +119,9 @@ class StoreClient implements Store {
             forWatch: true,
             isAborted: () => watch.closed,
           }));
-        return member.client.openStream('store.watch', resumeRequest, { deadlineMs: Number.POSITIVE_INFINITY });
+        return member.client.openStream('store.watch', resumeRequest, {
+          deadlineMs: Number.POSITIVE_INFINITY,
+        });
       },
       onFailure: (error) => {
         if (member !== undefined) this.#members.recordFailure(member, error, Number.POSITIVE_INFINITY);
@@ -176,8 +180,9 @@ class StoreClient implements Store {
     write: boolean,
     options: StoreCallOptions | undefined,
   ): Promise<Uint8Array> {
-    return (await this.#callWithRetries(method, { head: null, payload }, resolveCallOptions(options, { write })))
-      .payload;
+    return (
+      await this.#callWithRetries(method, { head: null, payload }, resolveCallOptions(options, { write }))
+    ).payload;
   }
 
   async status(options?: StoreCallOptions): Promise<StatusResponse> {
@@ -209,9 +214,14 @@ class StoreClient implements Store {
     let attemptTimeoutMs = firstAttemptTimeoutMs;
     for (;;) {
       const member =
-        this.#members.pickForRequest(clock.monotonicMs()) ?? (await this.#members.waitForMember({ untilMs, isAborted }));
+        this.#members.pickForRequest(clock.monotonicMs()) ??
+        (await this.#members.waitForMember({ untilMs, isAborted }));
       try {
-        const response = await this.#sendRequest(member, method, message, { untilMs, tryMs: attemptTimeoutMs, ...options });
+        const response = await this.#sendRequest(member, method, message, {
+          untilMs,
+          tryMs: attemptTimeoutMs,
+          ...options,
+        });
         if (method !== 'store.status') this.#members.recordResponse(member, response.head);
         this.#failoverSteps.recordRecovery(member.client.server);
         return response;

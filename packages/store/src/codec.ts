@@ -62,7 +62,10 @@ function readKeyRange(reader: ByteReader): KeyRange {
 }
 
 function packFlags(...flags: readonly (boolean | undefined)[]): number {
-  return flags.reduce<number>((flagBits, flag, bitIndex) => flagBits | (flag === true ? 1 << bitIndex : 0), 0);
+  return flags.reduce<number>(
+    (flagBits, flag, bitIndex) => flagBits | (flag === true ? 1 << bitIndex : 0),
+    0,
+  );
 }
 
 /** Order: key, end, limit, revision, flags, then sorting and bounds if their flags are set. */
@@ -138,7 +141,9 @@ function readOperation(reader: ByteReader, depth: number): Operation {
       const lease = reader.bigUint();
       const flagBits = reader.flags(7);
       const put = { type, key, value, lease, prevKv: (flagBits & 1) > 0 };
-      return flagBits < 2 ? put : { ...put, ignoreValue: (flagBits & 2) > 0, ignoreLease: (flagBits & 4) > 0 };
+      return flagBits < 2
+        ? put
+        : { ...put, ignoreValue: (flagBits & 2) > 0, ignoreLease: (flagBits & 4) > 0 };
     }
     case 'deleteRange':
       return { type, ...readKeyRange(reader), prevKv: reader.flags(1) === 1 };
@@ -354,7 +359,10 @@ function writeEvent(writer: ByteWriter, event: StoreEvent): void {
 
 function readEvent(reader: ByteReader): StoreEvent {
   const flagBits = reader.flags(3);
-  const event = { type: (flagBits & 1) === 0 ? ('put' as const) : ('delete' as const), kv: readKeyValue(reader) };
+  const event = {
+    type: (flagBits & 1) === 0 ? ('put' as const) : ('delete' as const),
+    kv: readKeyValue(reader),
+  };
   return (flagBits & 2) === 0 ? event : { ...event, prevKv: readKeyValue(reader) };
 }
 
@@ -370,7 +378,11 @@ export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
   const reader = new ByteReader(bytes);
   const header = readHeader(reader);
   const fragment = reader.flags(1) === 1;
-  return requireFullyRead(reader, { header, events: readList(reader, readEvent), ...(fragment ? { fragment } : {}) });
+  return requireFullyRead(reader, {
+    header,
+    events: readList(reader, readEvent),
+    ...(fragment ? { fragment } : {}),
+  });
 }
 
 /** Approximate size of an event on the wire, for limits. */

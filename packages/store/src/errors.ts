@@ -40,7 +40,10 @@ const errorsByCode: Readonly<Record<StoreErrorCode, ErrorDefinition>> = {
   memberExists: defineError('failedPrecondition', 'member ID already exist'),
   peerUrlExists: defineError('failedPrecondition', 'Peer URLs already exists'),
   unhealthyCluster: defineError('unavailable', 'unhealthy cluster'),
-  notEnoughStarted: defineError('failedPrecondition', 're-configuration failed due to not enough started members'),
+  notEnoughStarted: defineError(
+    'failedPrecondition',
+    're-configuration failed due to not enough started members',
+  ),
   learnerNotReady: defineError(
     'failedPrecondition',
     'can only promote a learner member which is in sync with leader',
@@ -74,7 +77,10 @@ export function storeError(
 ): StoreError {
   const { text, retryable } = errorsByCode[code];
   const { detail, ...errorOptions } = options;
-  return new StoreError(code, detail === undefined ? text : `${text}: ${detail}`, { retryable, ...errorOptions });
+  return new StoreError(code, detail === undefined ? text : `${text}: ${detail}`, {
+    retryable,
+    ...errorOptions,
+  });
 }
 
 /**
@@ -91,7 +97,11 @@ export function toWireError(error: StoreError, leader?: string): WireError {
   if (error.compactRevision !== undefined) details.compactRevision = error.compactRevision;
   if (leader !== undefined) details.leader = leader;
   const { retryable, mayHaveExecuted } = error;
-  return new WireError(errorsByCode[error.code].wireCode, error.message, { retryable, mayHaveExecuted, details });
+  return new WireError(errorsByCode[error.code].wireCode, error.message, {
+    retryable,
+    mayHaveExecuted,
+    details,
+  });
 }
 
 export function fromWireError(error: WireError): StoreError {

@@ -18,7 +18,10 @@ const unresponsiveMsMax = 1_500;
  * as other members forward to it.
  */
 const avoidLeaderMs = 5_000;
-/** The interval at which `waitForMember` checks for a connection. It doubles from `pollMinMs` up to `pollMaxMs`. */
+/**
+ * The interval at which `waitForMember` checks for a connection. It doubles from `pollMinMs` up to
+ * `pollMaxMs`.
+ */
 const pollMinMs = 1;
 const pollMaxMs = 25;
 
@@ -220,7 +223,8 @@ export class Members {
       this.#isForwarding = false;
       return;
     }
-    if (this.#leaderName !== undefined && member.hasName(this.#leaderName) === true) this.#leaderName = undefined;
+    if (this.#leaderName !== undefined && member.hasName(this.#leaderName) === true)
+      this.#leaderName = undefined;
     if (this.#memberAt(this.#homeIndex) !== member) return;
     const isResponsive = storeErrorCode !== undefined;
     // During an election no member knows a leader, so stay with a responsive member for a while.
@@ -236,7 +240,8 @@ export class Members {
     const { leader } = propertiesOf(head);
     if (typeof leader !== 'string' || leader === '' || leader === this.#leaderName) return;
     const unreachableLeader = this.#unreachableLeader;
-    if (unreachableLeader?.leader === leader && this.#world.clock.monotonicMs() < unreachableLeader.untilMs) return;
+    if (unreachableLeader?.leader === leader && this.#world.clock.monotonicMs() < unreachableLeader.untilMs)
+      return;
     if (member.hasName(leader) === true) return;
     this.#leaderName = leader;
     this.#isForwarding = true;
@@ -274,7 +279,8 @@ export class Members {
     // The home member fails. Use another connected member; if there is none, try the others one at a time.
     const fallback = membersFromHome.find((member) => isUsable(member));
     if (fallback !== undefined) return this.#setHome(fallback, nowMs);
-    if (membersFromHome.some((member) => member.dialed && this.#keepConnecting(member, nowMs))) return undefined;
+    if (membersFromHome.some((member) => member.dialed && this.#keepConnecting(member, nowMs)))
+      return undefined;
     const undialedMember = membersFromHome.find((member) => !member.dialed);
     if (undialedMember === undefined) return membersFromHome.find((member) => member.connected);
     this.#keepConnecting(undialedMember, nowMs);
@@ -297,7 +303,9 @@ export class Members {
     if (leader === undefined) return undefined;
     const leaderMember = this.#members.find((member) => member.hasName(leader) === true);
     const candidates =
-      leaderMember === undefined ? this.#members.filter((member) => member.hasName(leader) === undefined) : [leaderMember];
+      leaderMember === undefined
+        ? this.#members.filter((member) => member.hasName(leader) === undefined)
+        : [leaderMember];
     for (const member of candidates) {
       if (isUsable(member)) return member;
       if (this.#keepConnecting(member, nowMs)) return 'wait';

@@ -15,7 +15,10 @@ export class ResponseMonitor {
    */
   isUnresponsive(nowMs: number, longerThanMs: number): boolean {
     const [oldestRequest] = this.#pendingRequests;
-    return oldestRequest !== undefined && nowMs - Math.max(oldestRequest.sentAtMs, this.#respondedAtMs) > longerThanMs;
+    return (
+      oldestRequest !== undefined &&
+      nowMs - Math.max(oldestRequest.sentAtMs, this.#respondedAtMs) > longerThanMs
+    );
   }
 
   /**

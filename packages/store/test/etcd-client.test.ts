@@ -56,7 +56,10 @@ t.test('written values can be read at any revision, with their versions', async 
   t.match(firstPut.header.clusterId, /^[0-9a-f]{16}$/);
   const range = { key: toBytes('/a/'), rangeEnd: prefixEnd(toBytes('/a/')) };
   const currentRange = await store.range({ ...range, limit: 1 });
-  t.match([currentRange.count, currentRange.more, toText(currentRange.kvs[0]?.value), currentRange.kvs[0]?.version], [2, true, 'two', 2]);
+  t.match(
+    [currentRange.count, currentRange.more, toText(currentRange.kvs[0]?.value), currentRange.kvs[0]?.version],
+    [2, true, 'two', 2],
+  );
   const earlierRange = await store.range({ ...range, revision: firstPut.header.revision });
   t.strictSame(
     earlierRange.kvs.map((kv) => toText(kv.value)),
@@ -109,7 +112,9 @@ t.test('errors keep their type on the way to the client', async (t) => {
   await t.rejects(store.compact(header.revision), { code: 'compacted' });
   await t.rejects(put('/e', '3', 12345n), { code: 'leaseNotFound' });
   const duplicatePut = { type: 'put', key: toBytes('/e'), value: toBytes('x') } as const;
-  await t.rejects(store.txn({ compare: [], success: [duplicatePut, duplicatePut], failure: [] }), { code: 'duplicateKey' });
+  await t.rejects(store.txn({ compare: [], success: [duplicatePut, duplicatePut], failure: [] }), {
+    code: 'duplicateKey',
+  });
   await t.rejects(put('/e', 'x'.repeat(1_600_000)), { code: 'requestTooLarge' });
   await t.rejects(store.range({ key: toBytes('') }), { code: 'invalidArgument' });
 });
@@ -134,7 +139,12 @@ t.test('a lease is granted, renewed, read and revoked with its keys', async (t) 
 });
 
 function watchPrefix(prefix: string, startRevision = 0): StoreWatch {
-  return store.watch({ key: toBytes(prefix), rangeEnd: prefixEnd(toBytes(prefix)), startRevision, prevKv: true });
+  return store.watch({
+    key: toBytes(prefix),
+    rangeEnd: prefixEnd(toBytes(prefix)),
+    startRevision,
+    prevKv: true,
+  });
 }
 
 t.test('a watch delivers events from a revision, or new ones only', async (t) => {
@@ -143,7 +153,11 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const responses = watch[Symbol.asyncIterator]();
   t.strictSame(describeEvents(await nextEvents(responses)), [`put /w/1=a@${header.revision}`]);
   const liveResponses = watchPrefix('/w/')[Symbol.asyncIterator]();
-  t.equal((await nextResponse(liveResponses)).header.revision, header.revision, 'the first response has the current revision');
+  t.equal(
+    (await nextResponse(liveResponses)).header.revision,
+    header.revision,
+    'the first response has the current revision',
+  );
   await store.txn({
     compare: [],
     success: [
@@ -219,7 +233,9 @@ t.test('a large range read returns all keys at a single revision despite concurr
   const keys = Array.from({ length: 12_000 }, (_, index) => `/big/${String(index).padStart(6, '0')}`);
   const value = Buffer.alloc(1_000, 1);
   for (let index = 0; index < keys.length; index += 120) {
-    const success = keys.slice(index, index + 120).map((key) => ({ type: 'put', key: toBytes(key), value }) as const);
+    const success = keys
+      .slice(index, index + 120)
+      .map((key) => ({ type: 'put', key: toBytes(key), value }) as const);
     await store.txn({ compare: [], success, failure: [] });
   }
   const range = store.range({ key: toBytes('/big/'), rangeEnd: prefixEnd(toBytes('/big/')) });
@@ -268,10 +284,16 @@ t.test('status() describes the member that responds', async (t) => {
 t.test(
   'if all members are down, calls fail at their deadline; after close() they fail at once',
   async (t) => {
-    const unreachableStore = connectEtcd({ world }, { endpoints: [{ host: '127.0.0.1', port: 1 }], plain: true });
+    const unreachableStore = connectEtcd(
+      { world },
+      { endpoints: [{ host: '127.0.0.1', port: 1 }], plain: true },
+    );
     await t.rejects(unreachableStore.range({ key: toBytes('k') }, { deadlineMs: 100 }), { code: 'timeout' });
     const operation = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
-    const write = unreachableStore.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 100 });
+    const write = unreachableStore.txn(
+      { compare: [], success: [operation], failure: [] },
+      { deadlineMs: 100 },
+    );
     await t.rejects(write, { code: 'timeout', mayHaveExecuted: false });
     await unreachableStore.close();
     await t.rejects(unreachableStore.status(), { code: 'unavailable' });

@@ -48,7 +48,10 @@ const putEvent = (key: string, revision: number, version = 1) => ({
   kv: keyValue(key, revision, version),
   prevKv: undefined,
 });
-const deleteEvent = (key: string, revision: number) => ({ ...putEvent(key, revision, 0), type: 'delete' as const });
+const deleteEvent = (key: string, revision: number) => ({
+  ...putEvent(key, revision, 0),
+  type: 'delete' as const,
+});
 
 interface StreamScript {
   readonly responses: readonly (EtcdResponse | GrpcError)[];
@@ -65,7 +68,11 @@ const defaultServer: FakeServer = {
 };
 
 /** Opens a watch whose streams each send the responses of one script, then nothing. */
-function openScriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], server: FakeServer = defaultServer) {
+function openScriptedWatch(
+  request: WatchRequest,
+  scripts: readonly StreamScript[],
+  server: FakeServer = defaultServer,
+) {
   const sentRequests: unknown[] = [];
   let streamCount = 0;
   const watch: EtcdWatch = new EtcdWatch(world, request, {
@@ -107,7 +114,8 @@ async function readResponses(responses: AsyncIterator<WatchResponse>, count: num
   for (let at = 0; at < count; at += 1) {
     const { value } = await responses.next();
     const response: WatchResponse | undefined = value;
-    const events = response?.events.map(({ type, kv }) => `${type} ${toText(kv.key)}@${kv.modRevision}`) ?? [];
+    const events =
+      response?.events.map(({ type, kv }) => `${type} ${toText(kv.key)}@${kv.modRevision}`) ?? [];
     lines.push(`${response?.header.revision}: ${events.join(', ')}`);
   }
   return lines;
@@ -269,7 +277,10 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
     cancelScripts({ cancelReason: 'rpc error: etcdserver: permission denied' }),
   ).responses;
   await t.rejects(deniedResponses.next(), { code: 'permissionDenied' });
-  const leaderlessWatch = openScriptedWatch(watchAllKeys, cancelScripts({ cancelReason: 'etcdserver: no leader' }));
+  const leaderlessWatch = openScriptedWatch(
+    watchAllKeys,
+    cancelScripts({ cancelReason: 'etcdserver: no leader' }),
+  );
   t.strictSame(await readResponses(leaderlessWatch.responses, 1), ['9: put /a@9']);
   leaderlessWatch.watch.close();
 });
@@ -283,9 +294,16 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     requests.push(request);
     if (requests.length === failingRequestNumber) throw storeError('compacted');
     const keysInRange = keys.filter((key) => inRange(key, request)).sort(compareKeys);
-    const kvs = keysInRange.slice(0, request.limit).map((key) => keyValue(toText(key), request.revision ?? revision));
+    const kvs = keysInRange
+      .slice(0, request.limit)
+      .map((key) => keyValue(toText(key), request.revision ?? revision));
     revision += 1;
-    return { header: headerAt(revision - 1), kvs, more: keysInRange.length > kvs.length, count: keysInRange.length };
+    return {
+      header: headerAt(revision - 1),
+      kvs,
+      more: keysInRange.length > kvs.length,
+      count: keysInRange.length,
+    };
   };
   const range = { key: toBytes('/k/'), rangeEnd: prefixEnd(toBytes('/k/')) };
   const fullRange = await readInPages(range, readRange);

@@ -1,4 +1,4 @@
-import { int, messageList, message, ProtobufError } from '@kubelab/wire/protobuf';
+import { int, message, messageList, ProtobufError } from '@kubelab/wire/protobuf';
 import t from 'tap';
 import * as m from '../src/etcd/messages.js';
 
@@ -152,22 +152,30 @@ t.test('transactions nest', async (t) => {
     success: [],
     failure: [{ put: { key: toBytes('k'), value: toBytes('v'), lease: 7n } }],
   };
-  const encoded = m.txnRequest.encode({ success: [{ txn: innerTxn }, { deleteRange: { key: toBytes('k') } }] });
+  const encoded = m.txnRequest.encode({
+    success: [{ txn: innerTxn }, { deleteRange: { key: toBytes('k') } }],
+  });
   const decoded = m.txnRequest.decode(encoded);
   t.equal(decoded.success[0]?.txn?.failure[0]?.put?.lease, 7n);
   t.equal(hexOf(decoded.success[1]?.deleteRange?.key ?? toBytes('')), '6b');
 });
 
 t.test('invalid bytes are refused: incomplete, with wrong lengths, nested too deeply', async (t) => {
-  const validBytes = m.txnRequest.encode({ success: [{ put: { key: toBytes('key'), value: toBytes('value') } }] });
+  const validBytes = m.txnRequest.encode({
+    success: [{ put: { key: toBytes('key'), value: toBytes('value') } }],
+  });
   for (let end = 1; end < validBytes.byteLength; end += 1)
     t.throws(() => m.txnRequest.decode(validBytes.subarray(0, end)), ProtobufError, `cut after ${end} bytes`);
   t.throws(() => m.putRequest.decode(fromHex('0a ff ff ff ff 0f 61')), ProtobufError);
-  t.throws(() => m.putRequest.decode(fromHex('0b 61')), ProtobufError, "the unsupported group wire type");
+  t.throws(() => m.putRequest.decode(fromHex('0b 61')), ProtobufError, 'the unsupported group wire type');
   t.throws(() => m.putRequest.decode(fromHex('08 01')), ProtobufError, 'a number where bytes belong');
   t.throws(() => m.rangeRequest.decode(fromHex('28 07')), /^etcdserver: invalid sort option$/);
   t.throws(() => m.alarmRequest.decode(fromHex('08 07')), ProtobufError, 'an unknown alarm action');
-  t.throws(() => m.rangeRequest.decode(fromHex(`18 ${'ff'.repeat(11)}01`)), ProtobufError, "a varint of more than 64 bits");
+  t.throws(
+    () => m.rangeRequest.decode(fromHex(`18 ${'ff'.repeat(11)}01`)),
+    ProtobufError,
+    'a varint of more than 64 bits',
+  );
   let nestedTxn = Buffer.alloc(0);
   for (let depth = 0; depth < 200; depth += 1) {
     const op = Buffer.concat([fromHex('22'), lengthVarint(nestedTxn), nestedTxn]);
@@ -188,5 +196,7 @@ t.test('long lists keep their order', async (t) => {
 
 t.test('values larger than any previous buffer are written completely', async (t) => {
   const value = Buffer.alloc(1_000_000, 7);
-  t.ok(Buffer.from(m.putRequest.decode(m.putRequest.encode({ key: toBytes('k'), value })).value).equals(value));
+  t.ok(
+    Buffer.from(m.putRequest.decode(m.putRequest.encode({ key: toBytes('k'), value })).value).equals(value),
+  );
 });

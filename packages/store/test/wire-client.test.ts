@@ -1,5 +1,5 @@
 import { silentTelemetry } from '@kubelab/telemetry';
-import { LiveValue, createLinks, type MaybeLive, serveWire, type WireService } from '@kubelab/wire';
+import { createLinks, LiveValue, type MaybeLive, serveWire, type WireService } from '@kubelab/wire';
 import { type Address, createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 import {
@@ -16,7 +16,8 @@ import {
 
 const port = 2380;
 const hosts = ['a', 'b', 'c'];
-const addressesOf = (hostNames: readonly string[]): readonly Address[] => hostNames.map((host) => ({ host, port }));
+const addressesOf = (hostNames: readonly string[]): readonly Address[] =>
+  hostNames.map((host) => ({ host, port }));
 const toBytes = (text: string) => Buffer.from(text);
 const putOperation = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
 const writeRequest = { compare: [], success: [putOperation], failure: [] };
@@ -77,7 +78,10 @@ class FakeCluster {
           this.servedBy.push(host);
           this.revision += 1;
           const response = { header: this.header(), succeeded: true, responses: [] };
-          return { head: leader === host ? null : { leader: leaderName }, payload: encodeTxnResponse(response) };
+          return {
+            head: leader === host ? null : { leader: leaderName },
+            payload: encodeTxnResponse(response),
+          };
         },
       },
       stream: {
@@ -272,8 +276,14 @@ t.test('a client fails over from an unresponsive member within two seconds', asy
       if (cluster.leader === initialMember) cluster.leader = hosts.find((host) => host !== initialMember);
       cluster.blockLink(initialMember, 'client');
       const inFlightWrite = store.txn(writeRequest).catch((error: unknown) => error);
-      t.ok((await measureMs(cluster, () => store.range(rangeRequest))) < 2_000, 'a read is retried on another member');
-      t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 2_000, 'the next write goes elsewhere');
+      t.ok(
+        (await measureMs(cluster, () => store.range(rangeRequest))) < 2_000,
+        'a read is retried on another member',
+      );
+      t.ok(
+        (await measureMs(cluster, () => store.txn(writeRequest))) < 2_000,
+        'the next write goes elsewhere',
+      );
       const error = await inFlightWrite;
       t.ok(
         error instanceof StoreError && error.mayHaveExecuted,
@@ -328,7 +338,10 @@ t.test('with all members down, calls fail at their deadline, and succeed after a
     await watch.next();
     for (const host of hosts) cluster.simulation.crash(host);
     await t.rejects(store.txn(writeRequest, { deadlineMs: 3_000 }), { code: /timeout|unavailable/ });
-    await t.rejects(store.txn(writeRequest, { deadlineMs: 3_000 }), { code: 'timeout', mayHaveExecuted: false });
+    await t.rejects(store.txn(writeRequest, { deadlineMs: 3_000 }), {
+      code: 'timeout',
+      mayHaveExecuted: false,
+    });
     const controller = new AbortController();
     const pendingRead = store.range(rangeRequest, { signal: controller.signal });
     controller.abort();

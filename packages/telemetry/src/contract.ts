@@ -194,8 +194,8 @@ export interface Tracer {
   /** Creates the context of a new trace, which is sampled with the component's ratio. */
   newRootContext(): Traceparent;
   /**
-   * Like newRootContext(), but always sampled. A component that acts on a failure uses this, so that the recovery is
-   * always traced.
+   * Like newRootContext(), but always sampled. A component that acts on a failure uses this, so that the
+   * recovery is always traced.
    */
   newSampledContext(): Traceparent;
   /** The time of spans and steps, in milliseconds since the epoch. Injected clock faults do not change it. */

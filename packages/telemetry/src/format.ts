@@ -25,7 +25,9 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
     .filter(([name]) => !standardFields.has(name))
     .map(([name, value]) => `${colourize(90, `${printable(name)}=`)}${formatValue(value)}`);
   const traceField =
-    fields.traceId === undefined ? [] : [colourize(90, `trace=${printable(String(fields.traceId).slice(0, 8))}`)];
+    fields.traceId === undefined
+      ? []
+      : [colourize(90, `trace=${printable(String(fields.traceId).slice(0, 8))}`)];
   const instance = printable(String(fields.instance)).padEnd(20);
   const parts = [
     colourize(90, time),
@@ -41,7 +43,8 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
 function parseLogLine(line: string): Record<string, unknown> | undefined {
   try {
     const value: unknown = JSON.parse(line);
-    const isLogRecord = typeof value === 'object' && value !== null && 'instance' in value && 'level' in value;
+    const isLogRecord =
+      typeof value === 'object' && value !== null && 'instance' in value && 'level' in value;
     return isLogRecord ? { ...value } : undefined;
   } catch {
     return undefined; // Not JSON: another program wrote to the same output.

@@ -5,7 +5,7 @@ export { logFileMiB } from './log-file.adapter.js';
 export { createMessageCollector } from './message-collector.js';
 export { matchesComponent, matchesKind } from './message-selection.js';
 export { type Counter, type Distribution, type Histogram, Metrics, type MetricValues } from './metrics.js';
-export { type OtlpPost, createOtlpClient } from './otlp-client.adapter.js';
+export { createOtlpClient, type OtlpPost } from './otlp-client.adapter.js';
 export { exportSpans } from './otlp-exporter.adapter.js';
 export { type ExportSettings, readExportSettings } from './otlp-settings.js';
 export { printable } from './printable.js';

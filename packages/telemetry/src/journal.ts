@@ -61,7 +61,9 @@ export interface Journal {
   add(lane: Lane, line: string): void;
   /** Like add(), but the line is only built when it is read. `bytes` estimates the memory until then. */
   addLazy(lane: Lane, line: () => string, bytes: number): void;
-  /** Returns about `bytesMax` of the lines after the number `afterLineNumber`, or undefined if there are none. */
+  /**
+   * Returns about `bytesMax` of the lines after the number `afterLineNumber`, or undefined if there are none.
+   */
   read(lane: Lane, afterLineNumber: number, bytesMax: number): JournalBatch | undefined;
   /** Forgets the lines up to this number, which have been stored. */
   acknowledge(lane: Lane, lastLineNumber: number): void;
@@ -143,7 +145,10 @@ class LaneQueue {
   }
 
   acknowledge(lastLineNumber: number): void {
-    this.#acknowledgedNumber = Math.max(this.#acknowledgedNumber, Math.min(lastLineNumber, this.#nextNumber - 1));
+    this.#acknowledgedNumber = Math.max(
+      this.#acknowledgedNumber,
+      Math.min(lastLineNumber, this.#nextNumber - 1),
+    );
     while (this.#firstNumber <= this.#acknowledgedNumber) this.#dropOldest();
   }
 

@@ -25,7 +25,8 @@ export class LogFile {
 
   write(line: string): void {
     const bytes = Buffer.from(line);
-    const isFull = this.#bytesMax > 0 && this.#fileBytes > 0 && this.#fileBytes + bytes.length > this.#bytesMax;
+    const isFull =
+      this.#bytesMax > 0 && this.#fileBytes > 0 && this.#fileBytes + bytes.length > this.#bytesMax;
     try {
       if (isFull) this.#rotate();
       let writtenBytes = 0;

@@ -76,8 +76,14 @@ export function createMessageCollector(
  */
 export function truncateMessage(message: MessageRecord): MessageRecord {
   const { from, to, kind, key, trace } = message;
-  if (!(isTooLong(from) || isTooLong(to) || isTooLong(kind) || isTooLong(key) || isTooLong(trace))) return message;
-  const truncatedFields = { from: truncateText(from), to: truncateText(to), kind: truncateText(kind), key: truncateText(key) };
+  if (!(isTooLong(from) || isTooLong(to) || isTooLong(kind) || isTooLong(key) || isTooLong(trace)))
+    return message;
+  const truncatedFields = {
+    from: truncateText(from),
+    to: truncateText(to),
+    kind: truncateText(kind),
+    key: truncateText(key),
+  };
   // A valid trace context has a fixed length, so an overlong one is dropped.
   return { ...message, ...truncatedFields, trace: isTooLong(trace) ? undefined : trace };
 }

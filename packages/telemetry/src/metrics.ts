@@ -64,13 +64,15 @@ export class Counter implements Metric {
 
   sum(labelPattern?: RegExp): number {
     let sum = 0;
-    for (const [labels, { value }] of this.#series.all()) if (labelPattern?.test(labels) ?? true) sum += value;
+    for (const [labels, { value }] of this.#series.all())
+      if (labelPattern?.test(labels) ?? true) sum += value;
     return sum;
   }
 
   text(): string {
     return (
-      this.#header + this.#series.formatLines((name, labels, { value }) => `${name}${wrapInBraces(labels)} ${value}\n`)
+      this.#header +
+      this.#series.formatLines((name, labels, { value }) => `${name}${wrapInBraces(labels)} ${value}\n`)
     );
   }
 }
@@ -137,7 +139,10 @@ export class Histogram implements Metric {
           return `${name}_bucket${wrapInBraces(joinLabels(labels, `le="${bound}"`))} ${cumulative}\n`;
         });
         rows.push(`${name}_bucket${wrapInBraces(joinLabels(labels, 'le="+Inf"'))} ${count}\n`);
-        rows.push(`${name}_sum${wrapInBraces(labels)} ${sum}\n`, `${name}_count${wrapInBraces(labels)} ${count}\n`);
+        rows.push(
+          `${name}_sum${wrapInBraces(labels)} ${sum}\n`,
+          `${name}_count${wrapInBraces(labels)} ${count}\n`,
+        );
         return rows.join('');
       })
     );
@@ -267,7 +272,9 @@ class SeriesMap<T> {
   }
 
   formatLines(formatLine: (name: string, labels: string, series: T) => string): string {
-    return [...this.#seriesByLabels].map(([labels, series]) => formatLine(this.#name, labels, series)).join('');
+    return [...this.#seriesByLabels]
+      .map(([labels, series]) => formatLine(this.#name, labels, series))
+      .join('');
   }
 }
 

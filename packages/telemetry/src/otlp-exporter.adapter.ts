@@ -60,10 +60,14 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
         consecutiveFailures = 0;
         exportedCounter.add({ error_type: '' }, batch.length);
       } else {
-        if (consecutiveFailures === 0) log.warn({ error: response.problem, url }, 'the collector does not accept spans');
+        if (consecutiveFailures === 0)
+          log.warn({ error: response.problem, url }, 'the collector does not accept spans');
         consecutiveFailures += 1;
         if (response.isRetryable)
-          return Math.min(retryMsMax, response.retryAfterMs ?? exportIntervalMs * 2 ** (consecutiveFailures - 1));
+          return Math.min(
+            retryMsMax,
+            response.retryAfterMs ?? exportIntervalMs * 2 ** (consecutiveFailures - 1),
+          );
         countDropped(batch.length, 'not_taken');
       }
       queue.splice(0, batch.length);

@@ -32,18 +32,25 @@ export function readExportSettings(
   const hasEndpoint = signalEndpoint !== undefined || (signal === 'traces' && baseEndpoint !== undefined);
   const exporters = readVariable(exporterVariable)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
   if (exporters === 'none') return undefined;
-  if (!exporters.split(/\s*,\s*/).includes('otlp')) return logInvalid(`${exporterVariable} must be otlp or none`);
+  if (!exporters.split(/\s*,\s*/).includes('otlp'))
+    return logInvalid(`${exporterVariable} must be otlp or none`);
   const url = signalEndpoint ?? `${(baseEndpoint ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
   // The address is not logged, because it may have a password.
   if (!isHttpUrlWithoutLogin(url))
     return logInvalid('the OTLP endpoint must be an http or https URL without a password');
   const protocol =
-    signal === 'traces' ? 'http/json' : (readVariable(`${prefix}_PROTOCOL`)?.toLowerCase() ?? 'http/protobuf');
+    signal === 'traces'
+      ? 'http/json'
+      : (readVariable(`${prefix}_PROTOCOL`)?.toLowerCase() ?? 'http/protobuf');
   if (protocol !== 'http/protobuf' && protocol !== 'http/json')
     return logInvalid(`${prefix}_PROTOCOL must be http/protobuf or http/json`);
   const headersVariable =
     readVariable(`${prefix}_HEADERS`) === undefined ? 'OTEL_EXPORTER_OTLP_HEADERS' : `${prefix}_HEADERS`;
-  return { url, protocol, headers: { variable: headersVariable, value: readVariable(headersVariable) ?? '' } };
+  return {
+    url,
+    protocol,
+    headers: { variable: headersVariable, value: readVariable(headersVariable) ?? '' },
+  };
 }
 
 function isHttpUrlWithoutLogin(text: string): boolean {

@@ -46,7 +46,10 @@ function registerLinuxMetrics(metrics: Metrics): void {
     'process_network_receive_bytes_total',
     'Bytes into the network namespace.',
   );
-  const sentBytes = metrics.counter('process_network_transmit_bytes_total', 'Bytes out of the network namespace.');
+  const sentBytes = metrics.counter(
+    'process_network_transmit_bytes_total',
+    'Bytes out of the network namespace.',
+  );
   /** Returns the words after `prefix` in each line that begins with it. */
   const readProcRows = (file: string, prefix: string) => {
     const path = `/proc/self/${file}`;

@@ -124,7 +124,9 @@ interface RecordingContents {
 }
 
 type EntryKind = keyof RecordingContents;
-export type RecordingEntry = { [K in EntryKind]: { readonly t: number } & Pick<RecordingContents, K> }[EntryKind];
+export type RecordingEntry = {
+  [K in EntryKind]: { readonly t: number } & Pick<RecordingContents, K>;
+}[EntryKind];
 
 export interface Recording {
   readonly header: RecordingHeader;
@@ -247,7 +249,8 @@ export class RecordingReader {
   end(): { readonly entries: readonly RecordingEntry[]; readonly truncated: boolean } {
     const lastLine = this.#partialLine;
     this.#partialLine = '';
-    const isTruncated = lastLine.trim() !== '' && this.#header !== undefined && tryParseJson(lastLine) === undefined;
+    const isTruncated =
+      lastLine.trim() !== '' && this.#header !== undefined && tryParseJson(lastLine) === undefined;
     const entries = isTruncated ? [] : this.#parseLine(lastLine);
     if (this.#header === undefined) throw new RecordingError(1, 'the file is empty, not a recording');
     return { entries, truncated: isTruncated };
@@ -417,7 +420,9 @@ function validateRaftDetails(members: unknown): string {
 function validateFields(value: unknown, fields: FieldTypes): string {
   if (!isRecord(value)) return ': must be an object';
   const invalidField = Object.entries(fields).find(([name, type]) => !isOfType(value[name], type));
-  return invalidField === undefined ? '' : `.${invalidField[0]}: must be ${invalidField[1]}, not ${formatValue(value[invalidField[0]])}`;
+  return invalidField === undefined
+    ? ''
+    : `.${invalidField[0]}: must be ${invalidField[1]}, not ${formatValue(value[invalidField[0]])}`;
 }
 
 function validateList(value: unknown, fields: FieldTypes): string {

@@ -50,13 +50,15 @@ export class SavedMessages {
 
   onConnectionLost(): void {
     this.#flushRepeats();
-    for (const record of [...this.#recentMessages.all(), ...this.#heartbeats.all()]) this.#save('lastMessages', record);
+    for (const record of [...this.#recentMessages.all(), ...this.#heartbeats.all()])
+      this.#save('lastMessages', record);
   }
 
   #addElection(record: MessageRecord): void {
     const previousRepeat = this.#repeats.get(record.kind);
     const isRepeat =
-      previousRepeat?.record.key === record.key && record.timeMs - previousRepeat.record.timeMs < repeatWindowMs;
+      previousRepeat?.record.key === record.key &&
+      record.timeMs - previousRepeat.record.timeMs < repeatWindowMs;
     if (previousRepeat !== undefined && !isRepeat) this.#flushRepeats();
     const count = isRepeat ? previousRepeat.count + 1 : 1;
     this.#repeats.set(record.kind, { record, count });
@@ -73,7 +75,11 @@ export class SavedMessages {
 
   #save(lane: 'elections' | 'lastMessages', record: MessageRecord): void {
     const truncatedRecord = truncateMessage(record);
-    this.#journal.addLazy(lane, () => JSON.stringify(truncatedRecord), recordBytes + truncatedRecord.key.length);
+    this.#journal.addLazy(
+      lane,
+      () => JSON.stringify(truncatedRecord),
+      recordBytes + truncatedRecord.key.length,
+    );
   }
 }
 

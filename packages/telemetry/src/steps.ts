@@ -8,7 +8,11 @@
 export type Subject<Type extends string = string> = `${Type}/${string}`;
 
 /** Steps of these kinds have this type of subject, and may have these details but no others. */
-type StepVariant<Kind extends string, Type extends string, Allowed extends keyof StepDetails = never> = StepBase & {
+type StepVariant<
+  Kind extends string,
+  Type extends string,
+  Allowed extends keyof StepDetails = never,
+> = StepBase & {
   readonly kind: Kind;
   readonly subject: Subject<Type>;
 } & { readonly [Key in keyof StepDetails]?: (Key extends Allowed ? StepDetails[Key] : never) | undefined };

@@ -87,8 +87,10 @@ function wrapPinoLogger(pinoLogger: PinoLogger): Logger {
   return {
     debug: (fields, message) =>
       pinoLogger.isLevelEnabled('debug') && pinoLogger.debug(serializeFields(fields), message),
-    info: (fields, message) => pinoLogger.isLevelEnabled('info') && pinoLogger.info(serializeFields(fields), message),
-    warn: (fields, message) => pinoLogger.isLevelEnabled('warn') && pinoLogger.warn(serializeFields(fields), message),
+    info: (fields, message) =>
+      pinoLogger.isLevelEnabled('info') && pinoLogger.info(serializeFields(fields), message),
+    warn: (fields, message) =>
+      pinoLogger.isLevelEnabled('warn') && pinoLogger.warn(serializeFields(fields), message),
     error: (fields, message) =>
       pinoLogger.isLevelEnabled('error') && pinoLogger.error(serializeFields(fields), message),
     child: (fields) => wrapPinoLogger(pinoLogger.child(serializeFields(fields))),

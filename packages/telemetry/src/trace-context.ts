@@ -51,7 +51,9 @@ const sampledDigits = '13579bdf';
 /** Checks a single character, so it is cheap. */
 export function isSampled(trace: Traceparent | undefined): trace is Traceparent {
   return (
-    trace !== undefined && trace.length >= flagsOffset + 2 && sampledDigits.includes(trace.charAt(flagsOffset + 1))
+    trace !== undefined &&
+    trace.length >= flagsOffset + 2 &&
+    sampledDigits.includes(trace.charAt(flagsOffset + 1))
   );
 }
 

@@ -28,6 +28,8 @@ export function buildTraceTree(spans: readonly SpanRecord[]): {
   const uniqueSpans = [...spansById.values()];
   return {
     roots: toNodes(uniqueSpans.filter((span) => span.parentSpanId === '')),
-    orphans: toNodes(uniqueSpans.filter((span) => span.parentSpanId !== '' && !spansById.has(span.parentSpanId))),
+    orphans: toNodes(
+      uniqueSpans.filter((span) => span.parentSpanId !== '' && !spansById.has(span.parentSpanId)),
+    ),
   };
 }

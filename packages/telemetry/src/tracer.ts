@@ -71,7 +71,12 @@ class RingTracer implements Tracer {
     return this.adopt(name, kind, childTraceparent(parent, this.#options.world.random), parent);
   }
 
-  adopt(name: string, kind: SpanKind, traceparent: Traceparent, parent: Traceparent | undefined): Span | undefined {
+  adopt(
+    name: string,
+    kind: SpanKind,
+    traceparent: Traceparent,
+    parent: Traceparent | undefined,
+  ): Span | undefined {
     if (!isSampled(traceparent)) return undefined;
     const onEnd = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
     return new OpenSpan({ name, kind, traceparent, parent, startMs: this.nowMs(), onEnd });
@@ -107,7 +112,13 @@ class RingTracer implements Tracer {
     if (journal?.isEnabled !== true) return;
     const timeMs = Math.round((step.timeMs ?? this.nowMs()) * 100) / 100;
     const trace = isSampled(step.trace) ? step.trace : undefined;
-    const record: StepRecord = { ...step, text: truncateText(redactText(step.text)), instance, timeMs, trace };
+    const record: StepRecord = {
+      ...step,
+      text: truncateText(redactText(step.text)),
+      instance,
+      timeMs,
+      trace,
+    };
     journal.add('steps', JSON.stringify(record));
     if (trace !== undefined) log?.info({ trace }, record.text);
   }
@@ -131,7 +142,8 @@ class RingTracer implements Tracer {
     const { clock } = this.#options.world;
     const monotonicMs = clock.monotonicMs();
     const nowMs = clock.nowMs();
-    if (Math.abs(nowMs - monotonicMs - this.#wallClockOffsetMs) > clockJumpMs) this.#wallClockOffsetMs = nowMs - monotonicMs;
+    if (Math.abs(nowMs - monotonicMs - this.#wallClockOffsetMs) > clockJumpMs)
+      this.#wallClockOffsetMs = nowMs - monotonicMs;
     return monotonicMs + this.#wallClockOffsetMs;
   }
 

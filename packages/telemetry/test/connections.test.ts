@@ -2,9 +2,9 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import {
   ConnectionJoiner,
+  explainConnection,
   type Hop,
   HopRecorder,
-  explainConnection,
   routeNamesOf,
   systemServices,
 } from '../src/connections/index.js';
@@ -56,7 +56,11 @@ t.test('without a watcher, connections above the rate limit are counted but not 
     return telemetry.messages.recent().map(({ hop }) => hop);
   };
   t.equal(open500Connections(0).length, 20);
-  t.equal(open500Connections(1_000).length, 21, 'under load, only one more connection is recorded per second');
+  t.equal(
+    open500Connections(1_000).length,
+    21,
+    'under load, only one more connection is recorded per second',
+  );
   telemetry.messages.watchers.add({});
   const recordedHops = open500Connections(2_000);
   t.equal(new Set(recordedHops.map((hop) => hop?.id)).size, 521);
@@ -122,12 +126,19 @@ t.test('a connection that is retried and denied on two nodes is reported only on
 t.test('a DNS query belongs to the next connection of the same client to that Service', async (t) => {
   const joiner = new ConnectionJoiner();
   joiner.add(
-    { ...baseMessage, to: 'dns-0', kind: 'dns A', key: 'web.default.svc.cluster.local NOERROR', source: 'p:1' },
+    {
+      ...baseMessage,
+      to: 'dns-0',
+      kind: 'dns A',
+      key: 'web.default.svc.cluster.local NOERROR',
+      source: 'p:1',
+    },
     0,
   );
   joiner.add(hopRecord('flow', 'kube-proxy', { service: systemServices.dns, upstream: 'p:1' }), 0);
   const laterConnections = [{ source: '10.0.0.2:1' }, { service: 'shop/web' }, {}, {}];
-  for (const [index, overrides] of laterConnections.entries()) joiner.add(hopRecord(String(index), 'kube-proxy', overrides), 0);
+  for (const [index, overrides] of laterConnections.entries())
+    joiner.add(hopRecord(String(index), 'kube-proxy', overrides), 0);
   t.strictSame(
     takeConnections(joiner, 500).map(({ questions }) => questions.length),
     [0, 0, 0, 1, 0],

@@ -2,9 +2,9 @@ import t from 'tap';
 import {
   apiRequestContent,
   apiResponseContent,
-  formatBodyLines,
   type CapturedRecord,
   ContentBudget,
+  formatBodyLines,
   MessageArchive,
   watchContent,
 } from '../src/contents/index.js';
@@ -88,7 +88,10 @@ t.test('ordinary values are shown', async (t) => {
     type: 'ADDED',
     object: { metadata: { resourceVersion: '7' }, data: { colour: 'dark blue' } },
   };
-  t.strictSame(watchContent(`${namespacePath}/configmaps`, toJsonBytes(event)), { body: event, revisions: [7] });
+  t.strictSame(watchContent(`${namespacePath}/configmaps`, toJsonBytes(event)), {
+    body: event,
+    revisions: [7],
+  });
   t.strictSame(formatBodyLines({ a: [{ b: 1, c: 'x\n\u001b' }], d: {} }), [
     'a:',
     '- b: 1',
@@ -101,10 +104,15 @@ t.test('only a listener with wantsContents can read message bodies', async (t) =
   const collector = createMessageCollector({ nowMs: () => 0 });
   const bodies: unknown[] = [];
   collector.follow((_message, read) => bodies.push(read?.()?.body));
-  const unsubscribe = collector.follow((_message, read) => bodies.push(read?.()?.body), { wantsContents: true });
+  const unsubscribe = collector.follow((_message, read) => bodies.push(read?.()?.body), {
+    wantsContents: true,
+  });
   collector.record(buildRecord({}), () => ({ body: 1 }));
   unsubscribe();
-  t.strictSame([bodies, collector.isCapturing(), collector.recent()], [[undefined, 1], false, [buildRecord({})]]);
+  t.strictSame(
+    [bodies, collector.isCapturing(), collector.recent()],
+    [[undefined, 1], false, [buildRecord({})]],
+  );
 });
 
 t.test('captured bodies are truncated, and writes are still captured after a flood of reads', async (t) => {
@@ -127,7 +135,9 @@ t.test('the archive pairs requests with responses, and keeps writes in a flood o
   const responseFields = { from: 'b', to: 'a', kind: 'POST ok' };
   archive.add(buildRecord({ ...responseFields, timeMs: 1, answerTo: 2 }));
   archive.add(buildRecord({ ...responseFields, timeMs: 900, answerTo: 1 }));
-  const response = archive.add(buildRecord({ ...responseFields, timeMs: 5, answerTo: 1, content: '{"body":"done"}' }));
+  const response = archive.add(
+    buildRecord({ ...responseFields, timeMs: 5, answerTo: 1, content: '{"body":"done"}' }),
+  );
   const content = JSON.stringify({ body: 'x'.repeat(100_000) });
   for (let timeMs = 0; timeMs < 150; timeMs += 1) archive.add(buildRecord({ timeMs, content }));
   t.has(archive.open(request), { body: 'asked', answer: { afterMs: 5, body: 'done' } });

@@ -11,7 +11,8 @@ const toBase64: Encoder = (text) => Buffer.from(text).toString('base64');
 const escapeJson: Encoder = (text) => JSON.stringify(text).slice(1, -1);
 const escapeUnicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${toHex(codePointOf(unit), 4)}`);
 const escapeAsciiJson: Encoder = (text) => escapeJson(text).replace(/[^ -~]/g, escapeUnicode);
-const percentEncode: Encoder = (text) => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
+const percentEncode: Encoder = (text) =>
+  Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
 const createUrlEncoder =
   (unsafePattern: RegExp, encodedSpace = '%20'): Encoder =>
   (text) =>

@@ -38,7 +38,10 @@ t.test(
       'condition Ready = False',
     ]);
     const readyObject = { ...newObject, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
-    t.strictSame(describeChanges(newObject, readyObject), ['status.podIP removed', 'condition Ready False -> True']);
+    t.strictSame(describeChanges(newObject, readyObject), [
+      'status.podIP removed',
+      'condition Ready False -> True',
+    ]);
     t.strictSame(describeChanges(newObject, newObject), []);
   },
 );

@@ -1,6 +1,6 @@
 import { createSimulation } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { hiddenValue, createOutputRedactor } from '../src/redaction/index.js';
+import { createOutputRedactor, hiddenValue } from '../src/redaction/index.js';
 import { blockEncoders, characterEncoders, type Encoder, escapingEncoders } from './encoders.js';
 
 const seedCount = Number(process.env.KUBELAB_REDACTION_SEEDS ?? 25);
@@ -11,7 +11,10 @@ const createRedactor = (...secretValues: string[]) => createOutputRedactor({ pod
 type Choose = <T>(items: readonly T[]) => T;
 
 /** Each printed form of a generated password must disappear completely, and the text around it must stay. */
-function assertMasked(t: Test, encodePassword: (password: string, choose: Choose) => readonly string[]): void {
+function assertMasked(
+  t: Test,
+  encodePassword: (password: string, choose: Choose) => readonly string[],
+): void {
   const failures: object[] = [];
   for (let seed = 1; seed <= seedCount; seed += 1) {
     const { random } = createSimulation({ seed });
@@ -31,7 +34,10 @@ const allEscapingEncoders = Object.values(escapingEncoders);
 const allBlockEncoders = Object.values(blockEncoders);
 
 t.test('a password is masked after the encoders of common languages', async (t) => {
-  assertMasked(t, (password) => [password, ...[...allEscapingEncoders, ...allBlockEncoders].map((encode) => encode(password))]);
+  assertMasked(t, (password) => [
+    password,
+    ...[...allEscapingEncoders, ...allBlockEncoders].map((encode) => encode(password)),
+  ]);
 });
 
 t.test('a password is masked in any mix of escaped and literal characters', async (t) => {

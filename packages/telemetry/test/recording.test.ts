@@ -121,7 +121,9 @@ t.test('an incomplete last line is skipped and reported', async (t) => {
 t.test('a full recording ends with a line that says so, and is valid', async (t) => {
   const lines: string[] = [];
   const writer = new RecordingWriter(header, (text) => lines.push(text), { bytesMax: 900 });
-  const addResults = Array.from({ length: 100 }, (_, timeMs) => writer.add({ t: timeMs, note: `note ${timeMs}` }));
+  const addResults = Array.from({ length: 100 }, (_, timeMs) =>
+    writer.add({ t: timeMs, note: `note ${timeMs}` }),
+  );
   t.equal(writer.full, true);
   t.ok(addResults[0]);
   t.notOk(addResults.at(-1));
@@ -136,7 +138,7 @@ t.test('a full recording ends with a line that says so, and is valid', async (t)
 
 const headerLine = serialize([]);
 const invalidRecordings: readonly (readonly [string, string, RegExp])[] = [
-  ["an empty file", '', /^line 1: the file is empty/],
+  ['an empty file', '', /^line 1: the file is empty/],
   ['another kind of file', '{"kind":"List"}\n', /^line 1: this is not a recording/],
   ['no JSON', 'hello\n', /^line 1: not JSON: hello$/],
   ['a later version', headerLine.replace('"version":1', '"version":2'), /^line 1: version 2 is not known/],

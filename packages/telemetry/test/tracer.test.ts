@@ -2,14 +2,14 @@ import { createServer } from 'node:http';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import {
+  buildTraceTree,
   childTraceparent,
   createTracer,
-  readExportSettings,
   exportSpans,
   isSampled,
-  buildTraceTree,
   Metrics,
   newTraceparent,
+  readExportSettings,
   rootTraceparent,
   silentTelemetry,
 } from '../src/index.js';
@@ -184,7 +184,12 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   const [resource] = exportRequest.resourceSpans;
   t.match(JSON.stringify(resource.resource), '"service.name","value":{"stringValue":"tester"}');
   const [exportedSpan] = resource.scopeSpans[0].spans;
-  t.match(exportedSpan, { traceId: rootContext.slice(3, 35), spanId: rootContext.slice(36, 52), kind: 2, status: { code: 2 } });
+  t.match(exportedSpan, {
+    traceId: rootContext.slice(3, 35),
+    spanId: rootContext.slice(36, 52),
+    kind: 2,
+    status: { code: 2 },
+  });
   t.match(exportedSpan.startTimeUnixNano, /^\d{19}$/);
   t.match(JSON.stringify(exportedSpan.attributes), '{"intValue":"500"}');
   t.match(JSON.stringify(exportedSpan.attributes), '{"doubleValue":1.5}');
@@ -213,7 +218,10 @@ t.test("OpenTelemetry's variables select the endpoint of traces, or turn the exp
   const variables = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://collector/spans' };
   const exportUrlFor = (env: Record<string, string>) => readExportSettings('traces', env, log)?.url;
   t.equal(exportUrlFor({}), undefined);
-  t.equal(exportUrlFor({ ...variables, OTEL_EXPORTER_OTLP_ENDPOINT: 'http://other' }), 'http://collector/spans');
+  t.equal(
+    exportUrlFor({ ...variables, OTEL_EXPORTER_OTLP_ENDPOINT: 'http://other' }),
+    'http://collector/spans',
+  );
   t.equal(exportUrlFor({ ...variables, OTEL_TRACES_EXPORTER: 'none' }), undefined);
   t.equal(exportUrlFor({ ...variables, OTEL_SDK_DISABLED: 'TRUE' }), undefined);
 });

@@ -44,8 +44,7 @@ export class LiveLine {
 
   show(text: string): void {
     const { colour, columns = columnsDefault } = this.#terminal;
-    if (colour)
-      this.#terminal.write(encoder.encode(`${eraseLine}${renderLine(text.slice(0, columns - 1))}`));
+    if (colour) this.#terminal.write(encoder.encode(`${eraseLine}${renderLine(text.slice(0, columns - 1))}`));
   }
 
   /** Removes the line. The next output starts in its place. */

@@ -1,11 +1,14 @@
 import t from 'tap';
-import { columns, styled, type Terminal, renderLine } from '../src/index.js';
+import { columns, renderLine, styled, type Terminal } from '../src/index.js';
 
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: true };
 const clearScreenAndSetTitle = '\u001b[2J\u001b]0;title\u0007';
 
 t.test('control characters in names and messages are escaped, but styles produce colours', async (t) => {
-  t.equal(renderLine(`a${clearScreenAndSetTitle}b\r\u009b31m\u007f`), 'a^[[2J^[]0;title\\u0007b\\r\\u009b31m\\u007f');
+  t.equal(
+    renderLine(`a${clearScreenAndSetTitle}b\r\u009b31m\u007f`),
+    'a^[[2J^[]0;title\\u0007b\\r\\u009b31m\\u007f',
+  );
   t.equal(renderLine('one\n\ttwo ü 漢'), 'one\n\ttwo ü 漢');
   t.equal(
     renderLine(`x ${styled(terminal, 'red', `${clearScreenAndSetTitle}!`)} y`),

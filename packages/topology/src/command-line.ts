@@ -72,8 +72,8 @@ export const peerFlagNames: readonly string[] = [
 ];
 
 /**
- * Returns the name of an instance's peers file. The file is in the `pkiDirectory` folder and has the current values of
- * `peerFlagNames`.
+ * Returns the name of an instance's peers file. The file is in the `pkiDirectory` folder and has the current
+ * values of `peerFlagNames`.
  */
 export const peersFileOf = (name: string): string => `${name}.peers.json`;
 
@@ -114,7 +114,8 @@ function createSite(layout: ClusterLayout, instance: Instance): Site {
       instances
         .filter((other) => other.description.kind === kind && isActivePeer(other))
         .map((other) => toPeer(other, port)),
-    otherInstances: () => instances.filter(({ name }) => name !== instance.name).map((other) => toPeer(other, 'wire')),
+    otherInstances: () =>
+      instances.filter(({ name }) => name !== instance.name).map((other) => toPeer(other, 'wire')),
     keyFile: (name) => `${layout.pkiDirectory}/${name}`,
   };
 }

@@ -4,7 +4,9 @@ import type { ComponentDescription, Peer } from './contract.js';
  * Declares a kind of component (see the components folder). It only type-checks the description and preserves
  * `kind` as a literal type.
  */
-export function defineComponent<const Kind extends string>(description: ComponentDescription<Kind>): ComponentDescription<Kind> {
+export function defineComponent<const Kind extends string>(
+  description: ComponentDescription<Kind>,
+): ComponentDescription<Kind> {
   return description;
 }
 

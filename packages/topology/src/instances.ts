@@ -39,8 +39,12 @@ export function instancesOf(topology: Topology): Instance[] {
       description,
     })),
   );
-  const perNodeInstances = instances.filter(({ description }) => description.perNode).sort((a, b) => a.index - b.index);
-  return instances.map((instance) => (instance.description.perNode ? (perNodeInstances.shift() ?? instance) : instance));
+  const perNodeInstances = instances
+    .filter(({ description }) => description.perNode)
+    .sort((a, b) => a.index - b.index);
+  return instances.map((instance) =>
+    instance.description.perNode ? (perNodeInstances.shift() ?? instance) : instance,
+  );
 }
 
 /** Returns the instance with this name, or undefined if no cluster has a component with such a name. */

@@ -15,7 +15,9 @@ export const exampleNodePort = 30_080;
 /** Returns all NodePorts that are published on the user's machine, with those of the Ingress. */
 export function publishedNodePorts({ nodePorts }: Topology): PortRange[] {
   if (nodePorts === undefined) return [];
-  const extraIngressPorts = ingressNodePorts.filter((port) => port < nodePorts.first || port > nodePorts.last);
+  const extraIngressPorts = ingressNodePorts.filter(
+    (port) => port < nodePorts.first || port > nodePorts.last,
+  );
   return [nodePorts, ...extraIngressPorts.map((port) => ({ first: port, last: port }))];
 }
 

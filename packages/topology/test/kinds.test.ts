@@ -2,10 +2,10 @@ import t from 'tap';
 import {
   dependenciesOf,
   descriptions,
-  parseInstanceName,
   instancesOf,
   localPort,
   machineOf,
+  parseInstanceName,
   portOf,
   stopStageOf,
   type Topology,
@@ -22,7 +22,8 @@ const largestTopology: Topology = {
   nodePorts: { first: 30_080, last: 30_099 },
 };
 const instances = instancesOf(largestTopology);
-const findDuplicates = (items: readonly unknown[]) => items.filter((item, position) => items.indexOf(item) !== position);
+const findDuplicates = (items: readonly unknown[]) =>
+  items.filter((item, position) => items.indexOf(item) !== position);
 
 t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
   const supervisorPortOffset = 52;

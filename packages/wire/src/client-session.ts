@@ -3,7 +3,7 @@ import { type DialOptions, type Message, type WireContext, WireError } from './c
 import { type Frame, ProtocolError } from './frame.js';
 import { limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
-import { type StreamEnd, createStreamPort } from './stream.js';
+import { createStreamPort, type StreamEnd } from './stream.js';
 
 interface PendingCall {
   readonly method: string;

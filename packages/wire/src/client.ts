@@ -5,7 +5,6 @@ import {
   type NetworkErrorCode,
   type Timer,
 } from '@kubelab/world';
-import { currentValueOf, onChange } from './live-value.js';
 import { ClientSession, failPending, type PendingRequest, type PendingStream } from './client-session.js';
 import {
   type CallOptions,
@@ -18,6 +17,7 @@ import {
 } from './contract.js';
 import { raceConnections } from './first-connection.js';
 import { limits } from './limits.js';
+import { currentValueOf, onChange } from './live-value.js';
 import { MachineDownError } from './machine-down.js';
 import { labelOf } from './session.js';
 import { StreamEnd } from './stream.js';
@@ -33,9 +33,9 @@ export function dialWire(context: WireContext, options: DialOptions): WireClient
 }
 
 /**
- * Requests and streams stay in `#queuedCalls` until a connection is available. If a connection breaks, only the
- * calls already sent on it fail. If a server announces its shutdown, its requests in progress complete while
- * the client opens a new connection.
+ * Requests and streams stay in `#queuedCalls` until a connection is available. If a connection breaks, only
+ * the calls already sent on it fail. If a server announces its shutdown, its requests in progress complete
+ * while the client opens a new connection.
  */
 class Client implements WireClient {
   readonly #context: WireContext;
@@ -258,7 +258,9 @@ class Client implements WireClient {
     this.#lastFailure = reason;
     this.#backoffFailures += 1;
     this.#dialFailures += 1;
-    this.#scheduleDial(this.#backoffFailures % this.#attemptsPerRound === 0 ? this.#backoffMs(wasRefused) : 0);
+    this.#scheduleDial(
+      this.#backoffFailures % this.#attemptsPerRound === 0 ? this.#backoffMs(wasRefused) : 0,
+    );
   }
 
   #backoffMs(wasRefused: boolean): number {
@@ -312,7 +314,9 @@ class Client implements WireClient {
 
   #isAddressConfigured(): boolean {
     const { host, port } = this.#address ?? {};
-    return currentValueOf(this.#options.addresses).some((other) => other.host === host && other.port === port);
+    return currentValueOf(this.#options.addresses).some(
+      (other) => other.host === host && other.port === port,
+    );
   }
 
   /**

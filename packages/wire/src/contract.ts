@@ -216,7 +216,11 @@ export interface WireClient {
    * Sends best-effort: the datagram is dropped if there is no connection, or if more than 4 MiB wait to be
    * sent. Returns whether it was passed to the connection.
    */
-  sendDatagram(method: string, message: Message, options?: { readonly trace?: Traceparent | undefined }): boolean;
+  sendDatagram(
+    method: string,
+    message: Message,
+    options?: { readonly trace?: Traceparent | undefined },
+  ): boolean;
   close(): Promise<void>;
 }
 

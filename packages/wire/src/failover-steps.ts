@@ -1,4 +1,4 @@
-import { failureCauseOf, type Subject, formatSeconds, type Telemetry } from '@kubelab/telemetry';
+import { failureCauseOf, formatSeconds, type Subject, type Telemetry } from '@kubelab/telemetry';
 import type { ConnectionLoss } from './contract.js';
 import { limits } from './limits.js';
 
@@ -16,10 +16,14 @@ export class FailoverSteps {
   #lostServer: string | undefined;
 
   /**
-   * `kind` is the servers' component kind. `failsOverImmediately`: the client looks for another server immediately, and
-   * not only with its next request.
+   * `kind` is the servers' component kind. `failsOverImmediately`: the client looks for another server
+   * immediately, and not only with its next request.
    */
-  constructor(telemetry: Telemetry, serverKind: string, { failsOverImmediately }: { readonly failsOverImmediately: boolean }) {
+  constructor(
+    telemetry: Telemetry,
+    serverKind: string,
+    { failsOverImmediately }: { readonly failsOverImmediately: boolean },
+  ) {
     this.#telemetry = telemetry;
     this.#subject = `link/${telemetry.instance}/${serverKind}`;
     this.#failsOverImmediately = failsOverImmediately;
@@ -39,7 +43,12 @@ export class FailoverSteps {
       causes: [{ ...failureCauseOf(server), inferred: loss === 'silent' ? true : undefined }],
       wait:
         loss === 'silent'
-          ? { setting: 'the fixed limit for silent connections', value, kubernetes: kubernetesDefault, since: 'the last answer' }
+          ? {
+              setting: 'the fixed limit for silent connections',
+              value,
+              kubernetes: kubernetesDefault,
+              since: 'the last answer',
+            }
           : undefined,
       endsHere: this.#failsOverImmediately ? undefined : true,
     });

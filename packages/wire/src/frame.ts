@@ -116,7 +116,11 @@ export class FrameBatch {
   add(frame: Frame): number {
     const previousFrame = this.#previousFrame;
     this.#previousFrame = frame.type === 'streamMessage' ? frame : undefined;
-    if (previousFrame !== undefined && this.#previousFrame !== undefined && hasSameContent(previousFrame, this.#previousFrame))
+    if (
+      previousFrame !== undefined &&
+      this.#previousFrame !== undefined &&
+      hasSameContent(previousFrame, this.#previousFrame)
+    )
       return this.#addRepeatFrame(this.#previousFrame.id);
     return this.#addFullFrame(frame);
   }
@@ -150,7 +154,9 @@ export class FrameBatch {
     if (frame.type === 'hello') this.#writeUint(frame.version);
     if (frame.type === 'window') this.#writeUint(frame.bytes);
     if ('deadlineMs' in frame)
-      this.#writeUint(Number.isFinite(frame.deadlineMs) ? Math.max(0, Math.ceil(frame.deadlineMs)) : noDeadline);
+      this.#writeUint(
+        Number.isFinite(frame.deadlineMs) ? Math.max(0, Math.ceil(frame.deadlineMs)) : noDeadline,
+      );
     if (texts.count > 0) this.#writeText(texts.first);
     if (texts.count > 1) this.#writeText(texts.second);
     if (carriesHead(frame)) this.#writeBytes(head);
@@ -253,7 +259,11 @@ function packHead(value: unknown): Uint8Array {
 
 const noTexts = { count: 0, first: '', second: '' };
 
-function textFieldsOf(frame: Frame): { readonly count: number; readonly first: string; readonly second: string } {
+function textFieldsOf(frame: Frame): {
+  readonly count: number;
+  readonly first: string;
+  readonly second: string;
+} {
   if (frame.type === 'hello') return { count: 1, first: frame.name, second: '' };
   if ('method' in frame) return { count: 2, first: frame.method, second: frame.trace ?? '' };
   return frame.type === 'streamMessage' ? { count: 1, first: frame.trace ?? '', second: '' } : noTexts;
@@ -379,7 +389,9 @@ class FrameReader extends ByteReader {
     const head = this.#readHead();
     const { buffer, byteOffset } = this.buffer;
     const payload =
-      this.offset === this.end ? noBytes : new Uint8Array(buffer, byteOffset + this.offset, this.end - this.offset);
+      this.offset === this.end
+        ? noBytes
+        : new Uint8Array(buffer, byteOffset + this.offset, this.end - this.offset);
     return { head, payload };
   }
 

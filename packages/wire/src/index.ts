@@ -1,11 +1,18 @@
 export { ByteReader, BytesError, ByteWriter } from './bytes.js';
-export { LiveValue, currentValueOf, mapLiveValue, type MaybeLive, onChange, ResourceMap } from './live-value.js';
 export { dialWire } from './client.js';
 export * from './contract.js';
 export { FailoverSteps } from './failover-steps.js';
 export { decodeFrames } from './frame.js';
 export { closeCodes, limits } from './limits.js';
 export { createLinks } from './links.js';
+export {
+  currentValueOf,
+  LiveValue,
+  type MaybeLive,
+  mapLiveValue,
+  onChange,
+  ResourceMap,
+} from './live-value.js';
 export { MachineDownError } from './machine-down.js';
 export * from './query.js';
 export { queryTimeoutMs, type TimeoutResult, withQueryTimeout } from './query-timeout.js';

@@ -101,7 +101,9 @@ export class LinkSender {
 
   #enqueue(parts: readonly Uint8Array[], fault: LinkFault | undefined, exchangeId: number | undefined): void {
     const isKindSpecific = fault?.kinds !== undefined;
-    const predecessor = this.#delayedFrames.findLast((queuedFrame) => !queuedFrame.delaysOnlyItsExchange || queuedFrame.exchangeId === exchangeId);
+    const predecessor = this.#delayedFrames.findLast(
+      (queuedFrame) => !queuedFrame.delaysOnlyItsExchange || queuedFrame.exchangeId === exchangeId,
+    );
     if (fault === undefined && predecessor === undefined) {
       this.#connection.send(parts);
       return;
@@ -117,9 +119,11 @@ export class LinkSender {
       bytes,
       releaseAtMs,
       exchangeId,
-      delaysOnlyItsExchange: fault === undefined ? predecessor?.delaysOnlyItsExchange === true : isKindSpecific,
+      delaysOnlyItsExchange:
+        fault === undefined ? predecessor?.delaysOnlyItsExchange === true : isKindSpecific,
     };
-    const insertIndex = this.#delayedFrames.findLastIndex((queuedFrame) => queuedFrame.releaseAtMs <= releaseAtMs) + 1;
+    const insertIndex =
+      this.#delayedFrames.findLastIndex((queuedFrame) => queuedFrame.releaseAtMs <= releaseAtMs) + 1;
     this.#delayedFrames.splice(insertIndex, 0, delayedFrame);
     this.#delayedBytes += bytes;
     if (insertIndex === 0) this.#scheduleRelease(releaseAtMs);
@@ -156,7 +160,8 @@ export class LinkSender {
     if (transmitMs === undefined) return;
     const copyCount = random.next() < (fault.duplicateRate ?? 0) ? 2 : 1;
     for (let copy = 0; copy < copyCount; copy += 1) {
-      const extraDelayMs = copy > 0 || random.next() < (fault.reorderRate ?? 0) ? random.int(reorderDelayMs) : 0;
+      const extraDelayMs =
+        copy > 0 || random.next() < (fault.reorderRate ?? 0) ? random.int(reorderDelayMs) : 0;
       const delayMs = transmitMs + this.#delayMs(fault) + extraDelayMs;
       const deliver = () => this.#connection.send(parts, { datagram: true });
       if (delayMs === 0) deliver();

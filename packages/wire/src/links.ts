@@ -7,7 +7,8 @@ const wildcard = '*';
  */
 export function createLinks(): Links {
   const faultsByPeer = new Map<string, readonly LinkFault[]>();
-  const faultsTo = (to: string) => (faultsByPeer.size === 0 ? undefined : (faultsByPeer.get(to) ?? faultsByPeer.get(wildcard)));
+  const faultsTo = (to: string) =>
+    faultsByPeer.size === 0 ? undefined : (faultsByPeer.get(to) ?? faultsByPeer.get(wildcard));
   return {
     set: (to, fault) => {
       const linkFaults = isList(fault) ? fault : [fault];
@@ -47,14 +48,17 @@ function combineFaults(linkFaults: readonly LinkFault[], kind: string): LinkFaul
   );
   const [firstFault, ...otherFaults] = matchingFaults;
   if (firstFault === undefined || otherFaults.length === 0) return firstFault;
-  const sum = (field: 'delayMs' | 'jitterMs') => matchingFaults.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
+  const sum = (field: 'delayMs' | 'jitterMs') =>
+    matchingFaults.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
   const combinedRate = (field: 'lossRate' | 'duplicateRate' | 'reorderRate') =>
     1 - matchingFaults.reduce((passRate, fault) => passRate * (1 - (fault[field] ?? 0)), 1);
   const bandwidths = matchingFaults.flatMap(({ bandwidthBytesPerSecond: rate }) =>
     rate === undefined ? [] : [rate],
   );
   const blockingFaults = matchingFaults.filter(({ blocked }) => blocked === true);
-  const affectsAllKinds = (blockingFaults.length > 0 ? blockingFaults : matchingFaults).some(({ kinds }) => kinds === undefined);
+  const affectsAllKinds = (blockingFaults.length > 0 ? blockingFaults : matchingFaults).some(
+    ({ kinds }) => kinds === undefined,
+  );
   return {
     blocked: blockingFaults.length > 0,
     delayMs: sum('delayMs'),

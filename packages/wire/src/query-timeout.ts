@@ -64,7 +64,8 @@ export async function withQueryTimeout<T>(
   const controller = new AbortController();
   const timer = new LoadAdjustedTimer(world);
   const waitForTimeout = async () => {
-    for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; ) countedMs = await timer.tick();
+    for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; )
+      countedMs = await timer.tick();
     return timer.timeoutResult();
   };
   try {
@@ -87,8 +88,10 @@ const loadSamples = new WeakMap<World['disk'], LoadSample>();
 function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
   const previousSample = loadSamples.get(disk);
   const sampledAtMs = clock.monotonicMs();
-  if (previousSample !== undefined && sampledAtMs - previousSample.sampledAtMs < tickMs) return previousSample.slowdown;
-  const cpus = previousSample?.cpus ?? readProc(disk, 'stat').then((text) => text.match(/^cpu\d/gm)?.length ?? 0);
+  if (previousSample !== undefined && sampledAtMs - previousSample.sampledAtMs < tickMs)
+    return previousSample.slowdown;
+  const cpus =
+    previousSample?.cpus ?? readProc(disk, 'stat').then((text) => text.match(/^cpu\d/gm)?.length ?? 0);
   const slowdown = cpus.then(async (cpuCount) => {
     if (cpuCount === 0) return 1;
     // The fourth field is RUNNABLE/ALL. Subtract one for this thread, which is runnable while it reads the

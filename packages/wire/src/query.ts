@@ -1,5 +1,5 @@
 import { type WireClient, WireError } from './contract.js';
-import { type QueryWorld, queryTimeoutMs, LoadAdjustedTimer } from './query-timeout.js';
+import { LoadAdjustedTimer, type QueryWorld, queryTimeoutMs } from './query-timeout.js';
 
 /*
  * Observers, such as `trace`, `status` and the dashboard, read from components through this module.
@@ -131,7 +131,9 @@ export function describeMissing(missing: readonly MissingComponent[]): string[] 
   return [
     ...Object.entries(reasonTexts).flatMap(([listedReason, reasonText]) => {
       const componentNames = missing.filter(({ reason }) => reason === listedReason).map(({ name }) => name);
-      return componentNames.length === 0 ? [] : `${componentNames.join(', ')} ${componentNames.length === 1 ? 'is' : 'are'} ${reasonText}`;
+      return componentNames.length === 0
+        ? []
+        : `${componentNames.join(', ')} ${componentNames.length === 1 ? 'is' : 'are'} ${reasonText}`;
     }),
     ...missing.flatMap(({ name, error }) => (error ? `a request to ${name} failed: ${error.message}` : [])),
   ];

@@ -14,7 +14,7 @@ import {
 import { type Frame, ProtocolError } from './frame.js';
 import { closeCodes, limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
-import { StreamEnd, createStreamPort } from './stream.js';
+import { createStreamPort, StreamEnd } from './stream.js';
 
 /** All methods of a listener with their services. */
 export interface MethodTable {
@@ -92,7 +92,8 @@ export class ServerSession {
       onClose: () => this.#handleClose(),
       expireDeadlines: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => this.#contentOf(frame),
-      quietMs: () => (this.hasRunningRequests || this.#streams.size > 0 ? limits.serverQuietMs : limits.serverIdleQuietMs),
+      quietMs: () =>
+        this.hasRunningRequests || this.#streams.size > 0 ? limits.serverQuietMs : limits.serverIdleQuietMs,
     });
   }
 
@@ -233,7 +234,12 @@ export class ServerSession {
     void this.#serveStream(registration.handler, end, message, call);
   }
 
-  async #serveStream(handler: StreamHandler, end: StreamEnd, message: Message, call: ServerCall): Promise<void> {
+  async #serveStream(
+    handler: StreamHandler,
+    end: StreamEnd,
+    message: Message,
+    call: ServerCall,
+  ): Promise<void> {
     try {
       await handler(end, message, call);
       end.end();
@@ -275,7 +281,11 @@ export class ServerSession {
     const call = isUnary ? this.#requests.get(frame.id) : this.#streams.get(frame.id)?.call;
     if (call === undefined) return undefined;
     const registration = (isUnary ? this.#methods.unary : this.#methods.stream).get(call.method);
-    return registration?.service.reveal?.(call.method, call.request, 'method' in frame ? undefined : frame.message);
+    return registration?.service.reveal?.(
+      call.method,
+      call.request,
+      'method' in frame ? undefined : frame.message,
+    );
   }
 
   #requireCapacity(runningCount: number, max: number, callKind: string): void {

@@ -45,7 +45,10 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
       for (const session of sessions) session.drain();
       const { clock, timers } = context.world;
       const deadlineAtMs = clock.monotonicMs() + graceMs;
-      while ([...sessions].some((session) => session.hasRunningRequests) && clock.monotonicMs() < deadlineAtMs)
+      while (
+        [...sessions].some((session) => session.hasRunningRequests) &&
+        clock.monotonicMs() < deadlineAtMs
+      )
         await timers.sleep(closePollMs);
       for (const session of sessions) session.close();
       await listener.close();

@@ -218,7 +218,13 @@ export class Session {
 
   /** Reports the frame that is being handled. */
   reportReceived(frame: Frame, label: FrameLabel): void {
-    this.#recordMessage('receive', frame, label, this.#currentFrameBytes, this.#context.telemetry.messages.nowMs());
+    this.#recordMessage(
+      'receive',
+      frame,
+      label,
+      this.#currentFrameBytes,
+      this.#context.telemetry.messages.nowMs(),
+    );
   }
 
   close(code: number, reason: string): void {

@@ -4,7 +4,7 @@ import { WireError } from '../src/contract.js';
 import { decodeFrames, type Frame, FrameBatch, ProtocolError, protocolVersion } from '../src/frame.js';
 import { type Message, noBytes } from '../src/index.js';
 import { limits } from '../src/limits.js';
-import { SimulatedHosts, fakeTls } from './simulated-hosts.js';
+import { fakeTls, SimulatedHosts } from './simulated-hosts.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -14,7 +14,13 @@ const encode = (...frames: readonly Frame[]): Uint8Array => {
   return new Uint8Array(Buffer.concat(batch.take()));
 };
 const decode = (bytes: Uint8Array) => [...decodeFrames(bytes)].map(({ frame }) => frame);
-const arbitraryHead = fc.oneof(fc.constant(null), fc.boolean(), fc.integer(), fc.string(), fc.array(fc.integer()));
+const arbitraryHead = fc.oneof(
+  fc.constant(null),
+  fc.boolean(),
+  fc.integer(),
+  fc.string(),
+  fc.array(fc.integer()),
+);
 const arbitraryMessage = fc.record({ head: arbitraryHead, payload: fc.uint8Array({ maxLength: 64 }) });
 const arbitraryId = fc.integer({ min: 1, max: 2 ** 40 });
 const arbitraryTrace = fc.option(fc.stringMatching(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/), { nil: undefined });
@@ -29,14 +35,23 @@ const arbitraryFrame: fc.Arbitrary<Frame> = fc.oneof(
     trace: arbitraryTrace,
   }),
   fc.record({ type: fc.constant('response' as const), id: arbitraryId, message: arbitraryMessage }),
-  fc.record({ type: fc.constant('streamMessage' as const), id: arbitraryId, message: arbitraryMessage, trace: arbitraryTrace }),
+  fc.record({
+    type: fc.constant('streamMessage' as const),
+    id: arbitraryId,
+    message: arbitraryMessage,
+    trace: arbitraryTrace,
+  }),
   fc.record({
     type: fc.constant('datagram' as const),
     method: fc.string(),
     message: arbitraryMessage,
     trace: arbitraryTrace,
   }),
-  fc.record({ type: fc.constant('window' as const), id: arbitraryId, bytes: fc.integer({ min: 1, max: 2 ** 21 }) }),
+  fc.record({
+    type: fc.constant('window' as const),
+    id: arbitraryId,
+    bytes: fc.integer({ min: 1, max: 2 ** 21 }),
+  }),
   fc.record({ type: fc.constantFrom('cancel' as const, 'streamEnd' as const), id: arbitraryId }),
   fc.record({ type: fc.constantFrom('ping' as const, 'pong' as const, 'goAway' as const) }),
 );
@@ -51,7 +66,11 @@ t.test('frames are decoded as they were encoded, however many are sent together'
 });
 
 t.test('large payloads are not copied, and keep their order in the batch', async (t) => {
-  const smallFrame = { type: 'response', id: 1, message: { head: 'a', payload: new Uint8Array([1, 2]) } } as const;
+  const smallFrame = {
+    type: 'response',
+    id: 1,
+    message: { head: 'a', payload: new Uint8Array([1, 2]) },
+  } as const;
   const largeFrame = {
     type: 'response',
     id: 2,
@@ -122,7 +141,9 @@ async function expectProtocolError(t: Test, ...frames: readonly Frame[]): Promis
   const [serverHost, clientHost] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
     const hang = () => new Promise<Message>(() => undefined);
-    await hosts.serve(serverHost, [{ unary: { hang }, stream: { flow: () => hang().then(() => undefined) } }]);
+    await hosts.serve(serverHost, [
+      { unary: { hang }, stream: { flow: () => hang().then(() => undefined) } },
+    ]);
     const connection = await clientHost.world.network.connect({
       address: { host: 'a', port: 1 },
       tls: fakeTls('b'),

@@ -4,7 +4,9 @@ import { SimulatedHosts } from './simulated-hosts.js';
 
 const buildMessage = (head: unknown, bytes = 0): Message => ({ head, payload: new Uint8Array(bytes) });
 /** Returns each request as its response. */
-const echoService: WireService = { unary: { slow: (sendRequest) => sendRequest, quick: (sendRequest) => sendRequest } };
+const echoService: WireService = {
+  unary: { slow: (sendRequest) => sendRequest, quick: (sendRequest) => sendRequest },
+};
 
 t.test('several faults of a link are combined, each for its kinds of messages', async (t) => {
   const links = createLinks();
@@ -74,7 +76,11 @@ t.test('a message that a fault delays does not delay messages of other kinds', a
     clientHost.links.set('a', { delayMs: 1_000 });
     const startedAtMs = hosts.simulation.nowMs;
     await Promise.all([sendRequest('slow'), sendRequest('quick')]);
-    t.strictSame(responseOrder.slice(2), ['slow', 'quick'], 'a fault for all kinds keeps the messages in order');
+    t.strictSame(
+      responseOrder.slice(2),
+      ['slow', 'quick'],
+      'a fault for all kinds keeps the messages in order',
+    );
     t.ok(hosts.simulation.nowMs - startedAtMs >= 1_000);
   });
 });

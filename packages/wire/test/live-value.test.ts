@@ -1,6 +1,13 @@
 import type { Address } from '@kubelab/world';
 import t from 'tap';
-import { LiveValue, currentValueOf, mapLiveValue, noBytes, ResourceMap, type WireService } from '../src/index.js';
+import {
+  currentValueOf,
+  LiveValue,
+  mapLiveValue,
+  noBytes,
+  ResourceMap,
+  type WireService,
+} from '../src/index.js';
 import { SimulatedHosts } from './simulated-hosts.js';
 
 const emptyMessage = { head: {}, payload: noBytes };
@@ -22,7 +29,10 @@ t.test('listeners are notified only of changed values, also through a derived va
 t.test("an entry's resource is reused until its entry changes or is removed", async (t) => {
   const entries = new LiveValue<Record<string, number>>({ a: 1, b: 2, c: 3 });
   const closedResources: string[] = [];
-  const resources = new ResourceMap(entries, (name, value) => ({ name, end: () => closedResources.push(name + value) }));
+  const resources = new ResourceMap(entries, (name, value) => ({
+    name,
+    end: () => closedResources.push(name + value),
+  }));
   const originalResource = resources.get('a');
   entries.set({ d: 4, a: 1, b: 5 });
   t.strictSame(closedResources, ['b2', 'c3']);
@@ -47,7 +57,10 @@ t.test('a client fails over without losing requests when its server is unlisted'
   await hosts.run(async () => {
     for (const name of ['a', 'b', 'c']) await startServer(hosts, name);
     const addresses = new LiveValue(addressesOf('a'));
-    const client = hosts.dial(hosts.createHost('client'), [], { addresses, onLost: () => t.fail("a planned removal must not be reported as a lost connection") });
+    const client = hosts.dial(hosts.createHost('client'), [], {
+      addresses,
+      onLost: () => t.fail('a planned removal must not be reported as a lost connection'),
+    });
     const requestServerName = async () => (await client.request('name', emptyMessage)).head;
     t.equal(await requestServerName(), 'a');
     addresses.set(addressesOf('b', 'a'));

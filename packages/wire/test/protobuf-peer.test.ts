@@ -49,7 +49,10 @@ t.test('messages have the same bytes as in protobufjs, and its bytes are decoded
     const referenceBytes = referenceType
       .encode(referenceType.fromObject({ items, numbers: value.numbers }))
       .finish();
-    return listCodec.encode(value).equals(referenceBytes) && listCodec.encode(listCodec.decode(referenceBytes)).equals(referenceBytes);
+    return (
+      listCodec.encode(value).equals(referenceBytes) &&
+      listCodec.encode(listCodec.decode(referenceBytes)).equals(referenceBytes)
+    );
   });
   t.doesNotThrow(() => fc.assert(encodesIdentically, { seed: 1, numRuns: 300 }));
 });

@@ -17,7 +17,8 @@ for (const [name, [write, expectedHex]] of Object.entries(cases))
       const writer = new ProtobufWriter();
       for (let at = 0; at < prefilledBytes; at += 1) writer.varint(7);
       write(writer);
-      if (Buffer.from(writer.take()).toString('hex') !== expectedHex + '07'.repeat(prefilledBytes)) failingFillLevels.push(prefilledBytes);
+      if (Buffer.from(writer.take()).toString('hex') !== expectedHex + '07'.repeat(prefilledBytes))
+        failingFillLevels.push(prefilledBytes);
     }
     t.strictSame(failingFillLevels, []);
   });

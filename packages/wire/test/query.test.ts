@@ -3,7 +3,8 @@ import { noBytes, type QueryWork, queryComponent, queryComponents, withQueryTime
 import { SimulatedHosts } from './simulated-hosts.js';
 
 const emptyMessage = { head: {}, payload: noBytes };
-const sendRead: QueryWork<unknown> = async (client, callOptions) => (await client.request('read', emptyMessage, callOptions)).head;
+const sendRead: QueryWork<unknown> = async (client, callOptions) =>
+  (await client.request('read', emptyMessage, callOptions)).head;
 
 /**
  * Simulates a caller on a machine with two CPUs, whose /proc files report `runnableCount` other runnable
@@ -13,7 +14,9 @@ function setUp(runnableCount = 0) {
   const hosts = new SimulatedHosts();
   const caller = hosts.createHost('caller');
   const readFile = async (path: string) =>
-    Buffer.from(path === '/proc/stat' ? 'cpu 1\ncpu0 1\ncpu1 1\n' : `0.1 0.1 0.1 ${runnableCount + 1}/300 1\n`);
+    Buffer.from(
+      path === '/proc/stat' ? 'cpu 1\ncpu0 1\ncpu1 1\n' : `0.1 0.1 0.1 ${runnableCount + 1}/300 1\n`,
+    );
   const world = { ...caller.world, disk: { ...caller.world.disk, readFile } };
   const serveWithDelay = (name: string, delayMs: number) => {
     const host = hosts.createHost(name);
@@ -93,11 +96,16 @@ t.test(
     await hosts.run(async () => {
       await serveWithDelay('a', 5);
       const partitionedTarget = { name: 'cut', client: hosts.dial(partitionedCaller, ['cut']) };
-      const downQuery = await measure(queryComponent(world, partitionedTarget, sendRead, { isDown: async () => true }));
+      const downQuery = await measure(
+        queryComponent(world, partitionedTarget, sendRead, { isDown: async () => true }),
+      );
       t.strictSame([downQuery.result, downQuery.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
       for (let attempt = 0; attempt < 8; attempt += 1) {
         const client = hosts.dial(partitionedCaller, ['cut', 'a'], { overlapsAttempts: true });
-        t.strictSame(await queryComponent(world, { name: 'any', client }, sendRead), { name: 'any', value: 'a' });
+        t.strictSame(await queryComponent(world, { name: 'any', client }, sendRead), {
+          name: 'any',
+          value: 'a',
+        });
       }
     });
   },

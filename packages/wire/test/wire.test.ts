@@ -89,11 +89,19 @@ t.test('an oversized or unencodable message fails its request, but the connectio
     };
     await hosts.serve(a, [echoService, badResponseService]);
     const client = hosts.dial(b, ['a']);
-    await t.rejects(client.request('echo', buildMessage('x', oversizedPayload)), { code: 'resourceExhausted' });
+    await t.rejects(client.request('echo', buildMessage('x', oversizedPayload)), {
+      code: 'resourceExhausted',
+    });
     await t.rejects(client.request('echo', buildMessage(circularHead)), { code: 'invalidArgument' });
     const executedFlag = { mayHaveExecuted: true };
-    await t.rejects(client.request('large', buildMessage('x')), { code: 'resourceExhausted', ...executedFlag });
-    await t.rejects(client.request('circular', buildMessage('x')), { code: 'invalidArgument', ...executedFlag });
+    await t.rejects(client.request('large', buildMessage('x')), {
+      code: 'resourceExhausted',
+      ...executedFlag,
+    });
+    await t.rejects(client.request('circular', buildMessage('x')), {
+      code: 'invalidArgument',
+      ...executedFlag,
+    });
     t.equal((await client.request('echo', buildMessage('still here'))).head, 'still here');
     await client.close();
   });
@@ -331,7 +339,9 @@ t.test('stream messages have the trace context of their sender', async (t) => {
   const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
   await hosts.run(async () => {
-    const stream: WireService['stream'] = { flow: (serverStream) => void serverStream.send(buildMessage(1), { trace }) };
+    const stream: WireService['stream'] = {
+      flow: (serverStream) => void serverStream.send(buildMessage(1), { trace }),
+    };
     await hosts.serve(a, [{ stream }]);
     for await (const received of hosts.dial(b, ['a']).openStream('flow', buildMessage(null)))
       t.equal(received.trace, trace);

@@ -9,7 +9,10 @@ import { messageOf } from './helpers.js';
 /** A newer version of kubelab wrote the document. It is intact and must not be changed. */
 export class NewerFormatError extends Error {
   override readonly name = 'NewerFormatError';
-  constructor(documentName: string, { foundFormat, supportedFormat }: { readonly foundFormat: number; readonly supportedFormat: number }) {
+  constructor(
+    documentName: string,
+    { foundFormat, supportedFormat }: { readonly foundFormat: number; readonly supportedFormat: number },
+  ) {
     super(
       `${documentName} was written by a newer version of kubelab (format ${foundFormat}; this version reads up to format ${supportedFormat}). ` +
         'Nothing is damaged: start the newer version with it',
@@ -30,8 +33,8 @@ export function encodeDocument(format: number, value: object, indent?: number): 
 }
 
 /**
- * Returns the fields of a document without its format. `documentName` names the document in messages; `format` is the
- * newest format that the caller can read. Throws NewerFormatError or DamagedDocumentError.
+ * Returns the fields of a document without its format. `documentName` names the document in messages;
+ * `format` is the newest format that the caller can read. Throws NewerFormatError or DamagedDocumentError.
  */
 export function decodeDocument(
   documentName: string,
@@ -43,8 +46,11 @@ export function decodeDocument(
     typeof data === 'string' ? data : new TextDecoder().decode(data),
   );
   if (typeof foundFormat !== 'number' || !Number.isSafeInteger(foundFormat) || foundFormat < 1)
-    throw new DamagedDocumentError(`its format is ${JSON.stringify(foundFormat)}, which is not a positive integer`);
-  if (foundFormat > format) throw new NewerFormatError(documentName, { foundFormat, supportedFormat: format });
+    throw new DamagedDocumentError(
+      `its format is ${JSON.stringify(foundFormat)}, which is not a positive integer`,
+    );
+  if (foundFormat > format)
+    throw new NewerFormatError(documentName, { foundFormat, supportedFormat: format });
   return fields;
 }
 

@@ -21,14 +21,18 @@ export function parseDurationNanos(text: string): bigint | string {
   if (unsignedText === '0') return 0n;
   if (unsignedText === '') return invalidMessage();
   let nanos = 0n;
-  for (const [, digits = '', fraction = '', unit = ''] of unsignedText.matchAll(/(?!$)(\d*)\.?(\d*)([^\d.]*)/g)) {
+  for (const [, digits = '', fraction = '', unit = ''] of unsignedText.matchAll(
+    /(?!$)(\d*)\.?(\d*)([^\d.]*)/g,
+  )) {
     const wholeUnits = BigInt(digits.replace(/^0+/, '').slice(0, 20));
     if (digits + fraction === '' || wholeUnits > nanosMax) return invalidMessage();
     const nanosPerUnit = unitNanos.get(unit);
     if (unit === '') return `time: missing unit in duration ${quote(text)}`;
     if (nanosPerUnit === undefined) return `time: unknown unit ${quote(unit)} in duration ${quote(text)}`;
     const decimals = fraction.slice(0, 18);
-    nanos += wholeUnits * BigInt(nanosPerUnit) + (BigInt(decimals) * BigInt(nanosPerUnit)) / 10n ** BigInt(decimals.length);
+    nanos +=
+      wholeUnits * BigInt(nanosPerUnit) +
+      (BigInt(decimals) * BigInt(nanosPerUnit)) / 10n ** BigInt(decimals.length);
     if (nanos > nanosMax) return invalidMessage();
   }
   if (text.startsWith('-')) return -nanos;
@@ -49,6 +53,9 @@ export function parsePeriodMs(text: string): number | undefined {
 /** Quotes text as Go's time package does in errors: control and non-ASCII characters become hex escapes. */
 function quote(text: string): string {
   const toHexEscapes = (characters: string) =>
-    Array.from(new TextEncoder().encode(characters), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
+    Array.from(
+      new TextEncoder().encode(characters),
+      (byte) => `\\x${byte.toString(16).padStart(2, '0')}`,
+    ).join('');
   return `"${text.replace(/["\\]/g, '\\$&').replace(/[^ -\x7f]+/g, toHexEscapes)}"`;
 }

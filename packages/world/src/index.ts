@@ -1,27 +1,31 @@
-export { waitForAbort } from './wait-for-abort.js';
 export { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from './document.js';
 export { findProgramIn } from './find-program.js';
-export { truncateCloseReason, encodeHeaderValue, isHeaderSafe } from './header-value.js';
+export { encodeHeaderValue, isHeaderSafe, truncateCloseReason } from './header-value.js';
 export { Heap } from './heap.js';
 export { ObservedTime, setObservedTimeout } from './observed-time.js';
 export { installContainerNameLookup } from './real/container-names.adapter.js';
 export {
   type HttpHandlers,
+  parseRequestUrl,
   refuseUpgrade,
   rejectUnreadableRequests,
-  parseRequestUrl,
   serveHttpSafely,
 } from './real/http-guard.adapter.js';
 export { createInProcessNetwork } from './real/in-process-network.js';
 export { createRealWorld } from './real/index.js';
 export { ignoreErrorCodes, writeToPipe } from './real/named-pipe.adapter.js';
 export { identityOf } from './real/network.adapter.js';
-export { resetSocket, ignoreAcceptErrors } from './real/socket.adapter.js';
+export { ignoreAcceptErrors, resetSocket } from './real/socket.adapter.js';
 export { realClock, realTimers } from './real/time.adapter.js';
 export type { DiskFaults } from './simulated/disk.js';
 export type { InFlightMessage, WireFaults } from './simulated/network.js';
 export { createSimulation, Simulation, type SimulationOptions } from './simulated/simulation.js';
-export { findScriptUtility, resizeCommand, terminalCommand, parseTerminalReport } from './terminal-command.js';
+export {
+  findScriptUtility,
+  parseTerminalReport,
+  resizeCommand,
+  terminalCommand,
+} from './terminal-command.js';
 export { timingsOf } from './timings.js';
 export {
   lineAt,
@@ -33,4 +37,5 @@ export {
   UserFileError,
   withFileName,
 } from './user-file.js';
+export { waitForAbort } from './wait-for-abort.js';
 export * from './world.js';

@@ -48,7 +48,8 @@ export function setObservedTimeout(
     // Expires in an immediate, so that Node.js first reads any response that waits in a socket.
     timer = remainingMs > 0 ? scheduleCheck(remainingMs) : timers.setImmediate(onTimeout);
   };
-  const scheduleCheck = (remainingMs: number) => timers.setTimeout(check, Math.min(checkEveryMs, remainingMs));
+  const scheduleCheck = (remainingMs: number) =>
+    timers.setTimeout(check, Math.min(checkEveryMs, remainingMs));
   timer = scheduleCheck(timeoutMs);
   return { cancel: () => timer.cancel() };
 }

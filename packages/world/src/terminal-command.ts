@@ -29,7 +29,8 @@ export function terminalCommand(
   argv: readonly string[],
   options: { readonly report: string | number; readonly shell: string | undefined; readonly script?: string },
 ): readonly string[] {
-  const restoreShell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoteForShell(options.shell)}`;
+  const restoreShell =
+    options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoteForShell(options.shell)}`;
   const reportsToDescriptor = typeof options.report === 'number';
   const reportTarget = reportsToDescriptor ? `&${options.report}` : quoteForShell(options.report);
   const closeDescriptor = reportsToDescriptor ? `exec ${options.report}>&-; ` : '';
@@ -37,7 +38,19 @@ export function terminalCommand(
   // `script` runs the line with $SHELL, so that must be a POSIX shell, whatever
   // SHELL the command itself gets.
   const { script = 'script' } = options;
-  return ['/usr/bin/env', 'SHELL=/bin/sh', script, '-q', '-e', '-f', '-E', 'always', '-c', shellLine, '/dev/null'];
+  return [
+    '/usr/bin/env',
+    'SHELL=/bin/sh',
+    script,
+    '-q',
+    '-e',
+    '-f',
+    '-E',
+    'always',
+    '-c',
+    shellLine,
+    '/dev/null',
+  ];
 }
 
 /**

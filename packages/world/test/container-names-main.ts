@@ -39,10 +39,15 @@ function tryConnect(host: string): Promise<string | undefined> {
 
 const deadLookups = Array.from({ length: 16 }, (_, index) => tryConnect(`dead-${index}`));
 // Lookups of live names must finish while the lookups of dead names are still pending.
-const firstResult = await Promise.race([Promise.all([tryConnect('alive'), tryConnect('listed')]), ...deadLookups]);
+const firstResult = await Promise.race([
+  Promise.all([tryConnect('alive'), tryConnect('listed')]),
+  ...deadLookups,
+]);
 const errorCodes = [...new Set(await Promise.all(deadLookups))];
 // dead-0 has timed out before, so it gets a shorter timeout than a new name.
-const firstFailedName = await Promise.race(['dead-new', 'dead-0'].map((name) => tryConnect(name).then(() => name)));
+const firstFailedName = await Promise.race(
+  ['dead-new', 'dead-0'].map((name) => tryConnect(name).then(() => name)),
+);
 Object.assign(zone, { 'dead-0': 5, alive: 6 });
 const results = {
   first: firstResult,

@@ -14,7 +14,16 @@ exec "$@"`;
 /** Runs a command in new mount and network namespaces that look like a container to the DNS lookup code. */
 function runInContainer(...command: string[]) {
   const userNamespaceArgs = process.getuid?.() === 0 ? [] : ['--map-root-user'];
-  const args = [...userNamespaceArgs, '--mount', '--net', 'sh', '-ec', containerSetupScript, 'sh', ...command];
+  const args = [
+    ...userNamespaceArgs,
+    '--mount',
+    '--net',
+    'sh',
+    '-ec',
+    containerSetupScript,
+    'sh',
+    ...command,
+  ];
   return spawnSync('unshare', args, { encoding: 'utf8', timeout: 25_000 });
 }
 

@@ -8,7 +8,9 @@ t.test('a document keeps its fields and its format; without a format it is forma
   t.strictSame(JSON.parse(encodeDocument(supportedFormat, { a: 1 })), { format: 2, a: 1 });
   t.strictSame(decode(encodeDocument(supportedFormat, { a: [1] })), { a: [1] });
   t.strictSame(decode('{"a":1}'), { a: 1 });
-  t.strictSame(decodeDocument('a.json', new TextEncoder().encode('\ufeff{"a":1}\r\n'), supportedFormat), { a: 1 });
+  t.strictSame(decodeDocument('a.json', new TextEncoder().encode('\ufeff{"a":1}\r\n'), supportedFormat), {
+    a: 1,
+  });
 });
 
 t.test('a newer format and malformed content throw different errors', async (t) => {

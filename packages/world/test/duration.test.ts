@@ -11,7 +11,8 @@ t.test('durations are parsed as in Go', async (t) => {
     '-1m30s': -90_000,
     '1μs': 0.001,
   };
-  for (const [text, expectedMs] of Object.entries(validDurations)) t.equal(durationMs(text), expectedMs, text);
+  for (const [text, expectedMs] of Object.entries(validDurations))
+    t.equal(durationMs(text), expectedMs, text);
   t.equal(parseDurationNanos('-9223372036854775808ns'), -(2n ** 63n));
   for (const text of ['', '-', 's', '.s', ' 1s', '9223372036854775808ns', '3000000h'])
     t.equal(parseDurationNanos(text), `time: invalid duration "${text}"`);

@@ -32,7 +32,8 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
           expectedItems.push(item);
         } else if (operation === 'pop') {
           const poppedItem = heap.pop();
-          if (poppedItem?.value !== expectedItems.map((item) => item.value).sort((a, b) => a - b)[0]) return false;
+          if (poppedItem?.value !== expectedItems.map((item) => item.value).sort((a, b) => a - b)[0])
+            return false;
           expectedItems = expectedItems.filter((item) => item !== poppedItem);
         } else if (itemToRemove !== undefined) {
           if (heap.removeAt(itemToRemove.position) !== itemToRemove) return false;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import t from 'tap';
-import { truncateCloseReason, encodeHeaderValue, parseRequestUrl, serveHttpSafely } from '../src/index.js';
+import { encodeHeaderValue, parseRequestUrl, serveHttpSafely, truncateCloseReason } from '../src/index.js';
 
 /** Sends `lines` as a request and resolves to the whole response. */
 async function sendRawRequest(port: number, lines: readonly string[]): Promise<string> {
@@ -49,12 +49,20 @@ t.test('an error in a handler affects only its own client', async (t) => {
     t.match(await sendRawRequest(port, plainRequest(path)), /^HTTP\/1.1 400 /, path);
     t.match(await sendRawRequest(port, upgradeRequest(path)), /^HTTP\/1.1 400 /, `upgrade of ${path}`);
   }
-  t.notMatch(await sendRawRequest(port, plainRequest('/begun')), /400/, 'a response that has begun is cut off');
+  t.notMatch(
+    await sendRawRequest(port, plainRequest('/begun')),
+    /400/,
+    'a response that has begun is cut off',
+  );
   t.notMatch(await sendRawRequest(port, upgradeRequest('/begun')), /400/);
   t.equal(reportedErrors.length, 6, 'each failure is reported');
   t.match(await sendRawRequest(port, ['no request']), /^HTTP\/1.1 400 /);
   // `sendRawRequest` rejects if the connection is reset.
-  t.match(await sendRawRequest(port, plainRequest(`/${'x'.repeat(8 * 2 ** 20)}`)), /^HTTP\/1.1 431 /, 'a long URL');
+  t.match(
+    await sendRawRequest(port, plainRequest(`/${'x'.repeat(8 * 2 ** 20)}`)),
+    /^HTTP\/1.1 431 /,
+    'a long URL',
+  );
 });
 
 t.test('unusual request targets are parsed as paths', async (t) => {

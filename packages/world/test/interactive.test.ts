@@ -1,7 +1,12 @@
 import { spawn } from 'node:child_process';
 import { existsSync, fstatSync } from 'node:fs';
 import t from 'tap';
-import { createRealWorld, createSimulation, findScriptUtility, type InteractiveProcess } from '../src/index.js';
+import {
+  createRealWorld,
+  createSimulation,
+  findScriptUtility,
+  type InteractiveProcess,
+} from '../src/index.js';
 import { openAnonymousPipes } from '../src/real/pipes.adapter.js';
 
 const world = createRealWorld({ host: 'test' });
@@ -150,7 +155,12 @@ t.test('a simulated process echoes its input until the input is closed', async (
   simulation.processes('a').define('cat', { exitCode: 4, echoes: true });
   let result: unknown;
   const runCat = async () => {
-    const child = await processes.spawnInteractive({ command: 'cat', args: [], env: {}, workingDirectory: '/' });
+    const child = await processes.spawnInteractive({
+      command: 'cat',
+      args: [],
+      env: {},
+      workingDirectory: '/',
+    });
     await child.write(encoder.encode('hello'));
     child.endInput();
     result = [await readAll(child.stdout), await child.exited];

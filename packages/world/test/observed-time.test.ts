@@ -1,5 +1,5 @@
 import t from 'tap';
-import { createSimulation, ObservedTime, setObservedTimeout, type Simulation } from '../src/index.js';
+import { createSimulation, ObservedTime, type Simulation, setObservedTimeout } from '../src/index.js';
 
 /** Advances virtual time. It schedules an empty event, because a simulation without events stops. */
 const advanceTime = (simulation: Simulation, ms: number) => {
@@ -48,5 +48,5 @@ t.test('setObservedTimeout does not count the time during which its process was 
 
   startTimeout().cancel();
   await advanceTime(simulation, 5_000);
-  t.equal(expiredAfterMs, 0, "a canceled timeout does not fire");
+  t.equal(expiredAfterMs, 0, 'a canceled timeout does not fire');
 });

@@ -26,5 +26,9 @@ t.test('one-second intervals fire together, even if they were started at differe
   t.ok(Math.min(apartMs, 1_000 - apartMs) < 200, `${apartMs} ms apart`);
   const countsAtCancel = [firstTickTimes.length, secondTickTimes.length];
   await realTimers.sleep(1_600);
-  t.strictSame([firstTickTimes.length, secondTickTimes.length], countsAtCancel, "cancelled intervals no longer fire");
+  t.strictSame(
+    [firstTickTimes.length, secondTickTimes.length],
+    countsAtCancel,
+    'cancelled intervals no longer fire',
+  );
 });

@@ -17,7 +17,10 @@ async function runWithDisk<T>(simulation: Simulation, body: (disk: Disk) => Prom
 }
 
 /** For each seed: runs `prepare`, cuts the power, and returns what `inspect` finds. */
-async function collectCrashOutcomes<T>(prepare: (disk: Disk) => Promise<unknown>, inspect: (disk: Disk) => Promise<T>) {
+async function collectCrashOutcomes<T>(
+  prepare: (disk: Disk) => Promise<unknown>,
+  inspect: (disk: Disk) => Promise<T>,
+) {
   const outcomes: T[] = [];
   for (const seed of seeds) {
     const simulation = createSimulation({ seed });

@@ -39,14 +39,18 @@ async function connectPair(simulation: Simulation): Promise<Pair> {
   const serverWorld = simulation.world('b');
   const listenOptions = { address: { host: 'b', port: 1 }, tls: fakeTls('b'), messageBytesMax: 1000 };
   const client = await runUntilDone(simulation, async () => {
-    await serverWorld.network.listen({ ...listenOptions, accept: (end) => end.start(createHandlers('server')) });
+    await serverWorld.network.listen({
+      ...listenOptions,
+      accept: (end) => end.start(createHandlers('server')),
+    });
     return simulation.world('a').network.connect({ ...listenOptions, tls: fakeTls('a'), timeoutMs: 1000 });
   });
   client.start(createHandlers('client'));
   return { client, receivedMessages, closeEvents };
 }
 
-const advanceTime = (simulation: Simulation, ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+const advanceTime = (simulation: Simulation, ms: number) =>
+  simulation.run({ untilMs: simulation.nowMs + ms });
 
 async function runWithFaults(seed: number): Promise<{ hash: string; received: string[] }> {
   const simulation = createSimulation({ seed });
@@ -164,7 +168,12 @@ t.test('a link that stays blocked breaks existing connections, and new connectio
   client.send([toBytes('never')]);
   await advanceTime(simulation, 10_000);
   t.strictSame(closeEvents.toSorted(), ['client 1006', 'server 1006']);
-  const connectOptions = { address: { host: 'b', port: 1 }, tls: fakeTls('a'), messageBytesMax: 1000, timeoutMs: 500 };
+  const connectOptions = {
+    address: { host: 'b', port: 1 },
+    tls: fakeTls('a'),
+    messageBytesMax: 1000,
+    timeoutMs: 500,
+  };
   const connect = () => runUntilDone(simulation, () => simulation.world('a').network.connect(connectOptions));
   await t.rejects(connect(), { code: 'timeout' });
   simulation.network.heal();

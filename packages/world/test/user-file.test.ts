@@ -12,12 +12,19 @@ const decodeFile = (bytes: Uint8Array) => parseUserFile('a.txt', bytes, (decoded
 
 t.test('UTF-8 and UTF-16 are read, without their byte order mark', async (t) => {
   const encodeUtf16 = () => Buffer.from(`\uFEFF${sampleText}`, 'utf16le');
-  for (const bytes of [Buffer.from(sampleText), Buffer.from(`\uFEFF${sampleText}`), encodeUtf16(), encodeUtf16().swap16()])
+  for (const bytes of [
+    Buffer.from(sampleText),
+    Buffer.from(`\uFEFF${sampleText}`),
+    encodeUtf16(),
+    encodeUtf16().swap16(),
+  ])
     t.equal(decodeFile(bytes), sampleText);
 });
 
 t.test('other encodings and huge files are refused with the cause', async (t) => {
-  t.throws(() => decodeFile(Buffer.from(sampleText, 'latin1')), { message: /^a\.txt, line 2: .* Windows-1252/ });
+  t.throws(() => decodeFile(Buffer.from(sampleText, 'latin1')), {
+    message: /^a\.txt, line 2: .* Windows-1252/,
+  });
   t.throws(() => decodeFile(Buffer.from('plain', 'utf16le')), {
     message: /^a\.txt, line 1: .* without a byte order/,
   });

@@ -15,7 +15,7 @@ import { applyImpersonation } from './auth/impersonate.js';
 import { decodeBody } from './endpoints/bodies.js';
 import { listObjects } from './endpoints/list.js';
 import { serveComponentStatuses } from './endpoints/monitoring/component-status.js';
-import { negotiateForm, checkPartialForm, jsonForm } from './endpoints/negotiate.js';
+import { checkPartialForm, jsonForm, negotiateForm } from './endpoints/negotiate.js';
 import { methodNotAllowed, notFoundReply } from './endpoints/not-served.js';
 import {
   createObject,
@@ -34,7 +34,7 @@ import { createBinding, servePodLog } from './endpoints/subresources/pods.js';
 import { serveProxy } from './endpoints/subresources/proxy.js';
 import { serveScale } from './endpoints/subresources/scale.js';
 import { createToken } from './endpoints/subresources/token-request.js';
-import { type WatchDependencies, serveWatch } from './endpoints/watch.js';
+import { serveWatch, type WatchDependencies } from './endpoints/watch.js';
 import { checkWriteOptions, managerOf } from './endpoints/write-options.js';
 import type { HandlerDependencies } from './handler-dependencies.js';
 import { authorizePath, serveNonResource } from './non-resource-paths.js';
@@ -49,11 +49,11 @@ import {
   errorReply,
   finishRequest,
   type RequestState,
+  readRequestBody,
   recordKind,
   streamedSubresources,
   takeSeats,
   trackStreams,
-  readRequestBody,
   withTimeout,
 } from './request-steps.js';
 
@@ -98,7 +98,9 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       // 6. Get the response from the endpoint or the extension server.
       const timeoutMs = state.isLongRunning ? 0 : readTimeoutMs(originalCall.query);
       const pendingReply = dispatch(dependencies, state, call, extension);
-      const response = await (state.isLongRunning ? pendingReply : withTimeout(dependencies, pendingReply, timeoutMs));
+      const response = await (state.isLongRunning
+        ? pendingReply
+        : withTimeout(dependencies, pendingReply, timeoutMs));
 
       // 7. Let flow control count a streamed body, record metrics and audit events, add the common headers.
       return finishRequest(dependencies, state, call, trackStreams(dependencies, state, response, timeoutMs));
@@ -119,7 +121,9 @@ async function dispatch(
   extension: Extension | undefined,
 ): Promise<ApiReply> {
   if (extension === undefined) return route(dependencies, call, state);
-  return isAvailable(extension.apiService) ? relayToExtension(extension.server, call, state.isLongRunning) : unavailableReply();
+  return isAvailable(extension.apiService)
+    ? relayToExtension(extension.server, call, state.isLongRunning)
+    : unavailableReply();
 }
 
 /** Passes the request to its endpoint, by kind, subresource and verb. */
@@ -228,13 +232,15 @@ async function routeSubresource(
 ): Promise<ApiReply> {
   const { kind, subresource } = request;
   const subresourceInfo = kind.subresources.find((candidate) => candidate.name === subresource);
-  if (subresourceInfo === undefined && kind.custom !== undefined) throw statusErrors.notFound(kind, request.name);
+  if (subresourceInfo === undefined && kind.custom !== undefined)
+    throw statusErrors.notFound(kind, request.name);
   if (subresourceInfo === undefined) return notFoundReply(request.world, request.call);
   // The proxy subresource also forwards methods that map to no verb, such as OPTIONS.
   if (!subresourceInfo.verbs.includes(verb) && subresource !== 'proxy')
     throw kind.custom === undefined ? methodNotAllowed() : statusErrors.methodNotAllowed(kind, verb);
   const options = buildConnectOptions(request);
-  if (options !== undefined) await dependencies.apiObjects.admitConnect(request.scope, request, subresourceInfo, options);
+  if (options !== undefined)
+    await dependencies.apiObjects.admitConnect(request.scope, request, subresourceInfo, options);
   switch (subresource) {
     case 'status':
     case 'finalize':

@@ -2,7 +2,7 @@ import { ApiError, groupVersions } from '@kubelab/api';
 import { annotateDecision } from './auth/authorize-request.js';
 import { serveDiscovery } from './endpoints/discovery.js';
 import { pacingContext } from './endpoints/list.js';
-import { serveHealth, isHealthRequest } from './endpoints/monitoring/health.js';
+import { isHealthRequest, serveHealth } from './endpoints/monitoring/health.js';
 import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
 import { notFoundReply } from './endpoints/not-served.js';
 import { serveOpenApi } from './endpoints/openapi.js';
@@ -45,11 +45,19 @@ export async function serveNonResource(
   };
   // An installed metrics-server replaces all built-in versions of metrics.k8s.io, even if it serves only one
   // version.
-  const metricsVersions = apiServices.find('/apis/metrics.k8s.io/v1beta1') ? [] : dependencies.metricsApi.groupVersions;
+  const metricsVersions = apiServices.find('/apis/metrics.k8s.io/v1beta1')
+    ? []
+    : dependencies.metricsApi.groupVersions;
   const response =
     serveHealth(dependencies.health, call, path) ??
-    serveDiscovery(call, path, apiServices.discoveryVersions([...customResources.discoveryVersions(), ...metricsVersions])) ??
-    (await serveOpenApi(call, path, yieldIfDue, () => combineDocuments(world, apiServices.mergeDocuments(customResources.documents()))));
+    serveDiscovery(
+      call,
+      path,
+      apiServices.discoveryVersions([...customResources.discoveryVersions(), ...metricsVersions]),
+    ) ??
+    (await serveOpenApi(call, path, yieldIfDue, () =>
+      combineDocuments(world, apiServices.mergeDocuments(customResources.documents())),
+    ));
   if (response !== undefined) return response;
   const keysReply = tokenKeysReply(dependencies, path);
   if (keysReply !== undefined) return keysReply;

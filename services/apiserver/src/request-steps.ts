@@ -3,18 +3,18 @@ import type { Span } from '@kubelab/telemetry';
 import { messageOf } from '@kubelab/world/helpers';
 import type { RequestAudit } from './audit/auditor.js';
 import { auditIdOf } from './audit/event-fields.js';
-import { holdWhileReading, holdSeatsUntilRead, releaseOnClose } from './endpoints/stream-release.js';
 import { errorForm, reply } from './endpoints/negotiate.js';
+import { holdSeatsUntilRead, holdWhileReading, releaseOnClose } from './endpoints/stream-release.js';
 import { warningHeader } from './endpoints/warning-header.js';
 import type { FaultyRequest } from './faults/faulty-request.js';
 import type { Flow } from './flow/flow-control.js';
 import type { Release } from './flow/priority-level.js';
 import type { HandlerDependencies } from './handler-dependencies.js';
 import type { BodyReservation } from './request/body-memory.js';
-import type { ApiCall, ApiReply } from './request/contract.js';
 import { discardBody } from './request/body-streams.js';
-import { type RequestInfo, parseRequestInfo } from './request/request-info.js';
-import { startRequestSpan, endRequestSpan } from './request/request-span.js';
+import type { ApiCall, ApiReply } from './request/contract.js';
+import { parseRequestInfo, type RequestInfo } from './request/request-info.js';
+import { endRequestSpan, startRequestSpan } from './request/request-span.js';
 import { withRequestTimeout } from './request/request-timeout.js';
 import type { AcceptedWrite } from './request/scope.js';
 import { asStatus } from './storage/storage.js';
@@ -50,7 +50,8 @@ const noopRelease: Release = () => {};
 export function createRequestState({ context, auditor }: HandlerDependencies, call: ApiCall): RequestState {
   const startedAtMs = context.world.clock.monotonicMs();
   const info = parseRequestInfo(call.method, call.path, call.query);
-  const isLongRunning = info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
+  const isLongRunning =
+    info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
   const span = isLongRunning ? undefined : startRequestSpan(context.telemetry.tracer, call, info);
   const audit = auditor?.begin(call, info, call.user);
   void audit?.write('RequestReceived');
@@ -86,7 +87,11 @@ const reviewBytesMax = 256 * 1024;
  * Reads the body after authorization and before flow control: slow senders occupy no seat, and
  * unauthorized bodies are not read.
  */
-export async function readRequestBody(call: ApiCall, info: RequestInfo, reservation: BodyReservation): Promise<ApiCall> {
+export async function readRequestBody(
+  call: ApiCall,
+  info: RequestInfo,
+  reservation: BodyReservation,
+): Promise<ApiCall> {
   // The proxy subresource streams the body to its target instead.
   if (!info.resource || info.subresource === 'proxy') return call;
   const isReview = info.kind !== undefined && reviewKinds.includes(info.kind);
@@ -135,7 +140,10 @@ export function trackStreams(
   if (!(body instanceof Uint8Array) && response.finite === true && call.method !== 'HEAD') {
     const holdOptions = { release: state.releaseSeats, signal: call.signal, timeoutMs };
     state.releaseSeats = noopRelease;
-    return { ...response, body: holdSeatsUntilRead(context.world, apiMetrics.measureStreamedList(state, body), holdOptions) };
+    return {
+      ...response,
+      body: holdSeatsUntilRead(context.world, apiMetrics.measureStreamedList(state, body), holdOptions),
+    };
   }
   if (body instanceof Uint8Array && upgrade === undefined) return response;
   const trackStream = () => apiMetrics.trackLongRunning(state, flowControl.trackStream());
@@ -162,7 +170,9 @@ export function errorReply(dependencies: HandlerDependencies, call: ApiCall, thr
     error.code,
     error.status,
     errorForm(call.headers.accept),
-    retryAfterSeconds === undefined || retryAfterSeconds === 0 ? {} : { 'retry-after': String(retryAfterSeconds) },
+    retryAfterSeconds === undefined || retryAfterSeconds === 0
+      ? {}
+      : { 'retry-after': String(retryAfterSeconds) },
   );
 }
 
@@ -191,5 +201,7 @@ export function finishRequest(
   if (warning !== undefined) headers.warning = warning;
   const fullReply = { served: { call, writes: state.writes }, ...response, headers };
   if (audit === undefined) return faultyRequest?.beforeResponse(fullReply) ?? fullReply;
-  return audit.recordResponse(call, fullReply, isLongRunning).then((auditedReply) => faultyRequest?.beforeResponse(auditedReply) ?? auditedReply);
+  return audit
+    .recordResponse(call, fullReply, isLongRunning)
+    .then((auditedReply) => faultyRequest?.beforeResponse(auditedReply) ?? auditedReply);
 }

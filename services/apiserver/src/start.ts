@@ -35,7 +35,7 @@ import { policyStatusController } from './objects/policy-status.js';
 import { ipAddressRepairController } from './objects/strategies/ip-addresses.js';
 import type { NodePortPolicy } from './objects/strategies/node-ports.js';
 import { ServiceAllocator } from './objects/strategies/service.js';
-import { WriteTraceSampler, tracedChangesPerSecondDefault } from './request/change-traces.js';
+import { tracedChangesPerSecondDefault, WriteTraceSampler } from './request/change-traces.js';
 import type { ApiHandler } from './request/contract.js';
 import { ChangeJournal } from './storage/change-journal.js';
 import { objectKeyText } from './storage/keys.js';
@@ -126,7 +126,9 @@ export async function startApiserver(
 ): Promise<RunningApiserver> {
   const { telemetry, links } = config;
   let meter: AvailabilityMeter | undefined;
-  const store = await openStore({ world, telemetry, links }, config.store, () => meter?.onMemberDisconnected());
+  const store = await openStore({ world, telemetry, links }, config.store, () =>
+    meter?.onMemberDisconnected(),
+  );
   if (telemetry.journal.isEnabled) meter = new AvailabilityMeter(world, telemetry, store);
   return serveApiserver(world, config, meter?.instrumentedStore() ?? store);
 }
@@ -158,7 +160,12 @@ function createStorage(world: World, config: ApiserverConfig, store: Store) {
 function createObjectLayer(
   world: World,
   config: ApiserverConfig,
-  dependencies: { storage: Storage; authorizer: Authorizer; services: ServiceAllocator; gates: AccessMetrics },
+  dependencies: {
+    storage: Storage;
+    authorizer: Authorizer;
+    services: ServiceAllocator;
+    gates: AccessMetrics;
+  },
 ) {
   const { storage, authorizer, services, gates: accessMetrics } = dependencies;
   const webhooks = new WebhookConnections(world.timers, (address) => dial(address).then(openTarget));
@@ -174,9 +181,12 @@ function createObjectLayer(
   };
   const admission = new Admission(storage, options, accessMetrics.admission);
   const apiObjects = new ApiObjects(storage, admission, createStrategyLookup({ services, storage }));
-  const custom = new CustomResources(world, apiObjects, log, { callWebhook, timeRules: accessMetrics.timeRules });
-  const controllers = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map((createController) =>
-    createController({ world, storage, log }, apiObjects, options),
+  const custom = new CustomResources(world, apiObjects, log, {
+    callWebhook,
+    timeRules: accessMetrics.timeRules,
+  });
+  const controllers = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map(
+    (createController) => createController({ world, storage, log }, apiObjects, options),
   );
   const { telemetry, links, tls, unroutedCidrs: unroutedRanges = [] } = config;
   const dial: ClusterDialer = createClusterDialer({
@@ -234,11 +244,26 @@ export async function serveApiserver(
   const { metrics, storage, flow: flowControl } = createStorage(world, config, store);
   const services = new ServiceAllocator(world, storage, config.serviceCidr, config.nodePorts);
   const accessMetrics = new AccessMetrics(world, metrics);
-  const authorizer = new Authorizer(storage, (by) => accessMetrics.countAllowed(by), config.authorizationModes);
+  const authorizer = new Authorizer(
+    storage,
+    (by) => accessMetrics.countAllowed(by),
+    config.authorizationModes,
+  );
   const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
-  const { checks: controllers, ...objectLayer } = createObjectLayer(world, config, { storage, authorizer, services, gates: accessMetrics });
+  const { checks: controllers, ...objectLayer } = createObjectLayer(world, config, {
+    storage,
+    authorizer,
+    services,
+    gates: accessMetrics,
+  });
   const { apiObjects, custom: customResources } = objectLayer;
-  const apiServices = new ApiServices({ context, tls, clientCaPem: secureTls.caPem, frontProxy, ...objectLayer });
+  const apiServices = new ApiServices({
+    context,
+    tls,
+    clientCaPem: secureTls.caPem,
+    frontProxy,
+    ...objectLayer,
+  });
   const boundAddress = () => httpsServer.address;
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let isStopping = false;
@@ -272,7 +297,8 @@ export async function serveApiserver(
   const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
   const changes = new WriteTraceSampler(world.clock, tracedChangesMax);
   const transportOptions = { world, auditor, tracer: telemetry.tracer, changes };
-  const authenticateAndCount = (credentials: Credentials) => accessMetrics.countAuthentication(authenticate(tokens, credentials));
+  const authenticateAndCount = (credentials: Credentials) =>
+    accessMetrics.countAuthentication(authenticate(tokens, credentials));
   const httpsServer = await (config.serveSecure ?? serveHttps)({
     ...transportOptions,
     address: config.secureListen,
@@ -283,7 +309,11 @@ export async function serveApiserver(
     log: telemetry.log,
     handler,
   });
-  const apiService = createWireService(transportOptions, delayUntilRolesExist(bootstrap, handler), authenticateAndCount);
+  const apiService = createWireService(
+    transportOptions,
+    delayUntilRolesExist(bootstrap, handler),
+    authenticateAndCount,
+  );
   const wireServices = [apiService, config.debug, faults.service()];
   const wireServer = await serveWire(context, { address: config.listen, tls, services: wireServices });
   storage.start();

@@ -1,6 +1,6 @@
 import { FlagError } from '@kubelab/component';
 import { connectStore, type Store } from '@kubelab/store';
-import { currentValueOf, mapLiveValue, type MaybeLive, type WireContext } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, mapLiveValue, type WireContext } from '@kubelab/wire';
 import { type Address, identityOf, readPemFile, type TlsMaterial, type World } from '@kubelab/world';
 
 /**

@@ -3,7 +3,6 @@ import { flowSchemaKind, priorityLevelKind } from './admission/kinds.js';
 import { apiServiceStrategy } from './aggregation/api-service-strategy.js';
 import { definitionStrategy } from './crd/definition-strategy.js';
 import { certificateStrategy } from './objects/strategies/certificate.js';
-import { pvcStrategy } from './objects/strategies/pvc.js';
 import { daemonSetStrategy } from './objects/strategies/daemon-set.js';
 import {
   claimTemplateStrategy,
@@ -24,6 +23,7 @@ import { jobStrategy } from './objects/strategies/job.js';
 import { namespaceStrategy } from './objects/strategies/namespace.js';
 import { nodeStrategy } from './objects/strategies/node.js';
 import { podStrategy } from './objects/strategies/pod.js';
+import { pvcStrategy } from './objects/strategies/pvc.js';
 import { secretStrategy } from './objects/strategies/secret.js';
 import type { ServiceAllocator } from './objects/strategies/service.js';
 import { defaultIpModes } from './objects/strategies/service-type.js';

@@ -31,7 +31,10 @@ export async function readTokenFlags(world: Pick<World, 'disk'>, flags: TokenFla
     keys:
       flags.signingKeyFile === ''
         ? defaults.keys
-        : parseServiceAccountKeys(await readOptionalPem(flags.signingKeyFile), await readOptionalPem(flags.keyFile)),
+        : parseServiceAccountKeys(
+            await readOptionalPem(flags.signingKeyFile),
+            await readOptionalPem(flags.keyFile),
+          ),
     issuer: effectiveIssuer,
     audiences: flags.audiences.length === 0 ? [effectiveIssuer] : flags.audiences,
     staticTokens:

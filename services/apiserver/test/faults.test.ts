@@ -26,12 +26,14 @@ function injectFault(t: Test, fault: Omit<ApiFault, 'kind'>) {
 
 const createConfigMap = (name: string, instance = server) =>
   instance.call('POST', configMapsPath, { body: { metadata: { name } } });
-const configMapExists = async (name: string) => (await server.call('GET', `${configMapsPath}/${name}`)).code === 200;
+const configMapExists = async (name: string) =>
+  (await server.call('GET', `${configMapsPath}/${name}`)).code === 200;
 /**
  * Returns the current revision. This consistent list also waits until all watches have received the earlier
  * changes.
  */
-const syncRevision = async () => String((await server.call('GET', configMapsPath)).at('metadata.resourceVersion'));
+const syncRevision = async () =>
+  String((await server.call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
 function wireArguments({ world, identities, apiserver }: TestServer, user = 'admin') {
   const tls = identities[user];
@@ -93,7 +95,11 @@ async function testRequests(t: Test): Promise<void> {
 
   await t.test('an injected 409 rejects writes before they are applied, but not reads', async (t) => {
     injectFault(t, { effect: 'fail', code: 409 });
-    t.match((await createConfigMap('refused')).json, { code: 409, reason: 'Conflict', details: { name: 'refused' } });
+    t.match((await createConfigMap('refused')).json, {
+      code: 409,
+      reason: 'Conflict',
+      details: { name: 'refused' },
+    });
     t.equal((await server.call('GET', `${configMapsPath}/refused`)).code, 404);
   });
 
@@ -248,7 +254,11 @@ async function testStaleLists(t: Test): Promise<void> {
   const resourceVersionMatch = 'NotOlderThan';
   t.equal(await countListed({ resourceVersion: '0', limit: '500' }), 1);
   t.equal(await countListed({ resourceVersion: revisionBefore, resourceVersionMatch }), 1);
-  t.equal(await countListed({ resourceVersion: revisionAfter, resourceVersionMatch }), 0, 'never older than requested');
+  t.equal(
+    await countListed({ resourceVersion: revisionAfter, resourceVersionMatch }),
+    0,
+    'never older than requested',
+  );
   t.equal(await countListed({}), 0, 'a consistent list is current');
   t.match(fault.warnings, [/without a resourceVersion/]);
   t.match(injectFault(t, { effect: 'staleList', revision: 1e9 }).warnings, [/^lists are current until/]);

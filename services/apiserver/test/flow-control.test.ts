@@ -3,7 +3,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { holdSeatsUntilRead } from '../src/endpoints/stream-release.js';
 import { Classifier } from '../src/flow/classify.js';
-import { rebalanceSeats, computeLimits } from '../src/flow/concurrency.js';
+import { computeLimits, rebalanceSeats } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
 import { estimateSeats } from '../src/flow/seats.js';
 import { dealHand } from '../src/flow/shuffle-sharding.js';
@@ -84,11 +84,18 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
     new Map(
       [...limits]
         .filter(([name]) => name !== 'exempt')
-        .map(([name, limit]) => [name, { ...limit, peak: seatsByLevel[name] ?? 0, smoothed: seatsByLevel[name] ?? 0 }]),
+        .map(([name, limit]) => [
+          name,
+          { ...limit, peak: seatsByLevel[name] ?? 0, smoothed: seatsByLevel[name] ?? 0 },
+        ]),
     );
   const limitsWithOneBusy = rebalanceSeats(makeDemands({ 'global-default': 1_000 }), 600);
   t.ok((limitsWithOneBusy.get('global-default') ?? 0) > 300, `${limitsWithOneBusy.get('global-default')}`);
-  t.equal(limitsWithOneBusy.get('workload-low'), 24, 'the idle workload-low level lends 90 percent of its seats');
+  t.equal(
+    limitsWithOneBusy.get('workload-low'),
+    24,
+    'the idle workload-low level lends 90 percent of its seats',
+  );
   const demandOnAllLevels = Object.fromEntries([...limits.keys()].map((name) => [name, 1_000]));
   const limitsWithAllBusy = rebalanceSeats(makeDemands(demandOnAllLevels), 600);
   for (const [name, { nominal }] of limits)
@@ -117,7 +124,10 @@ const makeLevelConfig = (type: 'Queue' | 'Reject'): PriorityLevelConfiguration =
 function createLevel(type: 'Queue' | 'Reject', limit: number) {
   const simulation = createSimulation({ seed: 1 });
   const rejectionReasons: string[] = [];
-  const observer = { onRejected: (_schema: string, reason: string) => rejectionReasons.push(reason), onWaited: () => {} };
+  const observer = {
+    onRejected: (_schema: string, reason: string) => rejectionReasons.push(reason),
+    onWaited: () => {},
+  };
   const level = new PriorityLevel(simulation.world('a'), makeLevelConfig(type), observer);
   level.seatLimit = limit;
   const acquire = (flow: string, seats = 1, signal = new AbortController().signal) =>
@@ -218,13 +228,14 @@ t.test('flow control in a running server', async (t) => {
   const { call } = server;
   const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
   const jane = { name: 'jane', groups: ['system:masters-not', authenticatedGroup] };
-  const fetchUid = async (path: string) => String((await call('GET', `${flowControlPath}/${path}`)).at('metadata.uid'));
+  const fetchUid = async (path: string) =>
+    String((await call('GET', `${flowControlPath}/${path}`)).at('metadata.uid'));
   await eventually('the objects exist', async () => /-/.test(await fetchUid('flowschemas/catch-all')));
 
   const fetchHeadersAs = async (user: typeof admin) => (await call('GET', '/version', { user })).headers;
   const schema = await fetchUid('flowschemas/global-default');
   await eventually(
-    "the default FlowSchemas are in effect",
+    'the default FlowSchemas are in effect',
     async () => (await fetchHeadersAs(jane))['x-kubernetes-pf-flowschema-uid'] === schema,
   );
   t.match(await fetchHeadersAs(jane), {
@@ -236,7 +247,9 @@ t.test('flow control in a running server', async (t) => {
 
   const limitedSpec = { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } };
   const spec = { type: 'Limited', limited: { ...limitedSpec, borrowingLimitPercent: 0 } };
-  await call('POST', `${flowControlPath}/prioritylevelconfigurations`, { body: { metadata: { name: 'none' }, spec } });
+  await call('POST', `${flowControlPath}/prioritylevelconfigurations`, {
+    body: { metadata: { name: 'none' }, spec },
+  });
   const rules = [
     {
       subjects: [{ kind: 'User', user: { name: 'jane' } }],

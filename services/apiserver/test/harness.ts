@@ -125,7 +125,13 @@ export async function startServer(
   };
   const keys = parseServiceAccountKeys(readPem('sa.key'), readPem('sa.pub'));
   const tokens = sharedTokens ?? { ...defaultTokenConfig(), keys };
-  const defaultSettings = { telemetry, links: createLinks(), debug: {}, serviceCidr: '127.96.0.0/16', tokens };
+  const defaultSettings = {
+    telemetry,
+    links: createLinks(),
+    debug: {},
+    serviceCidr: '127.96.0.0/16',
+    tokens,
+  };
   const apiserver = await serveApiserver(
     world,
     { ...config, ...defaultSettings, ...settings, defaultTolerationSeconds: 5 },
@@ -144,9 +150,13 @@ export async function startServer(
       if (identityTls === undefined) throw new Error(`no identity ${identityName}`);
       const server = `https://127.0.0.1:${apiserver.secureAddress.port}`;
       const path = join(directory, `${identityName}.kubeconfig`);
-      writeFileSync(path, kubeconfig({ server, ...identityTls, clusterName: 'test', userName: identityName }), {
-        mode: 0o600,
-      });
+      writeFileSync(
+        path,
+        kubeconfig({ server, ...identityTls, clusterName: 'test', userName: identityName }),
+        {
+          mode: 0o600,
+        },
+      );
       return path;
     },
     call: async (method, path, options = {}) => callApiserver(world, apiserver, method, path, options),
@@ -179,11 +189,21 @@ async function callApiserver(
   const isJson = response.headers['content-type']?.startsWith('application/json') === true;
   const json: unknown = isJson ? JSON.parse(text) : undefined;
   const { code, headers: responseHeaders, body: responseBytes } = response;
-  return { code, headers: responseHeaders, text, bytes: responseBytes, json, at: (fieldPath) => pick(json, fieldPath) };
+  return {
+    code,
+    headers: responseHeaders,
+    text,
+    bytes: responseBytes,
+    json,
+    at: (fieldPath) => pick(json, fieldPath),
+  };
 }
 
 /** Waits until `condition` is true. Fails after ten seconds. */
-export async function eventually(description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+export async function eventually(
+  description: string,
+  condition: () => boolean | Promise<boolean>,
+): Promise<void> {
   for (let attempt = 0; attempt < 400; attempt += 1) {
     if (await condition()) return;
     await new Promise((resolve) => setTimeout(resolve, 25));

@@ -59,8 +59,13 @@ t.test('a kubeconfig provides certificates and tokens, inline or in adjacent fil
   );
   t.equal(await fetchUserName(writeKubeconfig({ token })), robotUser);
   t.equal(await fetchUserName(writeKubeconfig({ tokenFile: 'token' })), robotUser);
-  const wrongNameClient = new Client(await openTransport(writeKubeconfig({ token }, { 'tls-server-name': 'other' })));
-  await t.rejects(wrongNameClient.for(namespaceKind).list(), { code: 503, message: /cannot be reached.*altnames/ });
+  const wrongNameClient = new Client(
+    await openTransport(writeKubeconfig({ token }, { 'tls-server-name': 'other' })),
+  );
+  await t.rejects(wrongNameClient.for(namespaceKind).list(), {
+    code: 503,
+    message: /cannot be reached.*altnames/,
+  });
   t.equal(await fetchUserName(writeKubeconfig({ token }, { 'tls-server-name': '127.0.0.1' })), robotUser);
   await t.rejects(fetchUserName(writeKubeconfig({ token }, { 'tls-server-name': '127.9.9.9' })), /altnames/);
 });

@@ -139,7 +139,8 @@ const shortScriptPattern =
 t.test('stock kubectl', async (t) => {
   const installedKubectls = findKubectls();
   // Normally only the first kubectl runs. e2e/test/kubectl covers the newest, and the long tests cover all.
-  const kubectls = process.env.KUBELAB_TEST_STORE === 'etcd' ? installedKubectls : installedKubectls.slice(0, 1);
+  const kubectls =
+    process.env.KUBELAB_TEST_STORE === 'etcd' ? installedKubectls : installedKubectls.slice(0, 1);
   if (kubectls.length === 0)
     return void t.pass(t.name, {
       skip: 'needs kubectl 1.27 or newer (https://kubernetes.io/docs/tasks/tools/)',
@@ -156,7 +157,9 @@ t.test('stock kubectl', async (t) => {
     for (const [command, expected] of runsFullScript
       ? script
       : script.filter(([line]) => shortScriptPattern.test(line))) {
-      const args = command.split(' ').map((word) => word.replace('NS', namespace).replace('FILE', manifestPath));
+      const args = command
+        .split(' ')
+        .map((word) => word.replace('NS', namespace).replace('FILE', manifestPath));
       const { stdout, stderr } = await runKubectl(path, ['--cache-dir', cacheDirectory, ...args], {
         cwd: server.directory,
         kubeconfig,

@@ -130,10 +130,13 @@ t.test('under load', async (t) => {
     await events.next();
     const fetchMetrics = async () => (await call('GET', '/metrics')).text;
     t.match(await fetchMetrics(), /apiserver_longrunning_requests\{verb="WATCH",.*\} 1\n/);
-    t.match(await fetchMetrics(), /apiserver_watch_events_total\{group="",version="v1",kind="ConfigMap"\} 1\n/);
+    t.match(
+      await fetchMetrics(),
+      /apiserver_watch_events_total\{group="",version="v1",kind="ConfigMap"\} 1\n/,
+    );
     stream.cancel();
     await events.next();
-    await eventually("the watch is no longer counted", async () =>
+    await eventually('the watch is no longer counted', async () =>
       /apiserver_longrunning_requests\{verb="WATCH",.*\} 0\n/.test(await fetchMetrics()),
     );
   });

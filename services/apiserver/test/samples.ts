@@ -414,7 +414,10 @@ export const samples: Readonly<Record<string, Sample>> = {
         },
       ],
     },
-    status: { acceptedNames: { plural: 'things', kind: 'Thing' }, conditions: [trueCondition('Established')] },
+    status: {
+      acceptedNames: { plural: 'things', kind: 'Thing' },
+      conditions: [trueCondition('Established')],
+    },
   },
   APIService: {
     headers: 'Name Service Available Age',

@@ -155,7 +155,9 @@ export class SimulatedCluster {
   }
 
   get<T extends KubeObject>(kind: KindInfo, name: string, namespace = 'default'): Promise<T> {
-    return this.runUntilDone(() => this.client.for<T>(kind).get(kind.namespaced ? namespace : undefined, name));
+    return this.runUntilDone(() =>
+      this.client.for<T>(kind).get(kind.namespaced ? namespace : undefined, name),
+    );
   }
 
   async find<T extends KubeObject>(kind: KindInfo, name: string): Promise<T | undefined> {
@@ -211,7 +213,11 @@ export class SimulatedCluster {
   }
 
   /** Advances virtual time until the condition holds. The condition may query the apiserver. */
-  async waitUntil(description: string, condition: () => boolean | Promise<boolean>, withinMs = 600_000): Promise<void> {
+  async waitUntil(
+    description: string,
+    condition: () => boolean | Promise<boolean>,
+    withinMs = 600_000,
+  ): Promise<void> {
     const deadlineMs = this.simulation.nowMs + withinMs;
     while (this.simulation.nowMs <= deadlineMs) {
       if (await condition()) return;

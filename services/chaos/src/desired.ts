@@ -1,4 +1,4 @@
-import { type Effect, type CombinedProcessEffect, combineProcessEffects } from '@kubelab/chaos';
+import { type CombinedProcessEffect, combineProcessEffects, type Effect } from '@kubelab/chaos';
 import type { ComponentFaults, DiskFault, DnsFault } from '@kubelab/component';
 import type { LinkFault as WireFault } from '@kubelab/wire';
 import type { AppliedFaults } from './state-file.js';
@@ -56,7 +56,15 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
     }
   }
   const hasExpiredCertificate = componentEffects.some(({ kind }) => kind === 'certificate');
-  return { ...combineProcessEffects(componentEffects), hasExpiredCertificate, linkFaults, disk, skewMs, dns, hasTrafficFaults };
+  return {
+    ...combineProcessEffects(componentEffects),
+    hasExpiredCertificate,
+    linkFaults,
+    disk,
+    skewMs,
+    dns,
+    hasTrafficFaults,
+  };
 }
 
 function mergeDiskFaults(fault: DiskFault | undefined, other: DiskFault): DiskFault {

@@ -12,8 +12,8 @@ import {
   kindOf,
   type Link,
   type LookupResults,
-  type TargetResolver,
   roleOf,
+  type TargetResolver,
   type TrafficFault,
   trafficFaultHandlers,
 } from '@kubelab/chaos';
@@ -91,7 +91,9 @@ function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = fals
   if (linkedPairs.length === 0 && !mayBeEmpty)
     throw new FaultError(
       `fault.${field}`,
-      firstPair === undefined ? 'there is no link between these components' : explainMissingLink(firstPair.from, firstPair.to),
+      firstPair === undefined
+        ? 'there is no link between these components'
+        : explainMissingLink(firstPair.from, firstPair.to),
     );
   return linkedPairs;
 }
@@ -101,7 +103,10 @@ function targetsExceptEngine(target: string, cluster: ClusterView): readonly str
   const names = resolveTargets(target, 'target', cluster);
   const engineName = names.find((name) => kindOf(name) === 'chaos');
   if (engineName === undefined) return names;
-  throw new FaultError('fault.target', `${engineName} heals the faults, so it can only be killed or restarted`);
+  throw new FaultError(
+    'fault.target',
+    `${engineName} heals the faults, so it can only be killed or restarted`,
+  );
 }
 
 function resolveTargets(
@@ -119,7 +124,12 @@ function resolveTargets(
     const problem = role === 'leader' ? 'etcd has no leader' : `no ${kind} is active`;
     throw new WireError('unavailable', `${problem} at this moment; try again`, { retryable: true });
   }
-  const matchingNames = instanceNames.filter((name) => name === target || (kindOf(name) === target && !isObserver(name)));
+  const matchingNames = instanceNames.filter(
+    (name) => name === target || (kindOf(name) === target && !isObserver(name)),
+  );
   if (matchingNames.length > 0) return matchingNames;
-  throw new FaultError(`fault.${field}`, `there is no ${target}; the components are ${instanceNames.join(', ')}`);
+  throw new FaultError(
+    `fault.${field}`,
+    `there is no ${target}; the components are ${instanceNames.join(', ')}`,
+  );
 }

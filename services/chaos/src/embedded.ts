@@ -43,7 +43,10 @@ export class EmbeddedEngine implements FaultEngine {
   readonly #world: World;
   readonly #applyFault: ApplyFault;
   readonly #records = new Map<string, FaultRecord>();
-  readonly #activeFaults = new Map<string, { readonly appliedFault: AppliedFault; readonly timers: readonly Timer[] }>();
+  readonly #activeFaults = new Map<
+    string,
+    { readonly appliedFault: AppliedFault; readonly timers: readonly Timer[] }
+  >();
   readonly #listeners = new Set<(record: FaultRecord) => void>();
   #injectionCount = 0;
 

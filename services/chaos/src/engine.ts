@@ -18,7 +18,13 @@ import { blockingFaultOf, currentWarnings } from './overlaps.js';
 import type { ProcessControl } from './process-control.js';
 import { isLasting, Reconciler } from './reconciler.js';
 import { adaptToComponents } from './reconfigure.js';
-import { instancesOf, isSupportingEffect, type ResolveDependencies, readFault, resolveFault } from './resolve.js';
+import {
+  instancesOf,
+  isSupportingEffect,
+  type ResolveDependencies,
+  readFault,
+  resolveFault,
+} from './resolve.js';
 import { type EngineState, type FaultEntry, isActive, type StateStorage } from './state-file.js';
 import { healUntrackedFaults } from './sweep.js';
 import { withActivity } from './traffic.js';
@@ -132,7 +138,9 @@ export class ChaosEngine {
     const { origin, reason, object, ignoredFlags = [] } = options;
     const fault = readFault(faultInput);
     const { effects, selectedTargets, ...resolution } = await resolveFault(this.#dependencies, fault);
-    const flagWarnings = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
+    const flagWarnings = ignoredFlags.map(
+      (flag) => `${flag} does not apply to ${fault.kind} and was ignored`,
+    );
     const warnings = [...flagWarnings, ...resolution.warnings];
     await this.#beforeFaultHook();
     const newRecord: Omit<FaultRecord, 'id'> = {
@@ -171,7 +179,9 @@ export class ChaosEngine {
    * component, bypassing the engine.
    */
   async heal(id?: string): Promise<HealResponse> {
-    const entriesToHeal = this.#store.unfinishedEntries.filter(({ record }) => id === undefined || record.id === id);
+    const entriesToHeal = this.#store.unfinishedEntries.filter(
+      ({ record }) => id === undefined || record.id === id,
+    );
     if (id !== undefined && entriesToHeal.length === 0) {
       const knownRecord = this.find(id);
       if (knownRecord === undefined) throw new WireError('notFound', `there is no fault ${id}`);
@@ -189,15 +199,25 @@ export class ChaosEngine {
     const healedUntracked = new Set<string>();
     for (;;) {
       await this.#reconcileAll();
-      const unhealedEntries = entriesToHeal.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
+      const unhealedEntries = entriesToHeal.filter(
+        ({ record }) => this.find(record.id)?.healedAtMs === undefined,
+      );
       const sweepFailures =
         id === undefined && unhealedEntries.length === 0
-          ? await healUntrackedFaults({ ...this.#dependencies, resetKubeletFaults, hasFault }, healedUntracked)
+          ? await healUntrackedFaults(
+              { ...this.#dependencies, resetKubeletFaults, hasFault },
+              healedUntracked,
+            )
           : [];
-      if ((unhealedEntries.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > deadlineMs)
+      if (
+        (unhealedEntries.length === 0 && sweepFailures.length === 0) ||
+        world.clock.monotonicMs() > deadlineMs
+      )
         return {
           healed: [
-            ...entriesToHeal.filter((entry) => !unhealedEntries.includes(entry)).map(({ record }) => record.id),
+            ...entriesToHeal
+              .filter((entry) => !unhealedEntries.includes(entry))
+              .map(({ record }) => record.id),
             ...healedUntracked,
           ],
           notHealed: [
@@ -237,7 +257,9 @@ export class ChaosEngine {
       this.#scheduleHeal(id);
     } catch (error) {
       await this.#updateRecord(id, { state: 'failed', error: messageOf(error), healedAtMs: clock.nowMs() });
-      const rollbacks = instancesOf(entry.effects.filter(isLasting)).map((name) => this.#reconciler.reconcile(name));
+      const rollbacks = instancesOf(entry.effects.filter(isLasting)).map((name) =>
+        this.#reconciler.reconcile(name),
+      );
       await Promise.race([Promise.all(rollbacks), timers.sleep(undoTimeoutMs)]);
       throw error;
     } finally {
@@ -303,7 +325,9 @@ export class ChaosEngine {
    */
   #adaptToComponents(): boolean {
     const { calls, log } = this.#dependencies;
-    const changedEntries = this.#store.unfinishedEntries.flatMap((entry) => adaptToComponents(entry, calls.componentNames) ?? []);
+    const changedEntries = this.#store.unfinishedEntries.flatMap(
+      (entry) => adaptToComponents(entry, calls.componentNames) ?? [],
+    );
     for (const entry of changedEntries) {
       const { id, text } = entry.record;
       log.info({ id, fault: text }, 'components affected by the fault were added or removed');
@@ -313,7 +337,9 @@ export class ChaosEngine {
   }
 
   async #recordActivities(name: string, activities: readonly FaultActivity[]): Promise<void> {
-    const updatedEntries = this.#store.unfinishedEntries.flatMap((entry) => withActivity(entry, name, activities) ?? []);
+    const updatedEntries = this.#store.unfinishedEntries.flatMap(
+      (entry) => withActivity(entry, name, activities) ?? [],
+    );
     for (const entry of updatedEntries) this.#store.update(entry.record.id, entry);
     for (const { record } of updatedEntries) await this.#updateRecord(record.id, {});
   }
@@ -336,7 +362,8 @@ export class ChaosEngine {
           this.#checkTimer?.cancel();
           this.#checkTimer = undefined;
           const { unfinishedEntries, needsSave } = this.#store;
-          if (this.#reconciler.affectedComponents.size > 0 || unfinishedEntries.length > 0 || needsSave) this.#scheduleCheck();
+          if (this.#reconciler.affectedComponents.size > 0 || unfinishedEntries.length > 0 || needsSave)
+            this.#scheduleCheck();
         });
     }, checkIntervalMs);
   }
@@ -364,16 +391,22 @@ export class ChaosEngine {
     const effects = entry.effects.filter((effect) => !isSupportingEffect(record.fault, effect));
     const awaitedEffects = effects.filter((effect) => !isLasting(effect) || ending);
     const isOngoing = !ending && effects.some(isLasting);
-    const recoveryResults = await Promise.all(awaitedEffects.map((effect) => this.#hasRecovered(effect, entry)));
+    const recoveryResults = await Promise.all(
+      awaitedEffects.map((effect) => this.#hasRecovered(effect, entry)),
+    );
     const latestEntry = this.#store.get(record.id);
     // A concurrent check has already changed the record.
     if (latestEntry?.record.state !== record.state || latestEntry.ending !== ending) return;
     const obstacles = [
       ...instancesOf(effects).flatMap((name) => problems.get(name) ?? []),
-      ...instancesOf(awaitedEffects.filter((_, index) => ending && !recoveryResults[index])).flatMap((name) => {
-        const blockingFault = blockingFaultOf(name, this.#store.activeEntries);
-        return blockingFault === undefined ? [] : `${name} cannot undo this fault until ${blockingFault} is healed`;
-      }),
+      ...instancesOf(awaitedEffects.filter((_, index) => ending && !recoveryResults[index])).flatMap(
+        (name) => {
+          const blockingFault = blockingFaultOf(name, this.#store.activeEntries);
+          return blockingFault === undefined
+            ? []
+            : `${name} cannot undo this fault until ${blockingFault} is healed`;
+        },
+      ),
     ];
     const error = obstacles.length === 0 ? undefined : obstacles.join('; ');
     if (error === undefined && !isOngoing && recoveryResults.every((hasRecovered) => hasRecovered)) {
@@ -381,7 +414,8 @@ export class ChaosEngine {
       await this.#updateRecord(record.id, { state: 'healed', healedAtMs, error: undefined });
       return;
     }
-    const hasNewWarnings = String(this.#warningsOf(latestEntry)) !== String(latestEntry.record.warnings ?? []);
+    const hasNewWarnings =
+      String(this.#warningsOf(latestEntry)) !== String(latestEntry.record.warnings ?? []);
     if (error !== latestEntry.record.error || hasNewWarnings) await this.#updateRecord(record.id, { error });
   }
 
@@ -436,7 +470,9 @@ export class ChaosEngine {
 
   /** A fault that is over retains its last warnings. */
   #warningsOf(entry: FaultEntry): readonly string[] {
-    return isActive(entry) ? currentWarnings(entry, this.#store.activeEntries) : (entry.record.warnings ?? []);
+    return isActive(entry)
+      ? currentWarnings(entry, this.#store.activeEntries)
+      : (entry.record.warnings ?? []);
   }
 
   async #updateRecord(id: string, change: Partial<FaultRecord>): Promise<void> {
@@ -444,7 +480,11 @@ export class ChaosEngine {
     if (entry === undefined) return;
     const warnings = this.#warningsOf(entry);
     const hasWarnings = warnings.length > 0 || entry.record.warnings !== undefined;
-    const { error, ...recordWithoutError } = { ...entry.record, ...change, ...(hasWarnings ? { warnings } : {}) };
+    const { error, ...recordWithoutError } = {
+      ...entry.record,
+      ...change,
+      ...(hasWarnings ? { warnings } : {}),
+    };
     const record = error === undefined ? recordWithoutError : { ...recordWithoutError, error };
     this.#store.update(id, { record });
     if (!(await this.#store.trySave())) this.#scheduleCheck();

@@ -140,7 +140,8 @@ export class FaultController {
       try {
         const existingCrd = await crdClient.get(undefined, desiredCrd.metadata.name).catch(ignoreNotFound);
         if (existingCrd === undefined) await crdClient.create(desiredCrd);
-        else if (!containsFields(existingCrd.spec, desiredCrd.spec)) await crdClient.update({ ...existingCrd, spec: desiredCrd.spec });
+        else if (!containsFields(existingCrd.spec, desiredCrd.spec))
+          await crdClient.update({ ...existingCrd, spec: desiredCrd.spec });
         return true;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -205,7 +206,11 @@ export class FaultController {
     if (dueInjection !== undefined) {
       try {
         const reason = faultSpec.reason ?? `fault/${object.metadata.name}`;
-        await engine.inject(faultSpec.fault, { origin: 'object', reason, object: injectionKey(uid, dueInjection) });
+        await engine.inject(faultSpec.fault, {
+          origin: 'object',
+          reason,
+          object: injectionKey(uid, dueInjection),
+        });
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
         rejection = error;
@@ -270,7 +275,9 @@ export class FaultController {
   async #finalize(object: FaultObject): Promise<ReconcileResult | undefined> {
     const { name, resourceVersion, finalizers = [] } = object.metadata;
     if (!finalizers.includes(faultFinalizer)) return undefined;
-    const activeRecords = this.#recordsOf(object).filter(({ state }) => state === 'active' || state === 'injecting');
+    const activeRecords = this.#recordsOf(object).filter(
+      ({ state }) => state === 'active' || state === 'injecting',
+    );
     for (const { id } of activeRecords) {
       const { notHealed } = await this.#dependencies.engine.heal(id);
       const [healFailure] = notHealed;
@@ -291,8 +298,13 @@ export class FaultController {
     const newStatus = { ...oldStatus, ...status };
     // Remove the end time of the previous injection.
     if (status.phase === 'Injected' || status.phase === 'Pending') newStatus.healedAt = undefined;
-    if ((newStatus.phase === 'Injected' || newStatus.phase === 'Healed') && newStatus.injectedAt !== undefined)
-      newStatus.conditions ??= [{ type: 'Injected', status: 'True', lastTransitionTime: newStatus.injectedAt }];
+    if (
+      (newStatus.phase === 'Injected' || newStatus.phase === 'Healed') &&
+      newStatus.injectedAt !== undefined
+    )
+      newStatus.conditions ??= [
+        { type: 'Injected', status: 'True', lastTransitionTime: newStatus.injectedAt },
+      ];
     if (deepEqual(JSON.parse(JSON.stringify(newStatus)), oldStatus)) return;
     const { name } = object.metadata;
     await this.#faultClient.patch({ name, subresource: 'status' }, 'merge', {
@@ -300,7 +312,11 @@ export class FaultController {
     });
     if (newStatus.phase === oldStatus.phase && newStatus.id === oldStatus.id) return;
     const type = newStatus.phase === 'Failed' ? 'Warning' : 'Normal';
-    this.#eventRecorder.record(object, { type, reason: newStatus.phase ?? 'Pending', message: newStatus.message ?? '' });
+    this.#eventRecorder.record(object, {
+      type,
+      reason: newStatus.phase ?? 'Pending',
+      message: newStatus.message ?? '',
+    });
   }
 }
 
@@ -326,5 +342,7 @@ function containsFields(actualValue: unknown, expectedValue: unknown): boolean {
     );
   if (typeof expectedValue !== 'object' || expectedValue === null) return actualValue === expectedValue;
   if (typeof actualValue !== 'object' || actualValue === null) return false;
-  return Object.entries(expectedValue).every(([field, value]) => containsFields(propertiesOf(actualValue)[field], value));
+  return Object.entries(expectedValue).every(([field, value]) =>
+    containsFields(propertiesOf(actualValue)[field], value),
+  );
 }

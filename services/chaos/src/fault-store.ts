@@ -71,7 +71,10 @@ export class FaultStore {
   }
 
   /** Assigns an ID and stores the fault. If this rejects, the fault does not exist. */
-  add(record: Omit<FaultRecord, 'id'>, entryFields: Pick<FaultEntry, 'effects' | 'warnings'>): Promise<FaultEntry> {
+  add(
+    record: Omit<FaultRecord, 'id'>,
+    entryFields: Pick<FaultEntry, 'effects' | 'warnings'>,
+  ): Promise<FaultEntry> {
     return this.#runSerially(async () => {
       if (this.activeEntries.length >= activeFaultsMax)
         throw new WireError(
@@ -80,7 +83,11 @@ export class FaultStore {
         );
       const finishedEntries = this.allEntries.filter((entry) => !isUnfinished(entry));
       for (const old of finishedEntries.slice(0, -finishedFaultsMax)) this.#entries.delete(old.record.id);
-      const entry: FaultEntry = { record: { id: `f${this.#nextId}`, ...record }, ending: false, ...entryFields };
+      const entry: FaultEntry = {
+        record: { id: `f${this.#nextId}`, ...record },
+        ending: false,
+        ...entryFields,
+      };
       await this.#write([entry]);
       this.#nextId += 1;
       this.#entries.set(entry.record.id, entry);
@@ -104,7 +111,11 @@ export class FaultStore {
   async #write(newEntries: readonly FaultEntry[]): Promise<void> {
     const owned = Object.fromEntries(this.appliedFaults);
     try {
-      await this.#stateFile.write({ next: this.#nextId + newEntries.length, entries: [...this.allEntries, ...newEntries], owned });
+      await this.#stateFile.write({
+        next: this.#nextId + newEntries.length,
+        entries: [...this.allEntries, ...newEntries],
+        owned,
+      });
       this.#needsSave = false;
     } catch (error) {
       if (!this.#needsSave) this.#log.error({ error }, 'the faults could not be saved; retrying');

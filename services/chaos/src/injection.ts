@@ -33,11 +33,15 @@ export function applyFault(dependencies: InjectionDependencies, entry: FaultEntr
     : applyOneTimeEffects(dependencies, entry);
 }
 
-async function applyLastingEffects(reconciler: Reconciler, { record, effects }: FaultEntry): Promise<Injection> {
-  const reconcileAll = (instanceNames: readonly string[]) => Promise.all(instanceNames.map((name) => reconciler.reconcile(name)));
+async function applyLastingEffects(
+  reconciler: Reconciler,
+  { record, effects }: FaultEntry,
+): Promise<Injection> {
+  const reconcileAll = (instanceNames: readonly string[]) =>
+    Promise.all(instanceNames.map((name) => reconciler.reconcile(name)));
   const targetNames = instancesOf(effects.filter((effect) => !isSupportingEffect(record.fault, effect)));
-  // First update the components that only help to enforce the fault (see `isSupportingEffect`). Otherwise a kube-proxy
-  // could acknowledge data for a pod that is already isolated.
+  // First update the components that only help to enforce the fault (see `isSupportingEffect`). Otherwise a
+  // kube-proxy could acknowledge data for a pod that is already isolated.
   await reconcileAll(instancesOf(effects).filter((name) => !targetNames.includes(name)));
   const problemPerTarget = await reconcileAll(targetNames);
   const problems = problemPerTarget.filter((problem) => problem !== undefined);
@@ -45,12 +49,20 @@ async function applyLastingEffects(reconciler: Reconciler, { record, effects }: 
     isStrict(record.fault) &&
     effects.some(({ kind, at }) => at === name && kind !== 'link' && kind !== 'proxyCut');
   const hasNodeGoneDown = effects.some(
-    (effect) => effect.kind === 'down' && effect.wholeNode && problemPerTarget[targetNames.indexOf(effect.at)] === undefined,
+    (effect) =>
+      effect.kind === 'down' &&
+      effect.wholeNode &&
+      problemPerTarget[targetNames.indexOf(effect.at)] === undefined,
   );
-  const hasRequiredTargetFailed = problemPerTarget.some((problem, index) => problem !== undefined && isRequiredTarget(targetNames[index]));
+  const hasRequiredTargetFailed = problemPerTarget.some(
+    (problem, index) => problem !== undefined && isRequiredTarget(targetNames[index]),
+  );
   // The injection fails if all targets failed, or if a required target failed. In the second case, it counts
   // as partial instead if a whole node has already gone down, because the loss of its pods cannot be undone.
-  if ((hasRequiredTargetFailed && !hasNodeGoneDown) || (targetNames.length > 0 && problems.length === targetNames.length))
+  if (
+    (hasRequiredTargetFailed && !hasNodeGoneDown) ||
+    (targetNames.length > 0 && problems.length === targetNames.length)
+  )
     throw new WireError('unavailable', problems.join('; '));
   return { effects, targets: record.targets, problems };
 }

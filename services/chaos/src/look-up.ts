@@ -16,12 +16,12 @@ import {
   type FaultPod,
   kindOf,
   type LookupResults,
-  type RequiredLookups,
   type NodeFacts,
   nodeFaultMethods,
   type Peer,
   type PodSet,
   parsePlacementTarget,
+  type RequiredLookups,
 } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
 import { WireError } from '@kubelab/wire';

@@ -5,14 +5,17 @@ import type { FaultEntry } from './state-file.js';
 
 /** Returns the ID of a fault that keeps the engine from reaching the component. */
 export function blockingFaultOf(name: string, activeFaults: readonly FaultEntry[]): string | undefined {
-  const blocksComponent = ({ kind, at }: Effect) => at === name && ['down', 'asleep', 'certificate'].includes(kind);
+  const blocksComponent = ({ kind, at }: Effect) =>
+    at === name && ['down', 'asleep', 'certificate'].includes(kind);
   return activeFaults.find(({ effects }) => effects.some(blocksComponent))?.record.id;
 }
 
 /** Returns the warnings from the injection, from the components, and about contradicting faults. */
 export function currentWarnings(entry: FaultEntry, activeFaults: readonly FaultEntry[]): string[] {
   const componentWarnings = entry.effects.flatMap(({ at }) => entry.activities?.[at]?.warnings ?? []).sort();
-  const conflicts = activeFaults.flatMap((other) => describeConflict(entry, other) ?? describeConflict(other, entry) ?? []);
+  const conflicts = activeFaults.flatMap(
+    (other) => describeConflict(entry, other) ?? describeConflict(other, entry) ?? [],
+  );
   return [...new Set([...(entry.warnings ?? []), ...componentWarnings, ...conflicts])];
 }
 

@@ -39,14 +39,25 @@ export function injectionKey(uid: string, index: number): string {
  * Decides for the Fault controller whether a Fault object is due for injection, when to check it again, and
  * which status to report. Pure.
  */
-export function planFaultObject({ uid, createdAtMs, schedule, status, records, nowMs }: PlanInput): ObjectPlan {
+export function planFaultObject({
+  uid,
+  createdAtMs,
+  schedule,
+  status,
+  records,
+  nowMs,
+}: PlanInput): ObjectPlan {
   const injectionIndexes = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
   // The engine drops old records, so the injection count in the object's status can be higher.
   const injectionCount = Math.max(status.injections ?? 0, ...injectionIndexes.map((index) => index + 1));
   const record = records.find(({ object }) => object === injectionKey(uid, injectionCount - 1));
   const currentPhase = phaseOf(record, status);
   const isActive = record?.state === 'active' || record?.state === 'injecting';
-  const idlePlan = { dueInjection: undefined, recheckAfterMs: undefined, status: { ...currentPhase, record } };
+  const idlePlan = {
+    dueInjection: undefined,
+    recheckAfterMs: undefined,
+    status: { ...currentPhase, record },
+  };
   if (isActive || injectionCount >= schedule.times) return idlePlan;
   const lastInjectedAtMs = record?.injectedAtMs ?? Date.parse(status.injectedAt ?? '');
   const dueAtMs =
@@ -57,7 +68,11 @@ export function planFaultObject({ uid, createdAtMs, schedule, status, records, n
   const remainingMs = dueAtMs - nowMs;
   if (injectionCount > 0) return { ...idlePlan, recheckAfterMs: remainingMs };
   const message = `will be injected ${formatDuration(schedule.startAfterMs)} after the object is created`;
-  return { dueInjection: undefined, recheckAfterMs: remainingMs, status: { phase: 'Pending', message, record } };
+  return {
+    dueInjection: undefined,
+    recheckAfterMs: remainingMs,
+    status: { phase: 'Pending', message, record },
+  };
 }
 
 function phaseOf(
@@ -69,7 +84,12 @@ function phaseOf(
   if (record === undefined && status.phase === 'Injected')
     return { phase: 'Healed', message: 'the fault is no longer in effect' };
   if (record === undefined) return { phase: status.phase ?? 'Pending', message: status.message ?? '' };
-  const phaseByState = { injecting: 'Pending', active: 'Injected', healed: 'Healed', failed: 'Failed' } as const;
+  const phaseByState = {
+    injecting: 'Pending',
+    active: 'Injected',
+    healed: 'Healed',
+    failed: 'Failed',
+  } as const;
   const message = [record.error ?? record.text, ...(record.warnings ?? [])].join('; ');
   return { phase: phaseByState[record.state], message };
 }

@@ -86,7 +86,8 @@ export function createSupervisorControl(
     const components: unknown[] =
       isRecord(response) && Array.isArray(response.components) ? response.components : [];
     const componentStatus = components.filter(isRecord).find((component) => component.name === name);
-    if (componentStatus === undefined) throw new WireError('notFound', `the supervisor has no component ${name}`);
+    if (componentStatus === undefined)
+      throw new WireError('notFound', `the supervisor has no component ${name}`);
     return componentStatus;
   };
   return {
@@ -119,7 +120,8 @@ export function createSupervisorControl(
       await runAction('start', request);
     },
     expire: (name) => runAction('expire', { name, wholeNode: false }),
-    hasExpiredCertificate: async (name) => typeof (await fetchComponentStatus(name)).certificateExpired === 'string',
+    hasExpiredCertificate: async (name) =>
+      typeof (await fetchComponentStatus(name)).certificateExpired === 'string',
     renew: (name) => {
       const renewal =
         pendingRenewals.get(name) ??

@@ -1,4 +1,4 @@
-import { type Effect, type FaultActivity, type PodsState, combineProcessEffects } from '@kubelab/chaos';
+import { combineProcessEffects, type Effect, type FaultActivity, type PodsState } from '@kubelab/chaos';
 import type { Logger } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
@@ -48,7 +48,8 @@ export class Reconciler {
     for (const effect of effects) {
       this.#recordApplied(effect.at, desiredFaultsOf(effect.at, [effect]));
       const { process, pods } = combineProcessEffects([effect]);
-      if (process !== 'running' && pods !== this.#podsStateOf(effect.at)) this.#recordPodsState(effect.at, undefined);
+      if (process !== 'running' && pods !== this.#podsStateOf(effect.at))
+        this.#recordPodsState(effect.at, undefined);
     }
   }
 
@@ -80,7 +81,8 @@ export class Reconciler {
     const { processes } = this.#dependencies;
     return this.#runSerially(name, async () => {
       const isCertificateAction = action === 'expire' || action === 'renew';
-      if (isCertificateAction && (await processes.hasExpiredCertificate(name)) === (action === 'expire')) return;
+      if (isCertificateAction && (await processes.hasExpiredCertificate(name)) === (action === 'expire'))
+        return;
       const { process, pods } = this.#desiredFaultsOf(name);
       if (isCertificateAction || process === 'running') await processes[action](name);
       if (process !== 'asleep') return;
@@ -186,7 +188,12 @@ export class Reconciler {
   }
 
   /** Puts the process and its pods into the desired state. */
-  async #reconcileProcess({ name, desiredFaults, throwIfOutdated, setTraffic }: ComponentUpdate): Promise<void> {
+  async #reconcileProcess({
+    name,
+    desiredFaults,
+    throwIfOutdated,
+    setTraffic,
+  }: ComponentUpdate): Promise<void> {
     const { processes, log } = this.#dependencies;
     if (!this.#appliedFaults.get(name)?.process) return;
     const state = await processes.getState(name);
@@ -234,7 +241,8 @@ export class Reconciler {
     const { calls, log } = this.#dependencies;
     const appliedFaults = this.#appliedFaults.get(name);
     if (appliedFaults === undefined) return;
-    const findNeededCalls = async () => planDebugCalls(desiredFaults, await calls.fetchFaults(name), appliedFaults);
+    const findNeededCalls = async () =>
+      planDebugCalls(desiredFaults, await calls.fetchFaults(name), appliedFaults);
     const debugCalls = await findNeededCalls();
     if (debugCalls.length === 0) return;
     throwIfOutdated();
@@ -260,7 +268,8 @@ export class Reconciler {
     const links = appliedFaults.links.filter((to) => desired.linkFaults.has(to));
     const world = hasWorldFault(desired);
     const { hasTrafficFaults } = desired;
-    const hasSameKinds = world === appliedFaults.world && hasTrafficFaults === (appliedFaults.traffic ?? false);
+    const hasSameKinds =
+      world === appliedFaults.world && hasTrafficFaults === (appliedFaults.traffic ?? false);
     if (links.length === appliedFaults.links.length && hasSameKinds && appliedFaults.process === null) return;
     if (links.length === 0 && !world && !hasTrafficFaults) this.#appliedFaults.delete(name);
     else this.#appliedFaults.set(name, { links, world, traffic: hasTrafficFaults, process: null });

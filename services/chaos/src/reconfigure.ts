@@ -6,7 +6,10 @@ import type { FaultEntry } from './state-file.js';
  * is needed. Effects on removed components, and on links to them, are dropped, so that they never reach a
  * later component with the same name. Only traffic faults extend to new components. Pure.
  */
-export function adaptToComponents(entry: FaultEntry, componentNames: readonly string[]): FaultEntry | undefined {
+export function adaptToComponents(
+  entry: FaultEntry,
+  componentNames: readonly string[],
+): FaultEntry | undefined {
   const { record, effects, ending: isHealing } = entry;
   if (isTrafficFault(record.fault) && !isHealing) {
     const trafficEndpoints = effects.find((effect) => effect.kind === 'traffic')?.ends;
@@ -22,5 +25,8 @@ export function adaptToComponents(entry: FaultEntry, componentNames: readonly st
   const remainingEffects = effects.filter(stillApplies);
   // `proxyCut` effects only stop kube-proxies from bypassing a partition, so they are dropped once no other
   // effect remains.
-  return { ...entry, effects: remainingEffects.every(({ kind }) => kind === 'proxyCut') ? [] : remainingEffects };
+  return {
+    ...entry,
+    effects: remainingEffects.every(({ kind }) => kind === 'proxyCut') ? [] : remainingEffects,
+  };
 }

@@ -8,9 +8,9 @@ import {
   isTrafficFault,
   kindOf,
   type LookupResults,
-  type RequiredLookups,
   parseFault,
   podKey,
+  type RequiredLookups,
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import { type ComponentCalls, ignoreWireError } from './component-calls.js';
@@ -36,7 +36,10 @@ export function readFault(value: unknown): Fault {
  * Resolves a fault's targets, such as "leader" or a label selector, to the components, nodes and pods that
  * currently match.
  */
-export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault: Fault): Promise<ResolvedFault> {
+export async function resolveFault(
+  { calls, lookUp }: ResolveDependencies,
+  fault: Fault,
+): Promise<ResolvedFault> {
   const lookups = faultTypeOf(fault.kind).lookups?.(fault);
   const lookupResults = lookups && (await lookUp(lookups));
   const roleHolders = await findRoleHolders(calls, fault);
@@ -101,7 +104,9 @@ async function findInstanceWithRole(
   role: string,
 ): Promise<string | undefined> {
   const instanceNames = calls.componentNames.filter((name) => kindOf(name) === kind);
-  const states = await Promise.all(instanceNames.map((name) => calls.fetchState(name).catch(ignoreWireError)));
+  const states = await Promise.all(
+    instanceNames.map((name) => calls.fetchState(name).catch(ignoreWireError)),
+  );
   return instanceNames.find((_, index) => states[index]?.role === role);
 }
 

@@ -49,7 +49,11 @@ export async function callHeldComponent(
  * clusters that run in Docker and have no supervisor. A held component listens on its hold port for the
  * request to resume.
  */
-export function createSelfControl(context: WireContext, tls: TlsMaterial, calls: ComponentCalls): ProcessControl {
+export function createSelfControl(
+  context: WireContext,
+  tls: TlsMaterial,
+  calls: ComponentCalls,
+): ProcessControl {
   const callHoldPort = async (
     name: string,
     method: string,
@@ -95,8 +99,8 @@ export function createSelfControl(context: WireContext, tls: TlsMaterial, calls:
       await timers.sleep(resumePollMs);
   };
   /**
-   * Stops or pauses a component. If the component is already stopped, the action `actionIfStopped` is sent to its
-   * hold port instead. A paused component is resumed first, so that it can handle the request.
+   * Stops or pauses a component. If the component is already stopped, the action `actionIfStopped` is sent to
+   * its hold port instead. A paused component is resumed first, so that it can handle the request.
    */
   const stopOrPause = async (
     { name, wholeNode }: ProcessRequest,
@@ -121,7 +125,11 @@ export function createSelfControl(context: WireContext, tls: TlsMaterial, calls:
     stop: (request) => stopOrPause(request, 'stop'),
     pause: (request) => stopOrPause(request, 'pause'),
     setPodsState: (name, pods) =>
-      stopOrPause({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
+      stopOrPause(
+        { name, wholeNode: pods === 'frozen' },
+        'pause',
+        pods === 'frozen' ? 'freezePods' : 'resumePods',
+      ),
     ensureRunning: async ({ name }) => {
       const currentState = await getState(name);
       if (currentState === 'down') await callHoldPort(name, 'debug.process', { action: 'start' });

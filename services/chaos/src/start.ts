@@ -5,7 +5,7 @@ import {
   type RunningComponent,
   withDataDirectory,
 } from '@kubelab/component';
-import { mapLiveValue, type MaybeLive, serveWire } from '@kubelab/wire';
+import { type MaybeLive, mapLiveValue, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { createChaosService } from './chaos-service.js';
 import { type Addresses, ComponentCalls } from './component-calls.js';
@@ -58,7 +58,10 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const { telemetry, links, tls, name, dataDirectory } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
-  const allComponents = mapLiveValue(config.components, (otherComponents) => ({ ...otherComponents, [name]: localDialAddress(config.listen) }));
+  const allComponents = mapLiveValue(config.components, (otherComponents) => ({
+    ...otherComponents,
+    [name]: localDialAddress(config.listen),
+  }));
   const calls = new ComponentCalls(context, tls, allComponents);
   const processes =
     config.supervisor === undefined

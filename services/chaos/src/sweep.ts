@@ -43,14 +43,17 @@ export async function healUntrackedFaults(
       if (kindOf(name) === 'kubelet') await dependencies.resetKubeletFaults(name).catch(ignoreUnimplemented);
       // A component that is merely starting had no fault, so it is not reported as healed.
       const wasStoppedOrPaused = state === 'down' || state === 'asleep';
-      if (wasStoppedOrPaused || hasLinkFaults || disk !== undefined || skewMs !== 0 || dns !== undefined) healedComponents.add(name);
+      if (wasStoppedOrPaused || hasLinkFaults || disk !== undefined || skewMs !== 0 || dns !== undefined)
+        healedComponents.add(name);
       return [];
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return [{ id: name, why: error.message }];
     }
   };
-  return (await Promise.all(calls.componentNames.filter((name) => name !== engineName).map(healComponent))).flat();
+  return (
+    await Promise.all(calls.componentNames.filter((name) => name !== engineName).map(healComponent))
+  ).flat();
 }
 
 /** Kubelets of earlier releases do not implement the call, and have no stored faults to remove. */

@@ -59,7 +59,8 @@ export async function startTemporaryEngine(
     heal: (id) => engine.heal(id),
     close: async () => {
       const untilMs = world.clock.monotonicMs() + closeTimeoutMs;
-      while (listRepairCommands().length > 0 && world.clock.monotonicMs() < untilMs) await world.timers.sleep(pollMs);
+      while (listRepairCommands().length > 0 && world.clock.monotonicMs() < untilMs)
+        await world.timers.sleep(pollMs);
       engine.stop();
       await Promise.all([processes.close(), calls.close()]);
       return listRepairCommands();

@@ -24,7 +24,10 @@ const setFaultsDeadlineMs = 20_000;
 type ComponentFault = DesiredFault<Fault | NodeDisturbance>;
 
 /** The component kinds that apply faults, with their RPC methods. */
-const carriers = [...Object.values(trafficFaultHandlers), { component: 'kubelet', methods: nodeFaultMethods }];
+const carriers = [
+  ...Object.values(trafficFaultHandlers),
+  { component: 'kubelet', methods: nodeFaultMethods },
+];
 /**
  * Fills the required `from` and `to` of a `podLink` fault. They are ignored, because `ends` specifies both
  * sides.
@@ -65,13 +68,19 @@ export async function syncTrafficFaults(
 ): Promise<void> {
   const carrier = carriers.find(({ component }) => component === kindOf(name));
   if (carrier === undefined) throw new Error(`${name} does not support traffic faults`);
-  const requestActivities = async (method: string, head: object, timeoutMs?: number): Promise<readonly FaultActivity[]> => {
+  const requestActivities = async (
+    method: string,
+    head: object,
+    timeoutMs?: number,
+  ): Promise<readonly FaultActivity[]> => {
     const response = await calls.call(name, method, head, timeoutMs);
     if (isRecord(response) && Array.isArray(response.faults)) return response.faults;
     throw new WireError('internal', `the response to ${method} has no list of faults`);
   };
   await onActivities(await requestActivities(carrier.methods.list, {}));
-  await onActivities(await requestActivities(carrier.methods.set, { faults: getFaults() }, setFaultsDeadlineMs));
+  await onActivities(
+    await requestActivities(carrier.methods.set, { faults: getFaults() }, setFaultsDeadlineMs),
+  );
 }
 
 /**
@@ -100,8 +109,13 @@ export function withActivity(
  * Sums a fault's activity, including its derived kube-proxy faults (`ID_N`), which block connections before
  * the packets reach a kubelet.
  */
-function sumActivity(faultId: string, reportedActivities: readonly FaultActivity[]): FaultActivity | undefined {
-  const matchingActivities = reportedActivities.filter(({ id }) => id === faultId || id.startsWith(`${faultId}_`));
+function sumActivity(
+  faultId: string,
+  reportedActivities: readonly FaultActivity[],
+): FaultActivity | undefined {
+  const matchingActivities = reportedActivities.filter(
+    ({ id }) => id === faultId || id.startsWith(`${faultId}_`),
+  );
   if (matchingActivities.length === 0) return undefined;
   return {
     id: faultId,

@@ -2,9 +2,9 @@ import { apiFaultMethods, nodeFaultMethods, podFaultMethods } from '@kubelab/cha
 import { debugService, faultyWorld, type WorldFaults } from '@kubelab/component';
 import { silentTelemetry } from '@kubelab/telemetry';
 import {
-  LiveValue,
   createLinks,
   type Links,
+  LiveValue,
   noBytes,
   serveWire,
   WireError,
@@ -21,7 +21,7 @@ import {
 import { propertiesOf } from '@kubelab/world/helpers';
 import { ComponentCalls } from '../src/component-calls.js';
 import { ChaosEngine } from '../src/engine.js';
-import { type ProcessState, createSupervisorControl } from '../src/process-control.js';
+import { createSupervisorControl, type ProcessState } from '../src/process-control.js';
 import { StateFile } from '../src/state-file.js';
 import { fakeLookups } from './fake-lookups.js';
 import { createFakeSupervisor } from './supervisor.js';
@@ -64,7 +64,8 @@ function fakeFaultService(name: string, hits: Map<string, number>): WireService 
       [methods.set]: ({ head }) => {
         const previousHits = new Map(hits);
         hits.clear();
-        for (const { id } of propertiesOf(head).faults as { id: string }[]) hits.set(id, previousHits.get(id) ?? 0);
+        for (const { id } of propertiesOf(head).faults as { id: string }[])
+          hits.set(id, previousHits.get(id) ?? 0);
         return listFaults();
       },
     },
@@ -177,10 +178,12 @@ export class SimulatedCluster {
       processes: createSupervisorControl(context, { address: supervisorAddress, tls }),
       lookUp: async () => {
         const site = fakeLookups({ sharesNetwork: false });
-        const isResponsive = (node: string) => this.processStates.get(node) === 'running' && this.components.has(node);
+        const isResponsive = (node: string) =>
+          this.processStates.get(node) === 'running' && this.components.has(node);
         return {
           ...site,
-          nodeFacts: (node) => (isResponsive(node) ? site.nodeFacts(node) : `${node} has to apply this fault`),
+          nodeFacts: (node) =>
+            isResponsive(node) ? site.nodeFacts(node) : `${node} has to apply this fault`,
         };
       },
       killPods: async ({ namespace, name = '' }) => {

@@ -58,14 +58,28 @@ export function expectedFacts(faults: ReadonlyMap<string, FaultSample>): Facts {
   for (const [id, { facts }] of faults) {
     for (const [pattern, value] of Object.entries(facts)) {
       const key = pattern.replace('ID', id);
-      allFacts[key] = /delays|skew/.test(key) ? (allFacts[key] ?? 0) + value : Math.max(allFacts[key] ?? 0, value);
+      allFacts[key] = /delays|skew/.test(key)
+        ? (allFacts[key] ?? 0) + value
+        : Math.max(allFacts[key] ?? 0, value);
     }
   }
   return visibleFacts(allFacts);
 }
 
-export function observeFacts({ processStates, podStates, expiredCertificates, components }: SimulatedCluster): Facts {
-  const levelsByState = { running: 0, asleep: pausedLevel, frozen: pausedLevel, down: downLevel, killed: downLevel, unknown: downLevel };
+export function observeFacts({
+  processStates,
+  podStates,
+  expiredCertificates,
+  components,
+}: SimulatedCluster): Facts {
+  const levelsByState = {
+    running: 0,
+    asleep: pausedLevel,
+    frozen: pausedLevel,
+    down: downLevel,
+    killed: downLevel,
+    unknown: downLevel,
+  };
   const allFacts: Record<string, number> = {};
   for (const name of componentNames) {
     const setFact = (key: string, value: number | boolean = 0): void => {

@@ -8,13 +8,13 @@ import { DiskError, type Random } from '@kubelab/world';
 import t from 'tap';
 import { SimulatedCluster } from './cluster.js';
 import {
-  expectedFacts,
-  isLifecycleFact,
-  isHeld,
   componentNames,
-  observeFacts,
+  expectedFacts,
   type FaultSample,
   faultSamples,
+  isHeld,
+  isLifecycleFact,
+  observeFacts,
 } from './composition-model.js';
 
 const [firstSeed = 1, lastSeed = firstSeed] = (process.env.FAULT_SEEDS ?? '1-8').split('-').map(Number);
@@ -104,7 +104,10 @@ class ModelRun {
     for (let previouslyMissing: string[] = []; !isDone; await this.cluster.wait(startupMs)) {
       const facts = observeFacts(this.cluster);
       const missingFacts = lifecycleFacts.filter((key) => !(key in facts));
-      assert.deepEqual({ weakened: missingFacts.filter((key) => previouslyMissing.includes(key)) }, { weakened: [] });
+      assert.deepEqual(
+        { weakened: missingFacts.filter((key) => previouslyMissing.includes(key)) },
+        { weakened: [] },
+      );
       previouslyMissing = missingFacts;
     }
     return work;
@@ -112,7 +115,10 @@ class ModelRun {
 }
 
 /** Runs `body`, heals its faults one by one, and returns a description of the first violation. */
-async function findViolation(seed: number, body: (run: ModelRun) => Promise<void>): Promise<string | undefined> {
+async function findViolation(
+  seed: number,
+  body: (run: ModelRun) => Promise<void>,
+): Promise<string | undefined> {
   const run = new ModelRun(seed);
   const { cluster } = run;
   try {
@@ -123,7 +129,9 @@ async function findViolation(seed: number, body: (run: ModelRun) => Promise<void
         await run.heal(id);
         await run.assertEffects();
       }
-      await cluster.waitUntil(() => cluster.engine.list().every(({ healedAtMs }) => healedAtMs !== undefined));
+      await cluster.waitUntil(() =>
+        cluster.engine.list().every(({ healedAtMs }) => healedAtMs !== undefined),
+      );
       await run.assertEffects();
     });
     return undefined;

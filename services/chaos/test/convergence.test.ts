@@ -53,7 +53,10 @@ const service = {
   metadata: { name: 'web', namespace: 'default' },
   spec: { selector: { app: 'web' } },
 };
-const serviceWithFamilies = (...ipFamilies: string[]) => ({ ...service, spec: { ...service.spec, ipFamilies } });
+const serviceWithFamilies = (...ipFamilies: string[]) => ({
+  ...service,
+  spec: { ...service.spec, ipFamilies },
+});
 const dualStackStatus = { ...makePod(true).status, podIPs: [{ ip: '127.64.1.9' }, { ip: 'fd00:244::9' }] };
 const settledStatus = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
 const convergedCluster: ClusterObjects = {
@@ -89,7 +92,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
     [/^Deployment default\/web: 1 of 1 available, 1 updated, 2 total \(ProgressDeadlineExceeded\)$/],
   ],
   [
-    "a ReplicaSet that lacks a pod although its status reports all replicas",
+    'a ReplicaSet that lacks a pod although its status reports all replicas',
     { pods: [], endpointSlices: [], endpoints: [] },
     [/^ReplicaSet default\/web-1 has 0 pods, not 1$/],
   ],
@@ -109,8 +112,11 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
     [],
   ],
   [
-    "a dual-stack Service that has no IPv6 endpoints yet",
-    { pods: [{ ...makePod(true), status: dualStackStatus }], services: [serviceWithFamilies('IPv4', 'IPv6')] },
+    'a dual-stack Service that has no IPv6 endpoints yet',
+    {
+      pods: [{ ...makePod(true), status: dualStackStatus }],
+      services: [serviceWithFamilies('IPv4', 'IPv6')],
+    },
     [/^EndpointSlices of default\/web list nothing, but the ready pods have fd00:244::9$/],
   ],
 ];

@@ -121,7 +121,8 @@ t.test('impossible faults are rejected with a suggested alternative', async (t) 
     [{ kind: 'link', from: 'scheduler-0', to: 'node-1', delay: '1s' }, /do not talk to each other/],
     [{ kind: 'partition', groups: [['chaos-0'], ['apiserver-0']] }, /needed to heal/],
   ];
-  for (const [fault, expectedMessage] of cases) t.throws(() => planEffects(fault), { message: expectedMessage }, JSON.stringify(fault));
+  for (const [fault, expectedMessage] of cases)
+    t.throws(() => planEffects(fault), { message: expectedMessage }, JSON.stringify(fault));
   const fault: Fault = { kind: 'kill', target: 'leader' };
   t.throws(() => resolveEffects(fault, { ...cluster, leader: undefined }), { code: 'unavailable' });
 });
@@ -149,11 +150,19 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
   const desiredFaults = { ...desiredFaultsOf('x', []), linkFaults: new Map([['a', [fault]]]) };
   const untrackedLinks = { c: [{ blocked: true }] };
   t.strictSame(
-    planDebugCalls(desiredFaults, { links: { a: [{ delayMs: 1, blocked: true }], ...untrackedLinks }, skewMs: 0 }, appliedByEngine),
+    planDebugCalls(
+      desiredFaults,
+      { links: { a: [{ delayMs: 1, blocked: true }], ...untrackedLinks }, skewMs: 0 },
+      appliedByEngine,
+    ),
     [],
   );
   t.strictSame(
-    planDebugCalls(desiredFaults, { links: { b: [fault], ...untrackedLinks }, skewMs: 7, disk: { full: true } }, appliedByEngine),
+    planDebugCalls(
+      desiredFaults,
+      { links: { b: [fault], ...untrackedLinks }, skewMs: 7, disk: { full: true } },
+      appliedByEngine,
+    ),
     [
       { method: 'debug.links.set', head: { to: 'a', faults: [fault] } },
       { method: 'debug.links.clear', head: { to: 'b' } },

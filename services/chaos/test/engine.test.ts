@@ -70,7 +70,10 @@ t.test('each kind of fault is in effect after inject() and is removed after heal
         { kind: 'stop', target: 'node-1', wholeNode: true },
         () => cluster.processStates.get('kube-proxy-1') === 'down',
       ],
-      [{ kind: 'kill', target: 'node-1', wholeNode: true }, () => cluster.processStates.get('node-1') === 'down'],
+      [
+        { kind: 'kill', target: 'node-1', wholeNode: true },
+        () => cluster.processStates.get('node-1') === 'down',
+      ],
     ];
     for (const [fault, isInEffect] of cases) {
       const record = await cluster.engine.inject(fault, fromCommand);
@@ -103,7 +106,10 @@ t.test('a fault expires after its duration without removing another fault on the
   await withCluster(async (cluster) => {
     const { links } = cluster.component('etcd-raft-0');
     const linkFault = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1' };
-    const timedRecord = await cluster.engine.inject({ ...linkFault, delay: '1s', duration: '5s' }, fromCommand);
+    const timedRecord = await cluster.engine.inject(
+      { ...linkFault, delay: '1s', duration: '5s' },
+      fromCommand,
+    );
     const untimedRecord = await cluster.engine.inject({ ...linkFault, lossRate: 0.5 }, fromCommand);
     t.match(links.faultFor('etcd-raft-1', 'x'), { delayMs: 1_000, lossRate: 0.5 });
     await cluster.waitUntil(() => stateOf(cluster, timedRecord) === 'healed');
@@ -173,7 +179,10 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       await cluster.startEngine();
       await cluster.waitUntil(() => cluster.processStates.get('node-1') === 'running');
       await cluster.waitUntil(() => cluster.component('etcd-raft-0').links.isFaulty('etcd-raft-1'));
-      const nextRecord = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
+      const nextRecord = await cluster.engine.inject(
+        { kind: 'clock', target: 'node-1', skew: '1s' },
+        fromCommand,
+      );
       t.equal(nextRecord.id, 'f3', 'fault IDs continue after the restart');
       t.strictSame((await cluster.engine.heal()).notHealed, []);
       t.ok(isHealthy(cluster));

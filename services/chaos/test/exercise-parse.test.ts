@@ -26,11 +26,14 @@ const makeApplyStep = (kind: string, metadata: string) =>
   `[{ apply: { apiVersion: v1, kind: ${kind}, metadata: ${metadata} } }]`;
 
 t.test('an exercise lists its namespaces; conditions default to the exercise namespace', async (t) => {
-  t.match(parseExercise(makeExerciseYaml({ steps: makeApplyStep('Secret', '{ name: a, namespace: exercise-b }') })), {
-    summary: { symptom: 'It is broken.\n\nHelp!', level: 1, runsInTab: true },
-    namespaces: ['exercise', 'exercise-b'],
-    goals: [{ expectation: { condition: { is: 'deployment', namespace: 'exercise', count: 2 } } }],
-  });
+  t.match(
+    parseExercise(makeExerciseYaml({ steps: makeApplyStep('Secret', '{ name: a, namespace: exercise-b }') })),
+    {
+      summary: { symptom: 'It is broken.\n\nHelp!', level: 1, runsInTab: true },
+      namespaces: ['exercise', 'exercise-b'],
+      goals: [{ expectation: { condition: { is: 'deployment', namespace: 'exercise', count: 2 } } }],
+    },
+  );
 });
 
 t.test('an exercise lists its requirements', async (t) => {
@@ -68,7 +71,8 @@ t.test('an error is reported with its line', async (t) => {
     [{ steps: makeApplyStep('Node', '{ name: a, namespace: exercise }') }, /line 3: Node a: .* only/],
     [{ cleanUp: '[{ sleep: 1s }]' }, /line 8: a cleanUp step/],
   ];
-  for (const [overrides, message] of invalidCases) t.throws(() => parseExercise(makeExerciseYaml(overrides)), message);
+  for (const [overrides, message] of invalidCases)
+    t.throws(() => parseExercise(makeExerciseYaml(overrides)), message);
   t.throws(() => parseScenario(makeExerciseYaml({})), /this is an exercise/);
 });
 

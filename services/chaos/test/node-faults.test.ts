@@ -16,7 +16,9 @@ function planFault(faultSpec: object, facts: Partial<NodeFacts> = {}) {
 
 t.test('a power-off does not kill a kube-proxy that serves other nodes', async (t) => {
   const killedComponents = (sharesNetwork: boolean) =>
-    planFault(powerOffFault, { sharesNetwork }).effects.flatMap(({ kind, at }) => (kind === 'down' ? at : []));
+    planFault(powerOffFault, { sharesNetwork }).effects.flatMap(({ kind, at }) =>
+      kind === 'down' ? at : [],
+    );
   t.strictSame(killedComponents(false), ['node-1', 'kube-proxy-1']);
   t.strictSame(killedComponents(true), ['node-1']);
 });
@@ -57,7 +59,11 @@ t.test(
       { kind: 'pause', target: 'node-1' },
       { kind: 'partition', groups: [['node-1'], ['apiserver']] },
     ]) {
-      t.match(planFault({ ...fault, wholeNode: true }, unsupportedRuntime).warnings.join(), 'no means', fault.kind);
+      t.match(
+        planFault({ ...fault, wholeNode: true }, unsupportedRuntime).warnings.join(),
+        'no means',
+        fault.kind,
+      );
     }
   },
 );

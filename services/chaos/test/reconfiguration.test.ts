@@ -4,14 +4,14 @@
 import { debugService } from '@kubelab/component';
 import { startEtcdRaft } from '@kubelab/etcd-raft';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { LiveValue, createLinks, WireError } from '@kubelab/wire';
+import { createLinks, LiveValue, WireError } from '@kubelab/wire';
 import type { Address, Simulation, TlsMaterial } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { ComponentCalls } from '../src/component-calls.js';
 import { findMajorityLeader } from '../src/report/leader-history.js';
-import { componentsMissingFor } from '../src/scenario/requirements.js';
 import { parseScenario } from '../src/scenario/parse.js';
+import { componentsMissingFor } from '../src/scenario/requirements.js';
 import { LiveVerdict } from '../src/verdict/live-verdict.js';
 import { WatchLedger } from '../src/verdict/watch-ledger.js';
 import { SimulatedCluster } from './cluster.js';
@@ -65,7 +65,12 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
   await cluster.stop();
 });
 
-function startMember(simulation: Simulation, name: string, memberNames: readonly string[], joinsExisting: boolean) {
+function startMember(
+  simulation: Simulation,
+  name: string,
+  memberNames: readonly string[],
+  joinsExisting: boolean,
+) {
   const world = simulation.world(name);
   const telemetry = silentTelemetry(world, 'etcd-raft', name);
   const links = createLinks();
@@ -130,7 +135,9 @@ t.test('the linearizability check continues while all etcd members are replaced'
     await addMember('etcd-raft-0');
     const { clock } = world;
     const [replacedAtMs, replacedAtMonotonicMs] = [clock.nowMs(), clock.monotonicMs()];
-    await cluster.waitUntil(() => verdict.status().store.checkedTo > replacedAtMs && verdict.wroteAfter(replacedAtMonotonicMs));
+    await cluster.waitUntil(
+      () => verdict.status().store.checkedTo > replacedAtMs && verdict.wroteAfter(replacedAtMonotonicMs),
+    );
     t.equal(verdict.status().store.linearizable, true);
     t.ok(memberNames.includes(verdict.raft.leader ?? ''));
     t.match(verdict.status().services.skipped, /^this cluster has no controller-manager and no scheduler/);
@@ -142,7 +149,13 @@ t.test("learners are ignored when computing the leader's majority", async (t) =>
   const voters = ['a', 'b', 'c'];
   const makeMemberView = (name: string, role: string) => ({ name, role, term: 1, leader: 'a', voters });
   t.equal(findMajorityLeader([makeMemberView('a', 'leader'), makeMemberView('b', 'follower')], 5), 'a');
-  t.equal(findMajorityLeader([makeMemberView('a', 'leader'), makeMemberView('d', 'learner'), makeMemberView('e', 'learner')], 5), undefined);
+  t.equal(
+    findMajorityLeader(
+      [makeMemberView('a', 'leader'), makeMemberView('d', 'learner'), makeMemberView('e', 'learner')],
+      5,
+    ),
+    undefined,
+  );
 });
 
 t.test('the watch of a removed apiserver is checked for gaps up to its last event', async (t) => {

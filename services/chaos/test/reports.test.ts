@@ -7,8 +7,8 @@ import t from 'tap';
 import { buildFailoverReport } from '../src/report/failover-report.js';
 import { FailureLog } from '../src/report/failure-log.js';
 import { GapLog } from '../src/report/gap-log.js';
-import { OperationLog, classifyMissingWrites } from '../src/report/operation-log.js';
 import { findMajorityLeader, LeaderHistory } from '../src/report/leader-history.js';
+import { classifyMissingWrites, OperationLog } from '../src/report/operation-log.js';
 import { ReadinessLog } from '../src/report/readiness-log.js';
 import { checkReport } from '../src/scenario/evaluate.js';
 
@@ -22,7 +22,12 @@ const healedFault: FaultRecord = {
   injectedAtMs: 10,
   healedAtMs: 50,
 };
-const makeMemberView = (name: string, role: string, term: number, leader: string) => ({ name, role, term, leader });
+const makeMemberView = (name: string, role: string, term: number, leader: string) => ({
+  name,
+  role,
+  term,
+  leader,
+});
 
 const stepDefaults = { text: '', causes: [], inferred: false, isMain: true };
 const leaderKillIncident: Incident = {
@@ -35,8 +40,22 @@ const leaderKillIncident: Incident = {
   subjects: ['fault/f1', 'component/a'],
   stepCount: 3,
   steps: [
-    { ...stepDefaults, number: 1, timeMs: 9_000, instance: 'chaos-0', kind: 'fault.injected', subject: 'fault/f1' },
-    { ...stepDefaults, number: 2, timeMs: 9_008, instance: 'a', kind: 'component.ended', subject: 'component/a' },
+    {
+      ...stepDefaults,
+      number: 1,
+      timeMs: 9_000,
+      instance: 'chaos-0',
+      kind: 'fault.injected',
+      subject: 'fault/f1',
+    },
+    {
+      ...stepDefaults,
+      number: 2,
+      timeMs: 9_008,
+      instance: 'a',
+      kind: 'component.ended',
+      subject: 'component/a',
+    },
     { ...stepDefaults, number: 3, timeMs: 9_320, instance: 'b', kind: 'raft.elected', subject: 'term/2' },
   ],
   omitted: 0,
@@ -50,9 +69,17 @@ t.test('the leader is the member that a majority follows, not one that claims to
     makeMemberView('c', 'follower', 4, ''),
   ];
   t.equal(findMajorityLeader(partitionedLeader, 3), undefined, 'no follower recognizes the leader');
-  const twoLeaders = [makeMemberView('a', 'leader', 4, 'a'), makeMemberView('b', 'leader', 5, 'b'), makeMemberView('c', 'follower', 5, 'b')];
+  const twoLeaders = [
+    makeMemberView('a', 'leader', 4, 'a'),
+    makeMemberView('b', 'leader', 5, 'b'),
+    makeMemberView('c', 'follower', 5, 'b'),
+  ];
   t.equal(findMajorityLeader(twoLeaders, 3), 'b');
-  t.equal(findMajorityLeader(twoLeaders.slice(0, 2), 3), undefined, 'no majority responds for the newest leader');
+  t.equal(
+    findMajorityLeader(twoLeaders.slice(0, 2), 3),
+    undefined,
+    'no majority responds for the newest leader',
+  );
   t.end();
 });
 
@@ -77,14 +104,26 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   const writeOperation = { type: 'write', key: 'k', value: 'v' } as const;
   const readOperation = { type: 'read', key: 'k', found: undefined } as const;
   const neverReturned = Number.POSITIVE_INFINITY;
-  recorder.registerHistory.push({ client: 'c', operation: writeOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
-  recorder.registerHistory.push({ client: 'c', operation: readOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
+  recorder.registerHistory.push({
+    client: 'c',
+    operation: writeOperation,
+    calledAtMs: 1_200,
+    returnedAtMs: neverReturned,
+  });
+  recorder.registerHistory.push({
+    client: 'c',
+    operation: readOperation,
+    calledAtMs: 1_200,
+    returnedAtMs: neverReturned,
+  });
   operations.importFrom(recorder);
   operations.importFrom(recorder);
   t.ok(operations.wroteAfter(1_050));
 
   const viewsWithLeader = (leader: string, term: number) =>
-    ['a', 'b', 'c'].map((name) => makeMemberView(name, name === leader ? 'leader' : 'follower', term, leader));
+    ['a', 'b', 'c'].map((name) =>
+      makeMemberView(name, name === leader ? 'leader' : 'follower', term, leader),
+    );
   leaderHistory.add(950, viewsWithLeader('a', 1), 3);
   leaderHistory.add(1_050, viewsWithLeader('', 1), 3);
   leaderHistory.add(1_150, viewsWithLeader('', 2), 3);
@@ -123,12 +162,30 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     /kill leader: observed for 1.0 s\nwithout a leader for 350 ms; leaders: a, then b\n/,
   );
   const reportWithIncident = buildFailoverReport(faultRecord, measurements, span, leaderKillIncident);
-  t.match(reportWithIncident, { incidentId: 4, leaderlessMs: 312, lostWrites: 0 }, 'the incident has the exact times');
-  t.match(reportWithIncident.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
+  t.match(
+    reportWithIncident,
+    { incidentId: 4, leaderlessMs: 312, lostWrites: 0 },
+    'the incident has the exact times',
+  );
+  t.match(
+    reportWithIncident.text.join('\n'),
+    /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/,
+  );
   const pauseRecord = { ...faultRecord, fault: { kind: 'pause', target: 'leader' } } as const;
-  const incidentWithoutExit = { ...leaderKillIncident, steps: leaderKillIncident.steps.filter(({ number }) => number !== 2) };
-  t.match(buildFailoverReport(pauseRecord, measurements, span, incidentWithoutExit), { leaderlessMs: 320 }, "for a pause, the time without a leader counts from the injection");
-  t.match(buildFailoverReport(faultRecord, measurements, span, incidentWithoutExit), { leaderlessMs: 350 }, "without a recorded exit, the time comes from the Raft polls");
+  const incidentWithoutExit = {
+    ...leaderKillIncident,
+    steps: leaderKillIncident.steps.filter(({ number }) => number !== 2),
+  };
+  t.match(
+    buildFailoverReport(pauseRecord, measurements, span, incidentWithoutExit),
+    { leaderlessMs: 320 },
+    'for a pause, the time without a leader counts from the injection',
+  );
+  t.match(
+    buildFailoverReport(faultRecord, measurements, span, incidentWithoutExit),
+    { leaderlessMs: 350 },
+    'without a recorded exit, the time comes from the Raft polls',
+  );
   const offReport = buildFailoverReport(
     faultRecord,
     { ...measurements, leaderHistory: new LeaderHistory() },
@@ -156,8 +213,10 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
   const span = { fromMs: 10, toMs: 100, healedAtMs: 50, verifiedUntilMs: 100, desiredReplicas };
   const buildReport = () => buildFailoverReport(healedFault, measurements, span);
   const meetsLimit = (metric: 'reschedule' | 'watchResumeGap') =>
-    checkReport({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healedFault, report: buildReport() })
-      .holds;
+    checkReport(
+      { is: 'report', metric, comparison: '<=', value: 60_000 },
+      { ...healedFault, report: buildReport() },
+    ).holds;
   t.match(buildReport(), { rescheduleMs: 0, watchResumeGapMs: 0 });
   t.ok(meetsLimit('reschedule'));
   measurements.readiness.recordCounts(0, desiredReplicas);
@@ -173,7 +232,12 @@ t.test('a loss of ready pods that never recovers is reported', (t) => {
   const readiness = new ReadinessLog();
   readiness.recordCounts(0, new Map([['ReplicaSet default/web', 2]]));
   readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
-  const loss = { owner: 'ReplicaSet default/web', readyBefore: 2, readyMin: 1, recoveredAtMs: Number.POSITIVE_INFINITY };
+  const loss = {
+    owner: 'ReplicaSet default/web',
+    readyBefore: 2,
+    readyMin: 1,
+    recoveredAtMs: Number.POSITIVE_INFINITY,
+  };
   t.strictSame(readiness.findLosses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
   t.strictSame(
     readiness.findLosses(10, new Map([['ReplicaSet default/web', 1]])),

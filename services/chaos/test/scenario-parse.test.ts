@@ -9,7 +9,11 @@ import { listReferencedFiles, parseScenario } from '../src/scenario/parse.js';
 
 /** Invalid scenarios with the expected error and line. */
 const errorCases: readonly (readonly [what: string, text: string, error: RegExp])[] = [
-  ["a document that is not a map", '- a\n', /^line 1: a scenario is a map with the fields title, goal, look, steps/],
+  [
+    'a document that is not a map',
+    '- a\n',
+    /^line 1: a scenario is a map with the fields title, goal, look, steps/,
+  ],
   ['no steps', 'title: a\nsteps: []\n', /^line 2: steps must be a list/],
   ['an unknown field', 'title: a\nstep: []\n', /^line 2: a scenario has no field 'step'/],
   [
@@ -27,19 +31,19 @@ const errorCases: readonly (readonly [what: string, text: string, error: RegExp]
     'steps:\n  - sleep: 1s\n    within: 2s\n',
     /^line 3: a step 'sleep' has no field 'within'/,
   ],
-  ["an invalid duration", 'steps:\n  - sleep: soon\n', /^line 2: sleep must be a time like 2s, not 'soon'/],
+  ['an invalid duration', 'steps:\n  - sleep: soon\n', /^line 2: sleep must be a time like 2s, not 'soon'/],
   [
-    "an invalid condition",
+    'an invalid condition',
     'steps:\n\n  - expect: pods are fine\n',
     /^line 3: 'pods are fine' is not a condition; write 'pods /,
   ],
   [
-    "an invalid duration in a condition",
+    'an invalid duration in a condition',
     'steps:\n  - expect: ready within soon\n',
     /^line 2: 'ready within soon' is not a condition/,
   ],
   [
-    "an invalid fault target",
+    'an invalid fault target',
     'steps:\n  - fault:\n      kind: kill\n      target: somebody\n',
     /^line 4: fault.target: must be .*, not "somebody"/,
   ],
@@ -48,30 +52,34 @@ const errorCases: readonly (readonly [what: string, text: string, error: RegExp]
     'steps:\n  - fault: { kind: burn }\n',
     /^line 2: fault.kind: must be one of kill, /,
   ],
-  ["an unknown fault name", 'steps:\n  - heal: split\n', /^line 2: heal: no earlier fault is called 'split'/],
+  ['an unknown fault name', 'steps:\n  - heal: split\n', /^line 2: heal: no earlier fault is called 'split'/],
   [
     'a file that is not there',
     'steps:\n  - apply: web.yaml\n',
     /^line 2: apply: the file web.yaml does not exist/,
   ],
-  ["a manifest without apiVersion", 'steps:\n  - apply: |\n      kind: Pod\n', /^line 3: apply: a manifest needs apiVersion/],
   [
-    "an unknown kind",
+    'a manifest without apiVersion',
+    'steps:\n  - apply: |\n      kind: Pod\n',
+    /^line 3: apply: a manifest needs apiVersion/,
+  ],
+  [
+    'an unknown kind',
     'steps:\n  - delete: widget/a\n',
     /^line 2: an object must be named as KIND\/NAME, such as deployment\/web/,
   ],
   [
-    "an invalid JSONPath",
+    'an invalid JSONPath',
     'steps:\n  - expect: { object: deploy/web, path: "a b", equals: 1 }\n',
     /^line 2: path must be a JSONPath like .status.readyReplicas, not 'a b'/,
   ],
   [
-    "a field condition without a comparison",
+    'a field condition without a comparison',
     'steps:\n  - expect:\n      object: deploy/web\n      path: .status\n',
     /^line 3: the condition needs exactly one of equals, matches, atLeast, atMost, absent/,
   ],
   [
-    "a non-string item in the look field",
+    'a non-string item in the look field',
     'look:\n  - the report: at the end\nsteps:\n  - sleep: 1s\n',
     /^line 2: look must be a string/,
   ],
@@ -85,7 +93,7 @@ const errorCases: readonly (readonly [what: string, text: string, error: RegExp]
   ['deep nesting', `title: a\nsteps: ${'['.repeat(50_000)}`, /^line 2: nested deeper than 100 levels$/],
   ['two documents', 'steps: [sleep: 1s]\n---\nsteps: []\n', /^line 3: a scenario must be one YAML document/],
   ['a repeated key', 'steps:\r\n  - sleep: 1s\r\n    sleep: 2s\r\n', /^line 3: key "sleep" already set/],
-  ["invalid YAML", 'steps:\n  - sleep: [1s\n', /^line \d: /],
+  ['invalid YAML', 'steps:\n  - sleep: [1s\n', /^line \d: /],
 ];
 
 for (const [title, text, error] of errorCases)
@@ -175,7 +183,9 @@ t.test('steps are parsed in order, with line numbers, default namespaces and sho
 
 t.test('every lab can be parsed, and has a README that explains its purpose', (t) => {
   const labsDirectory = join(dirname(fileURLToPath(import.meta.url)), '../../../../examples/labs');
-  const labDirectories = readdirSync(labsDirectory, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  const labDirectories = readdirSync(labsDirectory, { withFileTypes: true }).filter((entry) =>
+    entry.isDirectory(),
+  );
   t.equal(labDirectories.length, 19);
   for (const { name } of labDirectories) {
     const text = readFileSync(join(labsDirectory, name, 'lab.yaml'), 'utf8');

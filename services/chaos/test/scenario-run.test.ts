@@ -40,7 +40,11 @@ function makeVerdictReport(state: VerdictState): VerdictReport {
  * Runs a scenario that expects a certain verdict (the result of the consistency checks), and returns its last
  * event. The fake verdict's state is `stateWhileRunning` while it runs and `finalState` after it was stopped.
  */
-async function runToLastEvent(expectedVerdict: string, stateWhileRunning: VerdictState, finalState: VerdictState) {
+async function runToLastEvent(
+  expectedVerdict: string,
+  stateWhileRunning: VerdictState,
+  finalState: VerdictState,
+) {
   const { events } = await runScenario(
     `title: a test\nsteps:\n  - expect: verdict ${expectedVerdict}\n`,
     stateWhileRunning,
@@ -50,7 +54,12 @@ async function runToLastEvent(expectedVerdict: string, stateWhileRunning: Verdic
 }
 
 /** Runs a scenario. Calls proceed() ten seconds after a step begins to wait for the user. */
-async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState, finalState: VerdictState, stepwise = false) {
+async function runScenario(
+  scenarioYaml: string,
+  stateWhileRunning: VerdictState,
+  finalState: VerdictState,
+  stepwise = false,
+) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
   let isVerdictRunning = false;

@@ -93,6 +93,9 @@ t.test('ten seconds without a response are a violation if the Service has ready 
   readyEndpoints = 2;
   t.ok(((await advanceAndGetOutage(12_000)) ?? 0) > 10_000, 'both proxies are stopped');
   downHosts.clear();
-  t.ok(((await advanceAndGetOutage(5_000)) ?? 0) > 10_000, 'the violation is still reported after the recovery');
+  t.ok(
+    ((await advanceAndGetOutage(5_000)) ?? 0) > 10_000,
+    'the violation is still reported after the recovery',
+  );
   await verdict.stop();
 });

@@ -4,7 +4,12 @@ import type { SimulatedCluster } from './cluster.js';
 
 const restartDelayMs = 700;
 /** Maps the chaos engine's process states to the states that the supervisor reports. */
-const supervisorStates = { running: 'running', asleep: 'paused', down: 'stopped', unknown: 'restarting' } as const;
+const supervisorStates = {
+  running: 'running',
+  asleep: 'paused',
+  down: 'stopped',
+  unknown: 'restarting',
+} as const;
 
 /** Models the supervisor of `kubelab up`, which executes each request without knowing about faults. */
 export function createFakeSupervisor(cluster: SimulatedCluster): WireService {
@@ -29,7 +34,8 @@ export function createFakeSupervisor(cluster: SimulatedCluster): WireService {
         for (const target of podsOnly ? [] : names)
           await applyAction(cluster, target, staysDown ? 'stop' : action);
         if (staysDown) cluster.podStates.set(name, 'killed');
-        if (wholeNode && action === 'pause' && !cluster.podStates.has(name)) cluster.podStates.set(name, 'frozen');
+        if (wholeNode && action === 'pause' && !cluster.podStates.has(name))
+          cluster.podStates.set(name, 'frozen');
         if (action === 'resume' && cluster.podStates.get(name) === 'frozen') cluster.podStates.delete(name);
         return { head: { names, states }, payload: noBytes };
       },
@@ -50,7 +56,10 @@ async function applyAction(cluster: SimulatedCluster, name: string, action: unkn
   switch (action) {
     case 'kill':
       cluster.crash(name);
-      simulation.schedule(restartDelayMs, () => void (processStates.get(name) === 'unknown' && startComponent()));
+      simulation.schedule(
+        restartDelayMs,
+        () => void (processStates.get(name) === 'unknown' && startComponent()),
+      );
       return;
     case 'stop':
       cluster.beforeDown?.(name);

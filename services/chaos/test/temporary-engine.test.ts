@@ -18,7 +18,11 @@ function withTemporaryEngine(body: (engine: TemporaryEngine, cluster: SimulatedC
     const world = cluster.simulation.world('command');
     const context = { world, telemetry: silentTelemetry(world, 'test', 'command'), links: createLinks() };
     await body(
-      await startTemporaryEngine(context, { components: addressesOf(members), supervisor: supervisorAddress, tls }),
+      await startTemporaryEngine(context, {
+        components: addressesOf(members),
+        supervisor: supervisorAddress,
+        tls,
+      }),
       cluster,
     );
   });
@@ -30,7 +34,10 @@ t.test('faults are injected and healed without chaos-0', (t) =>
       cluster.processStates.get('etcd-raft-0'),
       Object.keys(cluster.component('etcd-raft-1').links.list()),
     ];
-    const records = [await engine.inject(pauseFault, injectOptions), await engine.inject(partitionFault, injectOptions)];
+    const records = [
+      await engine.inject(pauseFault, injectOptions),
+      await engine.inject(partitionFault, injectOptions),
+    ];
     t.strictSame(observeEffects(), ['asleep', ['etcd-raft-2']]);
     for (const { id } of records) await engine.heal(id);
     t.strictSame(observeEffects(), ['running', []]);
@@ -40,7 +47,10 @@ t.test('faults are injected and healed without chaos-0', (t) =>
 
 t.test('close() returns commands for the faults that could not be healed', (t) =>
   withTemporaryEngine(async (engine, cluster) => {
-    const records = [await engine.inject(pauseFault, injectOptions), await engine.inject(partitionFault, injectOptions)];
+    const records = [
+      await engine.inject(pauseFault, injectOptions),
+      await engine.inject(partitionFault, injectOptions),
+    ];
     cluster.simulation.crash('supervisor');
     cluster.simulation.pause('etcd-raft-1');
     for (const { id } of records) await engine.heal(id);

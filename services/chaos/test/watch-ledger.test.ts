@@ -67,13 +67,14 @@ const cases: readonly {
   {
     name: 'an event has different content',
     feedWatchB: (ledger) => {
-      for (const version of [11, 12, 13, 14, 15]) ledger.recordEvent('b', makeEvent(version, version === 13 ? 'old' : undefined));
+      for (const version of [11, 12, 13, 14, 15])
+        ledger.recordEvent('b', makeEvent(version, version === 13 ? 'old' : undefined));
     },
     counts: [1, 0, 0],
     example: /b delivered .* = old at 13; a saw it as .* = v13 at 13/,
   },
   {
-    name: "a bookmark is older than the last event",
+    name: 'a bookmark is older than the last event',
     feedWatchB: (ledger) => {
       for (const version of [11, 12, 13, 14, 15]) ledger.recordEvent('b', makeEvent(version));
       ledger.recordBookmark('b', 12);
@@ -125,7 +126,8 @@ t.test('memory is bounded: a watch that lags far behind is checked only against 
   ledger.addWatch('b', 0);
   for (let version = 1; version <= 30_000; version += 1) ledger.recordEvent('a', makeEvent(version));
   t.ok(ledger.counts().forgotten > 0, 'the lagging watch is counted as incompletely checked');
-  for (let version = 1; version <= 30_000; version += 1) if (version !== 29_000) ledger.recordEvent('b', makeEvent(version));
+  for (let version = 1; version <= 30_000; version += 1)
+    if (version !== 29_000) ledger.recordEvent('b', makeEvent(version));
   ledger.finish();
   t.equal(ledger.counts().gaps, 1, 'a gap among the retained events is found');
   t.equal(ledger.resumeVersionOf('b'), 30_000);

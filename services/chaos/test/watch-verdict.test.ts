@@ -7,7 +7,11 @@ import { GapLog } from '../src/report/gap-log.js';
 import { WatchVerdict } from '../src/verdict/watch-verdict.js';
 
 const encodeJsonLine = (value: unknown) => new TextEncoder().encode(`${JSON.stringify(value)}\n`);
-const emptyListBody = encodeJsonLine({ kind: 'ConfigMapList', metadata: { resourceVersion: '1' }, items: [] });
+const emptyListBody = encodeJsonLine({
+  kind: 'ConfigMapList',
+  metadata: { resourceVersion: '1' },
+  items: [],
+});
 const bookmarkBytes = encodeJsonLine({
   type: 'BOOKMARK',
   object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { resourceVersion: '1' } },
@@ -41,7 +45,8 @@ t.test(
   'a watch gap lasts as long as clients get no events, not as long as one apiserver is down',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
-    const isTimeBetween = (fromMs: number, toMs: number) => simulation.nowMs >= fromMs && simulation.nowMs < toMs;
+    const isTimeBetween = (fromMs: number, toMs: number) =>
+      simulation.nowMs >= fromMs && simulation.nowMs < toMs;
     const gaps = new GapLog();
     const verdict = new WatchVerdict({
       world: simulation.world('chaos-0'),
@@ -54,7 +59,11 @@ t.test(
     });
     verdict.start();
     await simulation.run({ untilMs: 10_000 });
-    const { watchName, fromMs, toMs } = gaps.longestGap(0, 10_000) ?? { watchName: 'nobody', fromMs: 0, toMs: 0 };
+    const { watchName, fromMs, toMs } = gaps.longestGap(0, 10_000) ?? {
+      watchName: 'nobody',
+      fromMs: 0,
+      toMs: 0,
+    };
     t.equal(watchName, 'watch of all apiservers');
     t.ok(toMs - fromMs >= 500 && toMs - fromMs < 1_000, `${toMs - fromMs} ms`);
     t.notOk(gaps.hasOpenGap());
@@ -66,7 +75,8 @@ t.test(
 
 t.test('watches are opened for an added apiserver and closed for a removed apiserver', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const addressesOf = (...hosts: string[]) => Object.fromEntries(hosts.map((host) => [host, { host, port: 1 }]));
+  const addressesOf = (...hosts: string[]) =>
+    Object.fromEntries(hosts.map((host) => [host, { host, port: 1 }]));
   const apiservers = new LiveValue(addressesOf('a'));
   const connectedHosts = new Set<string>();
   const verdict = new WatchVerdict({
@@ -77,7 +87,10 @@ t.test('watches are opened for an added apiserver and closed for a removed apise
     apiservers,
     connect: ({ host }) => {
       connectedHosts.add(host);
-      return { ...fakeApiserver(simulation, () => true), close: async () => void connectedHosts.delete(host) };
+      return {
+        ...fakeApiserver(simulation, () => true),
+        close: async () => void connectedHosts.delete(host),
+      };
     },
   });
   verdict.start();

@@ -5,5 +5,5 @@ export {
   ingressKind,
 } from './ingress/kinds.js';
 export { ingressServiceKey } from './ingress/service.js';
-export { tryPort, createRemotePortCheck } from './machine/try-port.adapter.js';
+export { createRemotePortCheck, tryPort } from './machine/try-port.adapter.js';
 export { type CloudControllerManagerConfig, startCloudControllerManager } from './start.js';

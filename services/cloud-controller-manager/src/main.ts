@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { FlagError, runComponent } from '@kubelab/component';
 import type { IngressNodePorts } from './ingress/service.js';
-import { tryPort, createRemotePortCheck } from './machine/try-port.adapter.js';
+import { createRemotePortCheck, tryPort } from './machine/try-port.adapter.js';
 import { startCloudControllerManager } from './start.js';
 
 void runComponent({
@@ -86,6 +86,8 @@ void runComponent({
 function parseNodePorts(flagValues: readonly string[]): IngressNodePorts | undefined {
   if (flagValues.length === 0) return undefined;
   if (!/^\d{5},\d{5}$/.test(flagValues.join(',')))
-    throw new FlagError(`--ingress-node-ports must be two ports like 31080,31443, not '${flagValues.join(',')}'`);
+    throw new FlagError(
+      `--ingress-node-ports must be two ports like 31080,31443, not '${flagValues.join(',')}'`,
+    );
   return { http: Number(flagValues[0]), https: Number(flagValues[1]) };
 }

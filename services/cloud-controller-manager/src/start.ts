@@ -1,11 +1,11 @@
 import {
   Client,
   connectApiserver,
+  createWatchableProcess,
   EventRecorder,
   LeaderElector,
   QueueMetrics,
   runControllers,
-  createWatchableProcess,
   wireProbes,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
@@ -17,7 +17,7 @@ import { nodeController } from './controllers/node.js';
 import { serviceController } from './controllers/service.js';
 import { volumeController } from './controllers/volumes.js';
 import type { IngressNodePorts } from './ingress/service.js';
-import { type MachineOptions, createMachineProvider } from './machine/provider.js';
+import { createMachineProvider, type MachineOptions } from './machine/provider.js';
 import type { CloudProvider } from './provider.js';
 
 export interface CloudControllerManagerConfig extends ComponentConfig, MachineOptions {
@@ -90,7 +90,11 @@ export async function startCloudControllerManager(
       // A new provider for each term: another leader may have changed the load balancers meanwhile.
       const cloud = createMachineProvider(config);
       const controllerContext = { world, log, tracer, client, events, queueMetrics, cloud };
-      return runControllers([...selectControllers(cloud), builtInIngressController], controllerContext, signal);
+      return runControllers(
+        [...selectControllers(cloud), builtInIngressController],
+        controllerContext,
+        signal,
+      );
     },
     onLeaseObserved: () => {
       hasObservedLease = true;

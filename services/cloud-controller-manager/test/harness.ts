@@ -12,7 +12,9 @@ export class CloudCluster extends SimulatedCluster {
   #stopController = new AbortController();
   #controllersStopped: Promise<void> = Promise.resolve();
 
-  /** Starts a cluster that is stopped at the end of the test. The controllers start with `startControllers`. */
+  /**
+   * Starts a cluster that is stopped at the end of the test. The controllers start with `startControllers`.
+   */
   static async start(t: { teardown(cleanUp: () => Promise<void>): unknown }): Promise<CloudCluster> {
     const apiserverSimulation = await simulateApiserver();
     const cluster = new CloudCluster(apiserverSimulation);

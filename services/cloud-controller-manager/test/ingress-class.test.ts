@@ -30,12 +30,18 @@ const makeNginxClass = (isDefaultClass: boolean): IngressClass => ({
 t.test('the class kubelab is the default until there is another default class', async (t) => {
   const cluster = await CloudCluster.start(t);
   startIngressController(cluster);
-  await cluster.waitUntil('the class is there', async () => (await readDefaultAnnotation(cluster)) === 'true');
+  await cluster.waitUntil(
+    'the class is there',
+    async () => (await readDefaultAnnotation(cluster)) === 'true',
+  );
   await cluster.create(ingressClassKind, makeNginxClass(false));
   await cluster.advance(1_000);
   t.equal(await readDefaultAnnotation(cluster), 'true');
   await cluster.patch(ingressClassKind, 'nginx', makeNginxClass(true));
-  await cluster.waitUntil('kubelab is not the default', async () => (await readDefaultAnnotation(cluster)) === 'false');
+  await cluster.waitUntil(
+    'kubelab is not the default',
+    async () => (await readDefaultAnnotation(cluster)) === 'false',
+  );
   const ingress = await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
@@ -50,7 +56,10 @@ t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
   const tryPort = async (_: string, port: number) => (port < 443 ? 'notAllowed' : undefined);
-  startIngressController(cluster, createMachineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }));
+  startIngressController(
+    cluster,
+    createMachineProvider({ loadBalancers: { range: '127.160.0.0/16', tryPort } }),
+  );
   await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
   await cluster.create<Ingress>(ingressKind, {
     apiVersion: 'networking.k8s.io/v1',
@@ -62,7 +71,10 @@ t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
       defaultBackend: { service: { name: 'web', port: { number: 80 } } },
     },
   });
-  await cluster.waitUntil('there is an event', async () => (await cluster.events('PortNotServed')).length > 0);
+  await cluster.waitUntil(
+    'there is an event',
+    async () => (await cluster.events('PortNotServed')).length > 0,
+  );
   await cluster.advance(1_000);
   t.strictSame(await cluster.events('PortNotServed'), [
     "PortNotServed: Use port 8080 instead of 80: only root may listen on port 80; 'sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80 | sudo tee -a /etc/sysctl.d/99-kubelab.conf' allows it to all users",
@@ -73,12 +85,18 @@ t.test('a deleted kubelab IngressClass is recreated only when the controller res
   const cluster = await CloudCluster.start(t);
   await cluster.create(ingressClassKind, makeNginxClass(true));
   startIngressController(cluster);
-  await cluster.waitUntil('kubelab is not the default', async () => (await readDefaultAnnotation(cluster)) === 'false');
+  await cluster.waitUntil(
+    'kubelab is not the default',
+    async () => (await readDefaultAnnotation(cluster)) === 'false',
+  );
   await cluster.delete(ingressClassKind, 'kubelab');
   await cluster.advance(60_000);
   t.equal(await readDefaultAnnotation(cluster), undefined);
   await cluster.stopControllers();
   startIngressController(cluster);
-  await cluster.waitUntil('the class exists again', async () => (await readDefaultAnnotation(cluster)) !== undefined);
+  await cluster.waitUntil(
+    'the class exists again',
+    async () => (await readDefaultAnnotation(cluster)) !== undefined,
+  );
   t.strictSame(cluster.errors, []);
 });

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import { Client, electionTimes, LeaderElector } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { waitForAbort, createRealWorld } from '@kubelab/world';
+import { createRealWorld, waitForAbort } from '@kubelab/world';
 import t from 'tap';
 import { ingressController } from '../src/controllers/ingress.js';
 import { ingressKind } from '../src/ingress/kinds.js';
@@ -49,13 +49,18 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
   await cluster.stopControllers();
   await cluster.createLoadBalancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
   startIngressController(cluster, { http: 31_080, https: 31_443 });
-  await cluster.waitUntil('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
+  await cluster.waitUntil(
+    'there is an event',
+    async () => (await cluster.events('NodePortTaken')).length > 0,
+  );
   await cluster.delete(serviceKind, 'other');
   await cluster.waitUntil('the NodePorts are set', async () => (await readNodePorts()) === '31080,31443,0,0');
 
   const slices = new Client(cluster.transportOf(controllerUser)).for<EndpointSlice>(endpointSliceKind);
   const staleAddressPatch = { endpoints: [{ addresses: ['10.0.0.9'] }] };
-  await cluster.runUntilDone(() => slices.patch({ namespace: 'kube-system', name: serviceName }, 'merge', staleAddressPatch));
+  await cluster.runUntilDone(() =>
+    slices.patch({ namespace: 'kube-system', name: serviceName }, 'merge', staleAddressPatch),
+  );
   await cluster.advance(1_000);
   const slice = await cluster.runUntilDone(() => slices.get('kube-system', serviceName));
   t.strictSame(slice.endpoints?.[0]?.addresses, ['127.0.0.1'], 'the address of a former leader is replaced');
@@ -79,9 +84,12 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
       isUrgent: () => needsFastFailover,
       lead: waitForAbort,
     });
-  const [firstElector, secondElector] = [createElector('first', () => isPartitioned), createElector('second', () => false)];
+  const [firstElector, secondElector] = [
+    createElector('first', () => isPartitioned),
+    createElector('second', () => false),
+  ];
   firstElector.start();
-  await cluster.waitUntil("the first instance is the leader", () => firstElector.isLeader);
+  await cluster.waitUntil('the first instance is the leader', () => firstElector.isLeader);
   secondElector.start();
   needsFastFailover = true;
   firstElector.renewNow();

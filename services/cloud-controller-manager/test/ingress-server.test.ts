@@ -48,7 +48,13 @@ async function startIngress(
         '/empty': { backends: [] },
         '/denied': { backends: [], deniedBackend: liveBackend },
       };
-      return { service: 'default/web', ingress: 'default/shop', rule, backends: [liveBackend], ...routesByPath[rule] };
+      return {
+        service: 'default/web',
+        ingress: 'default/shop',
+        rule,
+        backends: [liveBackend],
+        ...routesByPath[rule],
+      };
     },
   });
   t.teardown(() => {
@@ -83,7 +89,8 @@ t.test('each request is counted for its Service, and recorded with its attempts'
 
 t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
   const client = connect({ host, port: await startIngress(t) });
-  const upgradeHeaders = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n';
+  const upgradeHeaders =
+    'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n';
   client.write(`GET /a HTTP/1.1\r\nHost: a\r\n${upgradeHeaders}\r\n`);
   client.write(`POST /b HTTP/1.1\r\nHost: a\r\n${upgradeHeaders}Content-Length: 8\r\n\r\nfirst`);
   let responseText = '';

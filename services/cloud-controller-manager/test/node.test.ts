@@ -6,7 +6,11 @@ import type { CloudProvider, InstanceMetadata } from '../src/provider.js';
 import { CloudCluster } from './harness.js';
 
 const loadBalancers = { range: '127.160.0.0/16' };
-const uninitializedTaint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' };
+const uninitializedTaint = {
+  key: 'node.cloudprovider.kubernetes.io/uninitialized',
+  value: 'true',
+  effect: 'NoSchedule',
+};
 const userTaint = { key: 'example.com/mine', effect: 'NoSchedule' };
 
 /** Marks a node as unreachable, as the node lifecycle controller does. */
@@ -20,7 +24,10 @@ t.test('a node gets its provider ID, and its other fields are unchanged', async 
   const { metadata, spec } = await cluster.addNode('node-1');
   cluster.startControllers(createMachineProvider({ loadBalancers, nodes: ['node-1'] }));
   const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
-  await cluster.waitUntil("the provider ID is set", async () => (await getNode()).spec?.providerID === 'kubelab://node-1');
+  await cluster.waitUntil(
+    'the provider ID is set',
+    async () => (await getNode()).spec?.providerID === 'kubelab://node-1',
+  );
   t.strictSame((await getNode()).metadata.labels, metadata.labels);
   t.strictSame({ ...(await getNode()).spec, providerID: undefined }, { ...spec, providerID: undefined });
   t.strictSame(cluster.errors, []);
@@ -44,7 +51,10 @@ t.test(
     };
     cluster.startControllers(cloud);
     const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
-    await cluster.waitUntil('the node is initialized', async () => (await getNode()).spec?.taints?.length === 1);
+    await cluster.waitUntil(
+      'the node is initialized',
+      async () => (await getNode()).spec?.taints?.length === 1,
+    );
     const { spec, status, metadata: nodeMetadata } = await getNode();
     t.strictSame(spec?.taints, [userTaint]);
     t.equal(spec?.providerID, 'test://1');
@@ -62,8 +72,9 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
   cluster.startControllers(createMachineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
-  const listNodeNames = async () => (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
-  await cluster.waitUntil("both listed nodes have a provider ID", async () => {
+  const listNodeNames = async () =>
+    (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
+  await cluster.waitUntil('both listed nodes have a provider ID', async () => {
     const nodes = await cluster.list<Node>(nodeKind);
     return nodes.filter(({ spec }) => spec?.providerID !== undefined).length === 2;
   });
@@ -88,9 +99,15 @@ t.test('changes to the node list apply without a restart, and external nodes are
   await cluster.waitUntil('node-1 is known', async () => (await providerIdOf('node-1')) !== undefined);
   await markUnreachable(cluster, 'node-1');
   nodes.set(['node-1', 'node-2']);
-  await cluster.waitUntil('the added node is known', async () => (await providerIdOf('node-2')) !== undefined);
+  await cluster.waitUntil(
+    'the added node is known',
+    async () => (await providerIdOf('node-2')) !== undefined,
+  );
   nodes.set(['node-2']);
-  await cluster.waitUntil('node-1 is gone', async () => (await cluster.find(nodeKind, 'node-1')) === undefined);
+  await cluster.waitUntil(
+    'node-1 is gone',
+    async () => (await cluster.find(nodeKind, 'node-1')) === undefined,
+  );
   t.equal(await providerIdOf('joined'), undefined);
   t.strictSame(cluster.errors, []);
 });
@@ -111,6 +128,9 @@ t.test('a taint that is added during initialization stays', async (t) => {
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [uninitializedTaint, userTaint] } });
   resolveMetadata?.({ providerId: 'test://1' });
   const getNodeSpec = async () => (await cluster.get<Node>(nodeKind, 'node-1')).spec;
-  await cluster.waitUntil('the node is initialized', async () => (await getNodeSpec())?.providerID !== undefined);
+  await cluster.waitUntil(
+    'the node is initialized',
+    async () => (await getNodeSpec())?.providerID !== undefined,
+  );
   t.strictSame((await getNodeSpec())?.taints, [userTaint]);
 });

@@ -3,7 +3,8 @@ import { RoundRobin } from '../src/ingress/round-robin.js';
 
 t.test('the round-robin positions of at most 10,000 Services are remembered', async (t) => {
   const roundRobin = new RoundRobin();
-  const nextBackendOrder = (serviceNumber: number) => roundRobin.next(`service-${serviceNumber}`, ['a', 'b', 'c']).join('');
+  const nextBackendOrder = (serviceNumber: number) =>
+    roundRobin.next(`service-${serviceNumber}`, ['a', 'b', 'c']).join('');
   for (let serviceNumber = 0; serviceNumber < 10_000; serviceNumber += 1) nextBackendOrder(serviceNumber);
   // Each string is the order in which the backends are tried. The 10,001st Service resets all positions, so
   // Service 0 starts at backend `a` again.

@@ -54,7 +54,11 @@ t.test('paths match as in the examples of the Kubernetes documentation', async (
   ];
   for (const [type, path, requestPath, shouldMatch] of cases) {
     const table = new RouteTable([makeIngress('a', { rules: [makeRule(undefined, `${type} ${path}`)] })]);
-    t.equal(findService(table, `any.example${requestPath}`) !== undefined, shouldMatch, `${type} ${path}: ${requestPath}`);
+    t.equal(
+      findService(table, `any.example${requestPath}`) !== undefined,
+      shouldMatch,
+      `${type} ${path}: ${requestPath}`,
+    );
   }
 });
 
@@ -71,7 +75,9 @@ t.test(
   'an exact host wins over a single-label wildcard, which wins over a rule without a host',
   async (t) => {
     const hosts = ['www.Example.com', '*.example.com', undefined];
-    const table = new RouteTable([makeIngress('a', { rules: hosts.map((host) => makeRule(host, 'Prefix /')) })]);
+    const table = new RouteTable([
+      makeIngress('a', { rules: hosts.map((host) => makeRule(host, 'Prefix /')) }),
+    ]);
     t.equal(findService(table, 'www.example.com/'), 'www.Example.com Prefix /');
     t.equal(findService(table, 'api.example.com/'), '*.example.com Prefix /');
     t.equal(findService(table, 'a.b.example.com/'), 'Prefix /');

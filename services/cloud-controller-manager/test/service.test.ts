@@ -29,7 +29,10 @@ t.test(
     t.strictSame(ensuredEvents, Array(2).fill('EnsuredLoadBalancer: Ensured load balancer'));
 
     await cluster.delete(serviceKind, 'a');
-    await cluster.waitUntil("Service a is deleted", async () => (await cluster.find(serviceKind, 'a')) === undefined);
+    await cluster.waitUntil(
+      'Service a is deleted',
+      async () => (await cluster.find(serviceKind, 'a')) === undefined,
+    );
     await cluster.createLoadBalancer('c');
     t.equal(await cluster.waitForAddress('c'), '127.160.0.3', 'a released address is not reused at once');
     t.strictSame(cluster.errors, []);
@@ -49,7 +52,11 @@ t.test(
     await cluster.createLoadBalancer('c');
     const { resourceVersion } = (await cluster.get(serviceKind, 'b')).metadata;
     cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
-    t.equal(await cluster.waitForAddress('c'), originalAddresses[0], 'Service c gets the address that Service a released');
+    t.equal(
+      await cluster.waitForAddress('c'),
+      originalAddresses[0],
+      'Service c gets the address that Service a released',
+    );
     t.equal(await cluster.addressOf('b'), originalAddresses[1]);
     t.equal(
       (await cluster.get(serviceKind, 'b')).metadata.resourceVersion,
@@ -68,7 +75,10 @@ t.test('an exhausted address range is reported, and the Service gets the next fr
   await cluster.addNode('node-1');
   cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
   for (const name of ['a', 'b', 'c']) await cluster.createLoadBalancer(name);
-  await cluster.waitUntil("the failure Event is recorded", async () => (await cluster.events('SyncLoadBalancerFailed')).length > 0);
+  await cluster.waitUntil(
+    'the failure Event is recorded',
+    async () => (await cluster.events('SyncLoadBalancerFailed')).length > 0,
+  );
   t.match(await cluster.events('SyncLoadBalancerFailed'), [
     'SyncLoadBalancerFailed: Error syncing load balancer: failed to ensure load balancer: all addresses in 127.160.0.0/30 are taken',
   ]);
@@ -89,7 +99,10 @@ t.test('loadBalancerIP selects a free address of the range', async (t) => {
   await cluster.waitUntil('a has moved', async () => (await cluster.addressOf('a')) === '127.160.9.10');
   await cluster.createLoadBalancer('b', { loadBalancerIP: '192.0.2.1' });
   await cluster.createLoadBalancer('c', { loadBalancerIP: '127.160.9.10' });
-  await cluster.waitUntil("Services b and c have failure Events", async () => (await cluster.events('SyncLoadBalancerFailed')).length === 2);
+  await cluster.waitUntil(
+    'Services b and c have failure Events',
+    async () => (await cluster.events('SyncLoadBalancerFailed')).length === 2,
+  );
   const failures = (await cluster.events('SyncLoadBalancerFailed')).map((text) => text.split(': ').at(-1));
   t.strictSame(failures.sort(), [
     'loadBalancerIP 127.160.9.10 belongs to another Service',
@@ -122,7 +135,9 @@ t.test(
   async (t) => {
     const cluster = await CloudCluster.start(t);
     let portProblem: PortProblem | undefined = 'notAllowed';
-    cluster.startControllers(createMachineProvider({ loadBalancers: { range, tryPort: async () => portProblem } }));
+    cluster.startControllers(
+      createMachineProvider({ loadBalancers: { range, tryPort: async () => portProblem } }),
+    );
     await cluster.createLoadBalancer('a');
     await cluster.waitUntil(
       'the lack of a ready node is reported',
@@ -149,7 +164,9 @@ t.test(
 );
 
 t.test('the suggested sysctl command allows all ports of the Service', async (t) => {
-  const { loadBalancers } = createMachineProvider({ loadBalancers: { range, tryPort: async () => 'notAllowed' } });
+  const { loadBalancers } = createMachineProvider({
+    loadBalancers: { range, tryPort: async () => 'notAllowed' },
+  });
   const service: Service = {
     apiVersion: 'v1',
     kind: 'Service',

@@ -3,9 +3,9 @@ import type { PersistentVolume, PersistentVolumeClaim, VolumeAttachment } from '
 import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { diskDriver as driver } from '@kubelab/api/machine-disks';
 import { controllerCalls } from '@kubelab/wire/csi';
-import { createGrpcClient, createDispatcher } from '@kubelab/wire/grpc';
+import { createDispatcher, createGrpcClient } from '@kubelab/wire/grpc';
 import t from 'tap';
-import { type DiskStore, createDiskController } from '../src/machine/disks/controller-plugin.js';
+import { createDiskController, type DiskStore } from '../src/machine/disks/controller-plugin.js';
 import type { DiskRecord } from '../src/machine/disks/folder.adapter.js';
 import { claimKind, storageClassKind, volumeKind } from '../src/volumes/kinds.js';
 import { CloudCluster } from './harness.js';
@@ -34,7 +34,10 @@ async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
   let connectCalls = 0;
   const connect = async ({ hasNode }: { readonly hasNode: (name: string) => boolean }) => {
     connectCalls += 1;
-    return createGrpcClient(controllerCalls, createDispatcher(controllerCalls, createDiskController(disks, hasNode)));
+    return createGrpcClient(
+      controllerCalls,
+      createDispatcher(controllerCalls, createDiskController(disks, hasNode)),
+    );
   };
   await cluster.addNode('node-1');
   cluster.startControllers({ name: 'test', disks: { driver, storageClassName: 'disk', connect } });
@@ -169,7 +172,10 @@ t.test('a disk whose real attachment differs from its VolumeAttachment is reatta
   await cluster.advance(16_000);
   t.equal(disks.attachedNodes.get(id), 'node-1');
   await cluster.addNode('node-2');
-  const secondAttachment = await cluster.get<VolumeAttachment>(volumeAttachmentKind, await attach(id, 'node-2'));
+  const secondAttachment = await cluster.get<VolumeAttachment>(
+    volumeAttachmentKind,
+    await attach(id, 'node-2'),
+  );
   t.match(secondAttachment.status, {
     attached: false,
     attachError: { message: /FailedPrecondition.*attached to node-1/ },

@@ -34,7 +34,10 @@ interface Discovery {
 const isAggregated = (apiService: APIService | undefined) => apiService?.spec?.service !== undefined;
 
 /** Runs discovery against the aggregated APIs (APIServices that are backed by a Service). */
-export async function discoverAggregatedKinds(context: ControllerContext, callContext: CallContext): Promise<Discovery> {
+export async function discoverAggregatedKinds(
+  context: ControllerContext,
+  callContext: CallContext,
+): Promise<Discovery> {
   const apiServices = context.informer<APIService>(apiServiceKind).list().filter(isAggregated);
   apiServices.sort((a, b) => (a.spec?.versionPriority ?? 0) - (b.spec?.versionPriority ?? 0));
   const kindsByResource = new Map<string, KindInfo>();
@@ -56,7 +59,10 @@ async function readKinds(
   if (!isTrue(status?.conditions, 'Available')) return undefined;
   const { group = '', version = '' } = spec ?? {};
   try {
-    return parseResourceList(await client.read(`/apis/${group}/${version}`, {}, callContext), { group, version });
+    return parseResourceList(await client.read(`/apis/${group}/${version}`, {}, callContext), {
+      group,
+      version,
+    });
   } catch (error) {
     if (error instanceof ApiError) return undefined;
     throw error;
@@ -128,10 +134,14 @@ class AggregatedKinds {
   #replaceKinds(discoveredKinds: readonly KindInfo[]): void {
     const previousKinds = this.kinds;
     // Reuse the KindInfo object of an unchanged kind, because shared informers are keyed by that object.
-    this.kinds = discoveredKinds.map((kind) => previousKinds.find((previousKind) => deepEqual(previousKind, kind)) ?? kind);
+    this.kinds = discoveredKinds.map(
+      (kind) => previousKinds.find((previousKind) => deepEqual(previousKind, kind)) ?? kind,
+    );
     for (const subscriber of this.#subscribers) {
-      for (const kind of previousKinds.filter(isCollectable)) if (!this.kinds.includes(kind)) subscriber.removed(kind);
-      for (const kind of this.kinds.filter(isCollectable)) if (!previousKinds.includes(kind)) subscriber.added(kind);
+      for (const kind of previousKinds.filter(isCollectable))
+        if (!this.kinds.includes(kind)) subscriber.removed(kind);
+      for (const kind of this.kinds.filter(isCollectable))
+        if (!previousKinds.includes(kind)) subscriber.added(kind);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { Client, connectApiserver, EventRecorder, createWatchableProcess } from '@kubelab/client';
+import { Client, connectApiserver, createWatchableProcess, EventRecorder } from '@kubelab/client';
 import { hostProgram, type ProgramConfig } from '@kubelab/client/program';
 import type { RunningComponent } from '@kubelab/component';
 import { serveWire } from '@kubelab/wire';
@@ -44,7 +44,8 @@ export async function startProgram(
     address: createWatchableProcess(context, { name, address: server.address, tls }).address,
     lease: leaseName,
     kubernetesFlags: buildKubernetesFlags(program, keyFiles),
-    lead: (signal) => runControllers(companionControllers, { world, log, tracer, client, events, options }, signal),
+    lead: (signal) =>
+      runControllers(companionControllers, { world, log, tracer, client, events, options }, signal),
   });
   return {
     ...externalProcess,

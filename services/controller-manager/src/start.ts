@@ -1,10 +1,10 @@
 import {
   Client,
   connectCluster,
+  createWatchableProcess,
   EventRecorder,
   LeaderElector,
   QueueMetrics,
-  createWatchableProcess,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { CertificateKeyPair } from '@kubelab/pki';
@@ -41,12 +41,15 @@ export interface ControllerManagerConfig extends ComponentConfig {
 /** Resolves the --controllers flag. Throws for unknown names, and if no controller remains. */
 export function chooseControllers(entries: readonly string[]): readonly Controller[] {
   const controllerNames = controllers.map((controller) => controller.name);
-  const unknownNames = entries.filter((entry) => entry !== '*' && !controllerNames.includes(entry.replace(/^-/, '')));
+  const unknownNames = entries.filter(
+    (entry) => entry !== '*' && !controllerNames.includes(entry.replace(/^-/, '')),
+  );
   const isEnabled = (name: string) =>
     !entries.includes(`-${name}`) && (entries.includes('*') || entries.includes(name));
   const enabledControllers = controllers.filter((controller) => isEnabled(controller.name));
   if (unknownNames.length === 0 && enabledControllers.length > 0) return enabledControllers;
-  const problem = unknownNames.length === 0 ? 'leaves none' : `has unknown names (${unknownNames.join(', ')})`;
+  const problem =
+    unknownNames.length === 0 ? 'leaves none' : `has unknown names (${unknownNames.join(', ')})`;
   throw new Error(`--controllers ${problem}; there are: ${controllerNames.join(', ')}`);
 }
 
@@ -87,7 +90,16 @@ export async function startControllerManager(
   // addresses may be on another machine.
   const watchesPeers = kubeconfig === undefined && timingsOf(world).detectsProcessExit;
   const watchable = watchesPeers ? createWatchableProcess(context, { name, address, tls }) : undefined;
-  const controllerContext = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };
+  const controllerContext = {
+    world,
+    log,
+    tracer,
+    client,
+    events,
+    options,
+    queueMetrics,
+    watchProcess: watchable?.watch,
+  };
   const elector = new LeaderElector({
     world,
     log,

@@ -91,13 +91,22 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
   /** Returns the names of the nodes that have a VolumeAttachment. */
   const attachedNodes = async () => (await listAttachments()).map(({ spec }) => spec.nodeName).sort();
   const volumesAttached = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
-  return { cluster, listAttachments, createPod, setAttachmentStatus, createCompetingPods, attachedNodes, volumesAttached };
+  return {
+    cluster,
+    listAttachments,
+    createPod,
+    setAttachmentStatus,
+    createCompetingPods,
+    attachedNodes,
+    volumesAttached,
+  };
 }
 
 t.test(
   'a pod gets an attachment, and its node lists the volume once the driver has attached it',
   async (t) => {
-    const { cluster, listAttachments, createPod, setAttachmentStatus, volumesAttached } = await startCluster(t);
+    const { cluster, listAttachments, createPod, setAttachmentStatus, volumesAttached } =
+      await startCluster(t);
     await createPod('a', 'node-1');
     t.match(await listAttachments(), [
       {

@@ -17,7 +17,7 @@ import {
 } from '../src/controllers/scaling/autoscaler-behavior.js';
 import { proposeReplicas } from '../src/controllers/scaling/autoscaler-metrics.js';
 import { autoscalerKind } from '../src/kinds.js';
-import { TestCluster, makePodTemplate } from './harness.js';
+import { makePodTemplate, TestCluster } from './harness.js';
 
 const startMs = Date.UTC(2026, 0, 1);
 const cpuMetric = (averageUtilization: number): MetricSpec => ({
@@ -48,9 +48,9 @@ const cases: readonly (readonly [
   usages: readonly (number | undefined)[],
   replicas: number | string,
 ])[] = [
-  ["usage above the target scales up proportionally", [1000, 1000], 4],
-  ["usage below the target scales down proportionally", [250, 250, 250, 250], 2],
-  ["usage within the 10 % tolerance changes nothing", [540, 540], 2],
+  ['usage above the target scales up proportionally', [1000, 1000], 4],
+  ['usage below the target scales down proportionally', [250, 250, 250, 250], 2],
+  ['usage within the 10 % tolerance changes nothing', [540, 540], 2],
   ['missing metrics count as idle when scaling up', [1000, undefined], 2],
   ['missing metrics count as busy when scaling down', [100, undefined, undefined], 3],
   ['no metrics at all', [undefined], 'did not receive metrics for targeted pods (pods might be unready)'],
@@ -89,7 +89,10 @@ t.test('each container needs a request for the measured resource, including side
     name,
     ...(cpu === undefined ? {} : { resources: { requests: { cpu } } }),
   });
-  const makeSidecar = (cpu?: string): Container => ({ ...containerWithCpu('proxy', cpu), restartPolicy: 'Always' });
+  const makeSidecar = (cpu?: string): Container => ({
+    ...containerWithCpu('proxy', cpu),
+    restartPolicy: 'Always',
+  });
   const mainContainer = containerWithCpu('main', '1');
   const table: readonly (readonly [spec: PodSpec, replicas: number | string])[] = [
     [{ containers: [mainContainer], initContainers: [makeSidecar('3')] }, 1],
@@ -98,7 +101,10 @@ t.test('each container needs a request for the measured resource, including side
       { containers: [mainContainer], initContainers: [makeSidecar()] },
       'missing request for cpu in container proxy of Pod p',
     ],
-    [{ containers: [mainContainer, containerWithCpu('other')] }, 'missing request for cpu in container other of Pod p'],
+    [
+      { containers: [mainContainer, containerWithCpu('other')] },
+      'missing request for cpu in container other of Pod p',
+    ],
     [{ containers: [containerWithCpu('main', '0')] }, 'no metrics returned matched known pods'],
   ];
   for (const [spec, replicas] of table) {
@@ -119,7 +125,10 @@ t.test('each container needs a request for the measured resource, including side
 
 t.test('scaling is limited by stabilization windows, policies and maxReplicas', async (t) => {
   const baseSpec = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
-  t.equal(decideReplicas(baseSpec, newHistory(), { currentReplicas: 1, desiredReplicas: 18, nowMs: 0 }).replicas, 4);
+  t.equal(
+    decideReplicas(baseSpec, newHistory(), { currentReplicas: 1, desiredReplicas: 18, nowMs: 0 }).replicas,
+    4,
+  );
   const spec = { ...baseSpec, behavior: {} };
   const atSecond = (seconds: number) => startMs + seconds * 1000;
   const history = newHistory();
@@ -134,32 +143,49 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
     { replicas: 6 },
     'the limit of this period is reached',
   );
-  t.match(decideReplicas(spec, history, { currentReplicas: 6, desiredReplicas: 18, nowMs: atSecond(16) }), { replicas: 12 });
+  t.match(decideReplicas(spec, history, { currentReplicas: 6, desiredReplicas: 18, nowMs: atSecond(16) }), {
+    replicas: 12,
+  });
   t.match(
     decideReplicas(spec, history, { currentReplicas: 12, desiredReplicas: 3, nowMs: atSecond(60) }),
     { replicas: 12, stabilizationReason: ['ScaleDownStabilized'] },
     'the highest recommendation of the last five minutes applies',
   );
-  t.match(decideReplicas(spec, history, { currentReplicas: 12, desiredReplicas: 3, nowMs: atSecond(400) }), { replicas: 3 });
-  t.match(decideReplicas(spec, newHistory(), { currentReplicas: 19, desiredReplicas: 50, nowMs: atSecond(0) }), {
-    replicas: 20,
-    limitReason: ['TooManyReplicas'],
+  t.match(decideReplicas(spec, history, { currentReplicas: 12, desiredReplicas: 3, nowMs: atSecond(400) }), {
+    replicas: 3,
   });
+  t.match(
+    decideReplicas(spec, newHistory(), { currentReplicas: 19, desiredReplicas: 50, nowMs: atSecond(0) }),
+    {
+      replicas: 20,
+      limitReason: ['TooManyReplicas'],
+    },
+  );
   const slowScaleDown = {
     ...spec,
     behavior: {
       scaleDown: { stabilizationWindowSeconds: 0, policies: [{ type: 'Pods', value: 1, periodSeconds: 60 }] },
     },
   };
-  t.match(decideReplicas(slowScaleDown, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), {
-    replicas: 4,
-    limitReason: ['ScaleDownLimit'],
-  });
+  t.match(
+    decideReplicas(slowScaleDown, newHistory(), {
+      currentReplicas: 5,
+      desiredReplicas: 1,
+      nowMs: atSecond(0),
+    }),
+    {
+      replicas: 4,
+      limitReason: ['ScaleDownLimit'],
+    },
+  );
   const noScaleDown = {
     ...spec,
     behavior: { scaleDown: { stabilizationWindowSeconds: 0, selectPolicy: 'Disabled' } },
   };
-  t.match(decideReplicas(noScaleDown, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), { replicas: 5 });
+  t.match(
+    decideReplicas(noScaleDown, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }),
+    { replicas: 5 },
+  );
 });
 
 const makeDeployment = (): Deployment => ({
@@ -213,12 +239,17 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   await testCluster.advance(60_000);
   await testCluster.create(autoscalerKind, makeAutoscaler());
   const getReplicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await testCluster.waitUntil("the Deployment has five replicas", async () => (await getReplicas()) === 5, 120_000);
+  await testCluster.waitUntil(
+    'the Deployment has five replicas',
+    async () => (await getReplicas()) === 5,
+    120_000,
+  );
   t.match(
     (await testCluster.events('SuccessfulRescale'))[0],
     /New size: \d; reason: cpu resource utilization \(percentage of request\) above target/,
   );
-  const getStatus = async () => (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
+  const getStatus = async () =>
+    (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
   await testCluster.advance(20_000);
   t.match(
     (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingLimited'),
@@ -226,8 +257,12 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   );
   millicoresPerPod = 5;
   await testCluster.advance(200_000);
-  t.equal(await getReplicas(), 5, "the stabilization window delays the scale-down");
-  await testCluster.waitUntil("the Deployment has one replica", async () => (await getReplicas()) === 1, 400_000);
+  t.equal(await getReplicas(), 5, 'the stabilization window delays the scale-down');
+  await testCluster.waitUntil(
+    'the Deployment has one replica',
+    async () => (await getReplicas()) === 1,
+    400_000,
+  );
   t.match(
     (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     { status: 'True', reason: 'ValidMetricFound' },
@@ -255,7 +290,9 @@ t.test('Pods, Object and External metrics are read from the custom and external 
     requestedPaths.push(`${path}?${Object.entries(query).join('&')}`);
     const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
     if (path.includes('/pods/')) return makeValueList([...podNames].map((name) => [name, '1500m']));
-    return path.startsWith(customApiPath) ? makeValueList([['main', '10']]) : { items: [{ value: '7' }, { value: '2' }] };
+    return path.startsWith(customApiPath)
+      ? makeValueList([['main', '10']])
+      : { items: [{ value: '7' }, { value: '2' }] };
   };
   cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
@@ -278,13 +315,18 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   if (spec === undefined) throw new Error('an autoscaler has a spec');
   await testCluster.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
   const getReplicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await testCluster.waitUntil("the Deployment has three replicas", async () => (await getReplicas()) === 3, 60_000);
+  await testCluster.waitUntil(
+    'the Deployment has three replicas',
+    async () => (await getReplicas()) === 3,
+    60_000,
+  );
   t.strictSame(requestedPaths.slice(0, 3), [
     `${customApiPath}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
     `${customApiPath}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,
     '/apis/external.metrics.k8s.io/v1beta1/namespaces/default/queue?labelSelector,name=a',
   ]);
-  const getStatus = async () => (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
+  const getStatus = async () =>
+    (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
   t.match((await getStatus())?.currentMetrics, [
     { type: 'Pods', pods: { metric: { name: 'requests' }, current: { averageValue: '1500m' } } },
     { type: 'Object', object: { describedObject: ingress, current: { value: '10' } } },

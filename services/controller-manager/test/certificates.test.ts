@@ -46,10 +46,14 @@ t.test(
     });
     await cluster.create(
       certificateRequestKind,
-      makeCsr('node', await createRequestPem('system:node:n1', 'system:nodes'), 'kube-apiserver-client-kubelet'),
+      makeCsr(
+        'node',
+        await createRequestPem('system:node:n1', 'system:nodes'),
+        'kube-apiserver-client-kubelet',
+      ),
     );
     await cluster.waitUntil(
-      "the certificate is issued",
+      'the certificate is issued',
       async () => (await findRequest(cluster, 'node'))?.status?.certificate !== undefined,
     );
     const { status, metadata } = await cluster.get<CertificateSigningRequest>(certificateRequestKind, 'node');
@@ -90,7 +94,11 @@ t.test(
       'a pending request expires after a day',
     );
     const conditions = [{ type: 'Checked', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
-    const csrWithOtherCondition = { ...makeCsr('person', '', 'kube-apiserver-client'), ...userRequest, status: { conditions } };
+    const csrWithOtherCondition = {
+      ...makeCsr('person', '', 'kube-apiserver-client'),
+      ...userRequest,
+      status: { conditions },
+    };
     t.equal(
       csrExpiryMsOf(csrWithOtherCondition),
       requestedAtMs + 24 * 3_600_000,
@@ -130,7 +138,12 @@ t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
       clientUsages,
       'subject common name does not begin with system:node:',
     ],
-    ['kube-apiserver-client-kubelet', { dnsNames: ['n'] }, clientUsages, 'DNS subjectAltNames are not allowed'],
+    [
+      'kube-apiserver-client-kubelet',
+      { dnsNames: ['n'] },
+      clientUsages,
+      'DNS subjectAltNames are not allowed',
+    ],
     ['kubelet-serving', { ipAddresses: ['192.0.2.1'] }, ['digital signature', 'server auth'], undefined],
     ['kubelet-serving', {}, ['digital signature', 'server auth'], 'DNS or IP subjectAltName is required'],
   ];

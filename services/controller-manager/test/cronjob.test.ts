@@ -31,7 +31,11 @@ const scheduleCases: readonly (readonly [schedule: string, zone: string, after: 
 ];
 t.test('schedules are parsed as in crontab(5) and Kubernetes', async (t) => {
   for (const [schedule, zone, startTime, expectedNextRun] of scheduleCases)
-    t.equal(formatIsoMinute(parseSchedule(schedule, zone).next(Date.parse(`${startTime}Z`))), expectedNextRun, `${schedule} ${zone}`);
+    t.equal(
+      formatIsoMinute(parseSchedule(schedule, zone).next(Date.parse(`${startTime}Z`))),
+      expectedNextRun,
+      `${schedule} ${zone}`,
+    );
   for (const invalidSchedule of [
     '* * * *',
     '60 * * * *',
@@ -109,14 +113,17 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
     const skipEvents = await cluster.events('JobAlreadyActive');
     if (concurrencyPolicy === 'Forbid')
       t.match(skipEvents[0], /prior execution is running and concurrency policy is Forbid/);
-    if (concurrencyPolicy === 'Replace') t.strictSame(await listJobNames(cluster), [jobNameMinutesAgo(cluster, 0)]);
+    if (concurrencyPolicy === 'Replace')
+      t.strictSame(await listJobNames(cluster), [jobNameMinutesAgo(cluster, 0)]);
   }
 });
 
 t.test(
   'concurrencyPolicy ignores a manual Job, but applies to a scheduled Job missing from the status',
   async (t) => {
-    const scheduledAnnotations = { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z' };
+    const scheduledAnnotations = {
+      'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z',
+    };
     const manualAnnotations = { 'cronjob.kubernetes.io/instantiate': 'manual' };
     for (const [concurrencyPolicy, annotations, expectedJobs] of [
       ['Forbid', manualAnnotations, (cluster: TestCluster) => ['other', jobNameMinutesAgo(cluster, 1)]],
@@ -185,7 +192,11 @@ t.test(
       ...makeCronJob(overrides),
       status: { lastScheduleTime },
     });
-    const fewMissed = mostRecentScheduleTime(cronJobLastRunAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));
+    const fewMissed = mostRecentScheduleTime(
+      cronJobLastRunAt('2026-01-01T00:00:00Z'),
+      schedule,
+      parseTime('2026-01-01T00:05:30Z'),
+    );
     t.strictSame([formatIsoMinute(fewMissed.atMs), fewMissed.missedCount], ['2026-01-01T00:05', 5]);
     const pastDeadline = mostRecentScheduleTime(
       cronJobLastRunAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
@@ -193,7 +204,11 @@ t.test(
       parseTime('2026-01-01T01:05:30Z'),
     );
     t.equal(pastDeadline.atMs, undefined);
-    const manyMissed = mostRecentScheduleTime(cronJobLastRunAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-03T12:00:30Z'));
+    const manyMissed = mostRecentScheduleTime(
+      cronJobLastRunAt('2026-01-01T00:00:00Z'),
+      schedule,
+      parseTime('2026-01-03T12:00:30Z'),
+    );
     t.ok(manyMissed.missedCount > 100);
     t.equal(formatIsoMinute(manyMissed.atMs), '2026-01-03T12:00');
   },

@@ -26,7 +26,9 @@ const crd: CustomResourceDefinition = {
         name: 'v1',
         served: true,
         storage: true,
-        schema: { openAPIV3Schema: { type: 'object', properties: { spec: anyObjectSchema, status: anyObjectSchema } } },
+        schema: {
+          openAPIV3Schema: { type: 'object', properties: { spec: anyObjectSchema, status: anyObjectSchema } },
+        },
         subresources: {
           status: {},
           scale: {
@@ -80,7 +82,8 @@ t.test(
       metadata: { name: 'web', namespace: 'default' },
       spec: { selector: { matchLabels: labels }, maxUnavailable: '50%' },
     });
-    const getBudgetStatus = async () => (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
+    const getBudgetStatus = async () =>
+      (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
     await cluster.waitUntil(
       'two disruptions are allowed',
       async () => (await getBudgetStatus())?.disruptionsAllowed === 2,
@@ -92,7 +95,7 @@ t.test(
       metadata: { name: 'web', namespace: 'default' },
       spec: { scaleTargetRef: { apiVersion, kind: 'Rollout', name: 'web' }, maxReplicas: 3 },
     });
-    await cluster.waitUntil("the HPA has scaled the Rollout down to maxReplicas", async () => {
+    await cluster.waitUntil('the HPA has scaled the Rollout down to maxReplicas', async () => {
       const { spec } = await cluster.get<KubeObject>(kind, 'web');
       return JSON.stringify(spec) === '{"replicas":3}';
     });

@@ -7,13 +7,13 @@ import { daemonSetController } from '../src/controllers/workloads/daemonset.js';
 import { pinToNode } from '../src/controllers/workloads/daemonset-plan.js';
 import {
   atSecond,
-  deletionMetadata,
   baseObject,
+  deletionMetadata,
   type Metadata,
-  revisionLabels,
+  makeRevisions,
   ownedBy,
   podInState,
-  makeRevisions,
+  revisionLabels,
   Scene,
   workloadSpec,
 } from './scene.js';
@@ -50,15 +50,25 @@ const [oldPodOnA, oldPodOnB, newPodOnA, newPodOnB] = [
 /** `writes` lists the names of the deleted pods, and "create" for each created pod. */
 const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   [
-    "an unavailable old pod is deleted first and counts against maxUnavailable",
+    'an unavailable old pod is deleted first and counts against maxUnavailable',
     {},
     [oldPodOnA, makeDaemonPod('b-old', 'Running')],
     'b-old',
   ],
-  ['a percentage of unavailable pods is rounded up', { maxUnavailable: '60%' }, [oldPodOnA, oldPodOnB], 'a-old b-old'],
-  ["a terminating pod is not replaced while it still runs", {}, [makeDaemonPod('a-new', 'Ready', deletionMetadata), oldPodOnB], ''],
   [
-    "a terminating pod that has failed is replaced",
+    'a percentage of unavailable pods is rounded up',
+    { maxUnavailable: '60%' },
+    [oldPodOnA, oldPodOnB],
+    'a-old b-old',
+  ],
+  [
+    'a terminating pod is not replaced while it still runs',
+    {},
+    [makeDaemonPod('a-new', 'Ready', deletionMetadata), oldPodOnB],
+    '',
+  ],
+  [
+    'a terminating pod that has failed is replaced',
     {},
     [makeDaemonPod('a-new', 'Failed', deletionMetadata), oldPodOnB],
     'create',
@@ -70,20 +80,30 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
     'create',
   ],
   ['a surge starts on one node', surgeStrategy, [oldPodOnA, oldPodOnB], 'create'],
-  ['a surge waits for its new pod', surgeStrategy, [oldPodOnA, makeDaemonPod('a-new', 'Running'), oldPodOnB], ''],
   [
-    "replacing an unready old pod does not count against maxSurge",
+    'a surge waits for its new pod',
+    surgeStrategy,
+    [oldPodOnA, makeDaemonPod('a-new', 'Running'), oldPodOnB],
+    '',
+  ],
+  [
+    'replacing an unready old pod does not count against maxSurge',
     surgeStrategy,
     [oldPodOnA, makeDaemonPod('b-old', 'Running')],
     'create create',
   ],
   [
-    "an unready old pod is deleted before its replacement is ready",
+    'an unready old pod is deleted before its replacement is ready',
     surgeStrategy,
     [makeDaemonPod('a-old', 'Running'), makeDaemonPod('a-new', 'Running'), newPodOnB],
     'a-old',
   ],
-  ['an old pod on a tainted node gets no successor', surgeStrategy, [newPodOnA, newPodOnB, makeDaemonPod('t-old')], 't-old'],
+  [
+    'an old pod on a tainted node gets no successor',
+    surgeStrategy,
+    [newPodOnA, newPodOnB, makeDaemonPod('t-old')],
+    't-old',
+  ],
   [
     'the old pod on a tainted node stays while another node has no ready pod',
     surgeStrategy,
@@ -91,13 +111,13 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
     '',
   ],
   [
-    "if a node has two pods, the newer pod is deleted regardless of revision",
+    'if a node has two pods, the newer pod is deleted regardless of revision',
     {},
     [makeDaemonPod('a-old', 'Ready', { creationTimestamp: atSecond(0) }), newPodOnA, newPodOnB],
     'a-old',
   ],
   [
-    "for a missing node, an unscheduled pod is deleted but a scheduled pod is not",
+    'for a missing node, an unscheduled pod is deleted but a scheduled pod is not',
     {},
     [newPodOnA, newPodOnB, makeDaemonPod('x-new'), pinToNode(makeDaemonPod('-new', 'Pending'), 'x')],
     '-new',
@@ -110,7 +130,12 @@ for (const [title, rollingUpdate, pods, expected] of cases)
   });
 
 t.test('the status counts nodes, and revisions that pods still use are not pruned', async (t) => {
-  const scene = createScene({ revisionHistoryLimit: 2 }, oldPodOnA, makeDaemonPod('b-new', 'Running'), makeDaemonPod('t-new'));
+  const scene = createScene(
+    { revisionHistoryLimit: 2 },
+    oldPodOnA,
+    makeDaemonPod('b-new', 'Running'),
+    makeDaemonPod('t-new'),
+  );
   t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
   t.strictSame(scene.status, {
     desiredNumberScheduled: 2,
@@ -142,7 +167,10 @@ t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the 
   await failAgain(makeDaemonPod('a-new', 'Succeeded'));
   t.strictSame(await scene.run(), expectedDeletion);
   await failAgain();
-  t.strictSame(await scene.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(), expectedDeletion);
+  t.strictSame(
+    await scene.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(),
+    expectedDeletion,
+  );
   t.match(scene.events, [
     /^FailedDaemonPod/,
     /^SuccessfulDelete/,
@@ -168,7 +196,10 @@ t.test('default DaemonSet tolerations override only matching template toleration
       tolerations: [{ tolerationSeconds: 5, ...notReadyToleration }, ...unrelatedTolerations],
     };
     const tolerations = pinToNode({ ...newPodOnA, spec }, 'a').spec?.tolerations ?? [];
-    t.strictSame([tolerations.slice(0, 4), tolerations.length], [[notReadyToleration, ...unrelatedTolerations], expectedCount]);
+    t.strictSame(
+      [tolerations.slice(0, 4), tolerations.length],
+      [[notReadyToleration, ...unrelatedTolerations], expectedCount],
+    );
   }
 });
 

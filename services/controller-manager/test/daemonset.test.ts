@@ -1,7 +1,7 @@
 import { type ControllerRevision, type DaemonSet, nodeKind, type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
 import { controllerRevisionKind, daemonSetKind } from '../src/kinds.js';
-import { type PodBehavior, TestCluster, makePodTemplate } from './harness.js';
+import { makePodTemplate, type PodBehavior, TestCluster } from './harness.js';
 
 const labels = { app: 'agent' };
 const makeDaemonSet = (overrides: object = {}, spec: Record<string, unknown> = {}): DaemonSet => ({
@@ -15,7 +15,8 @@ const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
   podBehavior: (pod: Pod) => PodBehavior = () => ({ readyAfterMs: 1_000 }),
 ) => TestCluster.start(t, { controllers: ['daemonset', 'garbage-collector'], nodes, podBehavior });
-const getStatus = async (cluster: TestCluster) => (await cluster.get<DaemonSet>(daemonSetKind, 'agent')).status;
+const getStatus = async (cluster: TestCluster) =>
+  (await cluster.get<DaemonSet>(daemonSetKind, 'agent')).status;
 const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
 const imagePatch = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
@@ -51,7 +52,9 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
       key,
     );
   await cluster.addNode('node-4');
-  await cluster.waitUntil("the new node has a pod", async () => (await listPodNodes(cluster)).includes('node-4'));
+  await cluster.waitUntil('the new node has a pod', async () =>
+    (await listPodNodes(cluster)).includes('node-4'),
+  );
   t.strictSame(cluster.errors, []);
 });
 
@@ -67,12 +70,18 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
   await cluster.waitUntil('misscheduled', async () => (await getStatus(cluster))?.numberMisscheduled === 1);
   t.strictSame(await listPodNodes(cluster), ['node-2', 'node-3']);
   await cluster.patch(nodeKind, 'node-2', taintPatch('NoExecute'));
-  await cluster.waitUntil("the pod on node-2 is evicted", async () => (await listPodNodes(cluster)).join() === 'node-3');
+  await cluster.waitUntil(
+    'the pod on node-2 is evicted',
+    async () => (await listPodNodes(cluster)).join() === 'node-3',
+  );
   await cluster.patch(nodeKind, 'node-3', { metadata: { labels: { disk: 'ssd' } } });
   await cluster.patch(daemonSetKind, 'agent', {
     spec: { template: { spec: { nodeSelector: { disk: 'hdd' } } } },
   });
-  await cluster.waitUntil("no node matches the selector", async () => (await listPodNodes(cluster)).length === 0);
+  await cluster.waitUntil(
+    'no node matches the selector',
+    async () => (await listPodNodes(cluster)).length === 0,
+  );
   t.equal((await getStatus(cluster))?.desiredNumberScheduled, 0);
 });
 
@@ -84,10 +93,11 @@ t.test('during a rolling update, never more than maxUnavailable pods are missing
   let fewestReady = 3;
   await cluster.waitUntil('all new', async () => {
     const currentStatus = await getStatus(cluster);
-    if (currentStatus?.observedGeneration === 2) fewestReady = Math.min(fewestReady, currentStatus.numberReady);
+    if (currentStatus?.observedGeneration === 2)
+      fewestReady = Math.min(fewestReady, currentStatus.numberReady);
     return currentStatus?.updatedNumberScheduled === 3 && currentStatus.numberAvailable === 3;
   });
-  t.equal(fewestReady, 2, "only one pod is unavailable at a time");
+  t.equal(fewestReady, 2, 'only one pod is unavailable at a time');
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:2', 'node:2', 'node:2']);
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
   t.strictSame(revisions.map(({ revision }) => revision).sort(), [1, 2]);
@@ -108,7 +118,7 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
     mostPods = Math.max(mostPods, pods.length);
     return pods.length === 3 && pods.every((pod) => imageOf(pod) === 'node:2');
   });
-  t.equal(fewestReady, 3, "three pods are available throughout");
+  t.equal(fewestReady, 3, 'three pods are available throughout');
   t.ok(mostPods >= 4 && mostPods <= 5, `${mostPods} at once`);
 });
 
@@ -150,7 +160,7 @@ t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
     spec,
   });
   await cluster.waitUntil(
-    "the duplicate pod is deleted",
+    'the duplicate pod is deleted',
     async () => !(await cluster.listPods()).some(({ metadata }) => metadata.name === 'second'),
   );
   t.equal((await cluster.listPods()).length, 3);
@@ -172,7 +182,9 @@ t.test('a revision and a pod stored by an earlier kubelab release trigger no rol
   const containers = [{ name: 'main', image: 'node:1', env }];
   const beforeControllers = async (cluster: TestCluster) => {
     const { spec } = await cluster.create(daemonSetKind, makeDaemonSet({}, { containers }));
-    const legacyTemplateJson = JSON.stringify(spec?.template, (key, value) => (key === 'divisor' ? undefined : value));
+    const legacyTemplateJson = JSON.stringify(spec?.template, (key, value) =>
+      key === 'divisor' ? undefined : value,
+    );
     const metadata = {
       name: 'agent-old',
       namespace: 'default',

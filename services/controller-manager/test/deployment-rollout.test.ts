@@ -1,6 +1,6 @@
 import { type Deployment, deploymentKind, type Pod, type ReplicaSet, replicaSetKind } from '@kubelab/api';
 import t from 'tap';
-import { type PodBehavior, TestCluster, makePodTemplate } from './harness.js';
+import { makePodTemplate, type PodBehavior, TestCluster } from './harness.js';
 
 const labels = { app: 'web' };
 const makeDeployment = (replicas: number, overrides: object = {}): Deployment => ({
@@ -133,7 +133,7 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
   t.ok(((await getStatus(cluster))?.availableReplicas ?? 0) >= 3, 'working pods keep running');
   t.equal((await getProgressing(cluster))?.status, 'True');
   await cluster.waitUntil(
-    "the progress deadline is exceeded",
+    'the progress deadline is exceeded',
     async () => (await getProgressing(cluster))?.reason === 'ProgressDeadlineExceeded',
     120_000,
   );
@@ -166,7 +166,11 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     await cluster.patch(replicaSetKind, oldSet?.metadata.name ?? '', { metadata: { annotations } });
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
     await cluster.waitUntil('rolled', () => isRolledOut(cluster));
-    t.equal((await getDeployment(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], expectedRevision, oldRevision);
+    t.equal(
+      (await getDeployment(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'],
+      expectedRevision,
+      oldRevision,
+    );
   }
 });
 
@@ -182,9 +186,9 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   });
   t.equal((await listReplicaSets(cluster)).length, 1, 'no new set while old pods terminate');
   t.has((await getDeployment(cluster)).metadata, metadataAtRevision('1'));
-  await cluster.waitUntil("all pods have the new image", async () => {
+  await cluster.waitUntil('all pods have the new image', async () => {
     const images = new Set((await cluster.listPods()).map(imageOf));
-    t.ok(images.size <= 1, "only one image runs at a time");
+    t.ok(images.size <= 1, 'only one image runs at a time');
     return images.has('node:2') && isRolledOut(cluster);
   });
   t.has((await getDeployment(cluster)).metadata, metadataAtRevision('2'));
@@ -233,17 +237,22 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
   t.equal((await listReplicaSets(cluster)).length, 3, 'the first set, and two that never become ready');
   await cluster.patch(deploymentKind, 'web', imagePatch('node:3'));
   await cluster.waitUntil('done', () => isRolledOut(cluster));
-  await cluster.waitUntil('no old set is kept', async () => (await listReplicaSets(cluster)).length === 1, 10_000);
+  await cluster.waitUntil(
+    'no old set is kept',
+    async () => (await listReplicaSets(cluster)).length === 1,
+    10_000,
+  );
 });
 
 t.test('scaling during a stuck rollout changes both sets in proportion', async (t) => {
   const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 2, maxUnavailable: 2 } };
   await cluster.create(deploymentKind, makeDeployment(10, { strategy }));
-  await cluster.waitUntil("10 pods are available", () => isRolledOut(cluster));
+  await cluster.waitUntil('10 pods are available', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', imagePatch('bad'));
   await cluster.advance(20_000);
-  const listSetSizes = async () => (await listReplicaSets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
+  const listSetSizes = async () =>
+    (await listReplicaSets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
   t.strictSame(await listSetSizes(), [8, 4]);
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 20 } });
   await cluster.advance(20_000);
@@ -279,7 +288,10 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   await cluster.waitUntil('1', () => isRolledOut(cluster));
   const [originalSet] = await listReplicaSets(cluster);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
-  await cluster.waitUntil("the ReplicaSet is deleted", async () => (await listReplicaSets(cluster)).length === 0);
+  await cluster.waitUntil(
+    'the ReplicaSet is deleted',
+    async () => (await listReplicaSets(cluster)).length === 0,
+  );
   const otherLabels = { 'not-web': 'x' };
   await cluster.create(replicaSetKind, {
     apiVersion: 'apps/v1',
@@ -288,7 +300,7 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
     spec: { replicas: 0, selector: { matchLabels: otherLabels }, template: makePodTemplate(otherLabels) },
   });
   await cluster.create(deploymentKind, makeDeployment(1));
-  await cluster.waitUntil("the recreated Deployment is available", () => isRolledOut(cluster));
+  await cluster.waitUntil('the recreated Deployment is available', () => isRolledOut(cluster));
   t.equal((await getStatus(cluster))?.collisionCount, 1);
 });
 

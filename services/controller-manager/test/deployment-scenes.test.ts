@@ -4,14 +4,14 @@
 import { apiError, type Deployment, type ReplicaSet } from '@kubelab/api';
 import t from 'tap';
 import { deploymentController } from '../src/controllers/workloads/deployment.js';
-import { maxUnavailableOf, maxSurgeOf } from '../src/controllers/workloads/deployment-limits.js';
-import { missingAnnotations, buildReplicaSet } from '../src/controllers/workloads/deployment-revisions.js';
+import { maxSurgeOf, maxUnavailableOf } from '../src/controllers/workloads/deployment-limits.js';
+import { buildReplicaSet, missingAnnotations } from '../src/controllers/workloads/deployment-revisions.js';
 import { scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
 import { computeRolloutStatus, withInitialProgress } from '../src/controllers/workloads/deployment-status.js';
 import {
   atSecond,
-  deletionMetadata,
   baseObject,
+  deletionMetadata,
   type Metadata,
   ownedBy,
   podInState,
@@ -30,7 +30,11 @@ const makeDeployment = (
   spec: object = {},
   status: Deployment['status'] = {},
   metadata: Metadata = {},
-): Deployment => ({ ...baseObject('Deployment', 'web', metadata), spec: { ...workloadSpec, ...spec }, status });
+): Deployment => ({
+  ...baseObject('Deployment', 'web', metadata),
+  spec: { ...workloadSpec, ...spec },
+  status,
+});
 
 /**
  * Builds a fully available ReplicaSet that is named after its image. The image `new` matches the Deployment's
@@ -43,7 +47,10 @@ function makeReplicaSet(
   extraAnnotations: Record<string, number | string> = {},
 ): ReplicaSet {
   const annotations = Object.fromEntries(
-    Object.entries({ revision, ...extraAnnotations }).map(([key, value]) => [annotationPrefix + key, String(value)]),
+    Object.entries({ revision, ...extraAnnotations }).map(([key, value]) => [
+      annotationPrefix + key,
+      String(value),
+    ]),
   );
   return {
     ...baseObject('ReplicaSet', image, {
@@ -89,7 +96,11 @@ t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the ol
   for (const [old, current, spec, expected] of cases) {
     const extraAnnotations = { 'max-replicas': old + current };
     t.equal(
-      describeScaling(spec, makeReplicaSet('old', 1, old, extraAnnotations), makeReplicaSet('new', 2, current, extraAnnotations)),
+      describeScaling(
+        spec,
+        makeReplicaSet('old', 1, old, extraAnnotations),
+        makeReplicaSet('new', 2, current, extraAnnotations),
+      ),
       expected,
     );
   }
@@ -135,7 +146,11 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     reason: 'ProgressDeadlineExceeded',
     lastTransitionTime: atSecond(601),
   });
-  for (const previousStatus of [{ replicas: 4 }, { availableReplicas: 2 }, { replicas: 2, updatedReplicas: 0 }])
+  for (const previousStatus of [
+    { replicas: 4 },
+    { availableReplicas: 2 },
+    { replicas: 2, updatedReplicas: 0 },
+  ])
     t.hasStrict(progressingAfter(601, previousStatus), renewedCondition);
   t.equal(progressingAfter(601, {}, { progressDeadlineSeconds: 2 ** 31 - 1 }), undefined);
 });
@@ -157,7 +172,11 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
       status: { replicas: 3, availableReplicas, conditions: [failureCondition] },
     };
     t.hasStrict(
-      computeRolloutStatus(makeDeployment({ replicas: 4 }, { conditions: [completeCondition] }), { currentSet, oldSets: [] }, sceneStartMs),
+      computeRolloutStatus(
+        makeDeployment({ replicas: 4 }, { conditions: [completeCondition] }),
+        { currentSet, oldSets: [] },
+        sceneStartMs,
+      ),
       {
         unavailableReplicas: 4 - availableReplicas,
         conditions: [completeCondition, { type: 'Available', status }, failureCondition],
@@ -176,15 +195,19 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
   ] as const) {
     const conditions = reason && [{ type: 'Progressing', status: 'Unknown', reason }];
     t.equal(
-      withInitialProgress(makeDeployment(spec, { conditions }), makeReplicaSet('new', 1, 1), sceneStartMs).status?.conditions?.[0]
-        ?.reason,
+      withInitialProgress(makeDeployment(spec, { conditions }), makeReplicaSet('new', 1, 1), sceneStartMs)
+        .status?.conditions?.[0]?.reason,
       expected,
     );
   }
 });
 
 t.test('the revision-history annotation and the ReplicaSet name are truncated to their limits', async (t) => {
-  const annotatedDeployment = makeDeployment({}, {}, { annotations: { note: 'x', [`${annotationPrefix}max-replicas`]: '9' } });
+  const annotatedDeployment = makeDeployment(
+    {},
+    {},
+    { annotations: { note: 'x', [`${annotationPrefix}max-replicas`]: '9' } },
+  );
   const annotationsForHistory = (history: string) =>
     missingAnnotations(annotatedDeployment, makeReplicaSet('new', 30, 1, { 'revision-history': history }), [
       makeReplicaSet('b', 31, 0),
@@ -198,7 +221,10 @@ t.test('the revision-history annotation and the ReplicaSet name are truncated to
   const longHistory = `${'2,'.repeat(998)}2`;
   for (const history of [longHistory, `1,${longHistory}`])
     t.equal(annotationsForHistory(history)[`${annotationPrefix}revision-history`], `${longHistory},30`);
-  t.strictSame(missingAnnotations(makeDeployment(), makeReplicaSet('new', 9, 1), [makeReplicaSet('old', 1, 0)]), {});
+  t.strictSame(
+    missingAnnotations(makeDeployment(), makeReplicaSet('new', 9, 1), [makeReplicaSet('old', 1, 0)]),
+    {},
+  );
   t.strictSame(missingAnnotations(makeDeployment(), undefined, []), { [`${annotationPrefix}revision`]: '1' });
   t.equal(buildReplicaSet(makeDeployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
 });
@@ -218,7 +244,10 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
   t.strictSame([await scene.run(), await scene.remove(terminatingPod).run()], [[], ['POST replicasets']]);
   t.hasStrict(scene.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
   t.strictSame(
-    await new Scene(deploymentController, makeDeployment(recreateStrategy), { ...old, status: { replicas: 1 } }).run(),
+    await new Scene(deploymentController, makeDeployment(recreateStrategy), {
+      ...old,
+      status: { replicas: 1 },
+    }).run(),
     [],
   );
 });
@@ -226,12 +255,21 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
 t.test('the oldest revisions are deleted, if they are known to have no pods', async (t) => {
   const setWithPods = { ...makeReplicaSet('busy', 1, 0), status: { replicas: 1, observedGeneration: 1 } };
   const unobservedSet = { ...makeReplicaSet('unobserved', 2, 0), status: { replicas: 0 } };
-  const sets = [makeReplicaSet('kept', 4, 0), setWithPods, unobservedSet, makeReplicaSet('empty', 3, 0), makeReplicaSet('new', 5, 1)];
+  const sets = [
+    makeReplicaSet('kept', 4, 0),
+    setWithPods,
+    unobservedSet,
+    makeReplicaSet('empty', 3, 0),
+    makeReplicaSet('new', 5, 1),
+  ];
   const spec = { paused: true, revisionHistoryLimit: 1 };
   t.strictSame(await new Scene(deploymentController, makeDeployment(spec), ...sets).run(), [
     'DELETE replicasets/empty',
   ]);
-  t.strictSame(await new Scene(deploymentController, makeDeployment(spec, {}, deletionMetadata), ...sets).run(), []);
+  t.strictSame(
+    await new Scene(deploymentController, makeDeployment(spec, {}, deletionMetadata), ...sets).run(),
+    [],
+  );
 });
 
 t.test('a failed ReplicaSet creation records an Event; creating an empty set does not', async (t) => {

@@ -17,7 +17,10 @@ function makeDeployment(
   const strategy =
     strategyOptions === 'Recreate'
       ? { type: 'Recreate' }
-      : { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%', ...strategyOptions } };
+      : {
+          type: 'RollingUpdate',
+          rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%', ...strategyOptions },
+        };
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -45,39 +48,76 @@ t.test(
   'a rolling update first scales up by maxSurge, and scales down only as far as availability allows',
   async (t) => {
     const testDeployment = makeDeployment(4, { maxSurge: 1, maxUnavailable: 1 });
-    t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 4)], true)), { new: 1 });
-    t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 4)], true)), { o: 3 });
-    t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 3)], true)), { o: 1 });
-    t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 4, 4), [makeReplicaSet('o', 1)], true)), { o: 0 });
+    t.strictSame(
+      sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 4)], true)),
+      { new: 1 },
+    );
+    t.strictSame(
+      sizesByName(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 4)], true)),
+      { o: 3 },
+    );
+    t.strictSame(
+      sizesByName(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 3)], true)),
+      { o: 1 },
+    );
+    t.strictSame(
+      sizesByName(planRollout(testDeployment, makeReplicaSet('new', 4, 4), [makeReplicaSet('o', 1)], true)),
+      { o: 0 },
+    );
   },
 );
 
 t.test('unavailable pods of an old set are removed first, without reducing availability', async (t) => {
   const testDeployment = makeDeployment(3, { maxSurge: 1, maxUnavailable: 0 });
-  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 3, 1)], true)), {});
-  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 2, 0)], true)), { o: 1 });
+  t.strictSame(
+    sizesByName(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 3, 1)], true)),
+    {},
+  );
+  t.strictSame(
+    sizesByName(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 2, 0)], true)),
+    { o: 1 },
+  );
 });
 
 t.test('Recreate waits for the last old pod', async (t) => {
   const testDeployment = makeDeployment(3, 'Recreate');
-  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 3)], true)), { o: 0 });
-  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], true)), {});
-  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], false)), { new: 3 });
+  t.strictSame(
+    sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 3)], true)),
+    { o: 0 },
+  );
+  t.strictSame(
+    sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], true)),
+    {},
+  );
+  t.strictSame(
+    sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], false)),
+    { new: 3 },
+  );
 });
 
 t.test('replicas that change during a rollout are distributed over the sets', async (t) => {
   const testDeployment = makeDeployment(10, { maxSurge: 0, maxUnavailable: 1 });
-  const steps = scaleProportionally(testDeployment, [makeReplicaSet('new', 2), makeReplicaSet('o', 3)], makeReplicaSet('new', 2));
+  const steps = scaleProportionally(
+    testDeployment,
+    [makeReplicaSet('new', 2), makeReplicaSet('o', 3)],
+    makeReplicaSet('new', 2),
+  );
   t.equal(
     steps.reduce((sum, step) => sum + step.replicas, 0),
     10,
   );
-  t.strictSame(sizesByName(scaleProportionally(testDeployment, [makeReplicaSet('o', 3)], undefined)), { o: 10 });
+  t.strictSame(sizesByName(scaleProportionally(testDeployment, [makeReplicaSet('o', 3)], undefined)), {
+    o: 10,
+  });
 });
 
 t.test('the status has the fields that kubectl rollout status reads', async (t) => {
   const nowMs = Date.UTC(2026, 0, 1);
-  const completeStatus = computeRolloutStatus(makeDeployment(2), { currentSet: makeReplicaSet('new', 2), oldSets: [] }, nowMs);
+  const completeStatus = computeRolloutStatus(
+    makeDeployment(2),
+    { currentSet: makeReplicaSet('new', 2), oldSets: [] },
+    nowMs,
+  );
   t.match(completeStatus, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
   t.match(completeStatus.conditions, [
     { type: 'Available', status: 'True' },
@@ -98,7 +138,11 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
       ],
     },
   };
-  const timedOutStatus = computeRolloutStatus(stuckDeployment, { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] }, nowMs);
+  const timedOutStatus = computeRolloutStatus(
+    stuckDeployment,
+    { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] },
+    nowMs,
+  );
   t.match(timedOutStatus.conditions, [
     { type: 'Available', status: 'False' },
     { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' },
@@ -118,7 +162,11 @@ t.test('a scale-down deletes unscheduled pods first, then unready pods, then the
   };
   const pods = [
     makePod('old', { spec: { containers: [], nodeName: 'n' }, status: readyStatus }),
-    makePod('young', { spec: { containers: [], nodeName: 'n' }, status: readyStatus }, '2026-01-02T00:00:00Z'),
+    makePod(
+      'young',
+      { spec: { containers: [], nodeName: 'n' }, status: readyStatus },
+      '2026-01-02T00:00:00Z',
+    ),
     makePod('unready', { spec: { containers: [], nodeName: 'n' }, status: { phase: 'Running' } }),
     makePod('unscheduled', { status: { phase: 'Pending' } }),
   ];

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Controller } from '../src/controller.js';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
 import { namespaceController } from '../src/controllers/namespaces/namespace.js';
-import { deletionMetadata, baseObject, ownedBy, Scene } from './scene.js';
+import { baseObject, deletionMetadata, ownedBy, Scene } from './scene.js';
 
 const makeApiService = (status: string) => ({
   ...baseObject('APIService', 'v1.a.io'),
@@ -52,5 +52,8 @@ t.test('garbage collection includes an aggregated API once that API is available
     baseObject('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),
   );
   t.strictSame(await scene.run(), []);
-  t.strictSame((await scene.put(makeApiService('True')).run()).sort(), ['DELETE secrets/b', 'DELETE widgets/a']);
+  t.strictSame((await scene.put(makeApiService('True')).run()).sort(), [
+    'DELETE secrets/b',
+    'DELETE widgets/a',
+  ]);
 });

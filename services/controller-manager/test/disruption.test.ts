@@ -7,7 +7,7 @@ import {
 } from '@kubelab/api';
 import t from 'tap';
 import { disruptionBudgetKind } from '../src/kinds.js';
-import { TestCluster, makePodTemplate } from './harness.js';
+import { makePodTemplate, TestCluster } from './harness.js';
 
 const labels = { app: 'web' };
 const makeDeployment = (replicas: number): Deployment => ({
@@ -43,7 +43,7 @@ t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the rep
   });
   await cluster.create(deploymentKind, makeDeployment(4));
   await cluster.waitUntil(
-    "four pods are available",
+    'four pods are available',
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 4,
   );
   for (const [spec, disruptionsAllowed, desiredHealthy] of cases) {
@@ -68,12 +68,20 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
   });
   await cluster.create(deploymentKind, makeDeployment(3));
   await cluster.create(disruptionBudgetKind, makeBudget({ maxUnavailable: 1 }));
-  await cluster.waitUntil("one disruption is allowed", async () => (await getBudgetStatus(cluster))?.disruptionsAllowed === 1);
+  await cluster.waitUntil(
+    'one disruption is allowed',
+    async () => (await getBudgetStatus(cluster))?.disruptionsAllowed === 1,
+  );
   const [firstPod] = await cluster.listPods();
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
-  const unreadyPatch = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: now }] } };
+  const unreadyPatch = {
+    status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: now }] },
+  };
   await cluster.patch(podKind, firstPod?.metadata.name ?? '', unreadyPatch, 'status');
-  await cluster.waitUntil("no disruption is allowed", async () => (await getBudgetStatus(cluster))?.disruptionsAllowed === 0);
+  await cluster.waitUntil(
+    'no disruption is allowed',
+    async () => (await getBudgetStatus(cluster))?.disruptionsAllowed === 0,
+  );
   const spec = { containers: [{ name: 'main', image: 'node:1' }] };
   await cluster.create(podKind, {
     apiVersion: 'v1',
@@ -95,7 +103,12 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
 t.test('DisruptionTarget is reset if the pod still exists after two minutes', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['disruption'] });
   const metadata = { name: 'web', namespace: 'default' };
-  await cluster.create(podKind, { apiVersion: 'v1', kind: 'Pod', metadata, spec: makePodTemplate(labels).spec });
+  await cluster.create(podKind, {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata,
+    spec: makePodTemplate(labels).spec,
+  });
   const conditions = withCondition(
     [],
     { type: 'DisruptionTarget', status: 'True' },

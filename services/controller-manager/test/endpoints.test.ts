@@ -45,7 +45,8 @@ t.test("ready pods become endpoints; a terminating pod's endpoint is serving but
   await addPod(cluster, 'b');
   await cluster.waitUntil(
     '2 ready',
-    async () => (await listSliceEndpoints(cluster)).filter(({ conditions }) => conditions?.ready).length === 2,
+    async () =>
+      (await listSliceEndpoints(cluster)).filter(({ conditions }) => conditions?.ready).length === 2,
   );
   const [slice] = await listSlices(cluster);
   t.match(slice, {
@@ -102,7 +103,11 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
       await setupCluster.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
     },
   });
-  await cluster.waitUntil('gone', async () => (await cluster.find(endpointsKind, 'left')) === undefined, 10_000);
+  await cluster.waitUntil(
+    'gone',
+    async () => (await cluster.find(endpointsKind, 'left')) === undefined,
+    10_000,
+  );
   await cluster.create(endpointsKind, makeEndpoints('early'));
   await cluster.patch(endpointsKind, 'early', { subsets: [{ addresses: [{ ip: '192.0.2.2' }] }] });
   await cluster.advance(5_000);
@@ -111,9 +116,12 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
   // Endpoints left by a controller that was disconnected or paused when the Service was deleted.
   const labels = { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' };
   const leftoverEndpoints = makeEndpoints('late');
-  await cluster.create(endpointsKind, { ...leftoverEndpoints, metadata: { ...leftoverEndpoints.metadata, labels } });
+  await cluster.create(endpointsKind, {
+    ...leftoverEndpoints,
+    metadata: { ...leftoverEndpoints.metadata, labels },
+  });
   await cluster.waitUntil(
-    "the leftover Endpoints are deleted",
+    'the leftover Endpoints are deleted',
     async () => (await cluster.find(endpointsKind, 'late')) === undefined,
     10_000,
   );
@@ -222,7 +230,11 @@ t.test('each IP family of a Service has its own slices', async (t) => {
   await cluster.waitUntil('2 endpoints', async () => (await listSliceEndpoints(cluster)).length === 2);
   t.strictSame(await getAddressesByFamily(), { IPv4: ['10.244.1.2'], IPv6: ['fd00:244:1::2'] });
   const storedEndpoints = await cluster.get<Endpoints>(endpointsKind, 'web');
-  t.match(storedEndpoints.subsets?.[0]?.addresses, [{ ip: 'fd00:244:1::2' }], 'Endpoints have the first family');
+  t.match(
+    storedEndpoints.subsets?.[0]?.addresses,
+    [{ ip: 'fd00:244:1::2' }],
+    'Endpoints have the first family',
+  );
   await cluster.patch(serviceKind, 'web', { spec: { ipFamilyPolicy: 'SingleStack' } });
   await cluster.waitUntil('one family', async () => (await listSlices(cluster)).length === 1);
   t.strictSame(Object.keys(await getAddressesByFamily()), ['IPv6']);
@@ -299,14 +311,21 @@ t.test('as few slices as possible are written', async (t) => {
     { create: [3, 1], update: [], remove: [] },
     'new slices are created if the additions do not fit into an existing slice',
   );
-  t.strictSame(summarizePlan(endpointRange(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice is removed');
+  t.strictSame(
+    summarizePlan(endpointRange(0, 3)),
+    { create: [], update: [], remove: ['b'] },
+    'an empty slice is removed',
+  );
   t.strictSame(summarizePlan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
 });
 
 t.test('Endpoints omit pods without the named port, and an ExternalName Service has none', async (t) => {
   const cluster = await startCluster(t);
   const externalNameService = makeService({ type: 'ExternalName', externalName: 'x.example' });
-  await cluster.create(serviceKind, { ...externalNameService, metadata: { name: 'external', namespace: 'default' } });
+  await cluster.create(serviceKind, {
+    ...externalNameService,
+    metadata: { name: 'external', namespace: 'default' },
+  });
   await cluster.create(serviceKind, makeService({ ports: [{ port: 80, targetPort: 'mistyped' }] }));
   await addPod(cluster, 'a');
   await cluster.advance(2_000);

@@ -5,7 +5,7 @@ import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
 import { type EndpointGroup, planSlices } from '../src/controllers/services/slices-plan.js';
-import { deletionMetadata, baseObject, labels, type Metadata, ownedBy, podInState, Scene } from './scene.js';
+import { baseObject, deletionMetadata, labels, type Metadata, ownedBy, podInState, Scene } from './scene.js';
 
 const service = { ...baseObject('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
 const node = baseObject('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });
@@ -27,7 +27,8 @@ const makeSlice = (addresses: string, metadata: Metadata = {}) => ({
 t.test(
   'new endpoints go to a changed slice, then to the fullest slice that fits them all (KEP-752)',
   async (t) => {
-    const formatGroup = ({ endpoints }: EndpointGroup) => endpoints.map(({ addresses }) => addresses).join('');
+    const formatGroup = ({ endpoints }: EndpointGroup) =>
+      endpoints.map(({ addresses }) => addresses).join('');
     // Each letter is an endpoint and each word a slice of at most three endpoints. In the expected writes,
     // `+def` creates a slice, `bc=bcd` updates a slice, and `-b` deletes a slice.
     for (const [existingSlices, desiredEndpoints, expected] of [

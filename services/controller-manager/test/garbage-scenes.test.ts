@@ -4,11 +4,14 @@
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
-import { deletionMetadata, baseObject, type Metadata, ownedBy, Scene } from './scene.js';
+import { baseObject, deletionMetadata, type Metadata, ownedBy, Scene } from './scene.js';
 
 const makeSecret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
 const owner = makeSecret('owner');
-const foregroundDeletingOwner = makeSecret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deletionMetadata });
+const foregroundDeletingOwner = makeSecret('owner', {
+  finalizers: ['other', 'foregroundDeletion'],
+  ...deletionMetadata,
+});
 const blockingReference = ownedBy(owner, { blockOwnerDeletion: true });
 
 /**
@@ -18,20 +21,35 @@ const blockingReference = ownedBy(owner, { blockOwnerDeletion: true });
 const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string][] = [
   ['an owner of an unknown kind is assumed to exist', ownedBy(owner, { kind: 'Unknown' }), []],
   [
-    "dependents remain while an unrelated finalizer holds their terminating owner",
+    'dependents remain while an unrelated finalizer holds their terminating owner',
     blockingReference,
     [makeSecret('owner', { finalizers: ['x'], ...deletionMetadata })],
   ],
   [
-    "the foregroundDeletion finalizer has no effect until the owner is deleted",
+    'the foregroundDeletion finalizer has no effect until the owner is deleted',
     blockingReference,
     [makeSecret('owner', { finalizers: ['foregroundDeletion'] })],
   ],
-  ["an owner reference with the wrong name counts as dangling", ownedBy(owner, { name: 'other' }), [owner], 'Background'],
-  ["an owner reference with the wrong kind counts as dangling", ownedBy(owner, { kind: 'Pod' }), [owner], 'Background'],
-  ["a dependent with the orphan finalizer is deleted with the Orphan policy", { finalizers: ['orphan'], ...blockingReference }, [], 'Orphan'],
   [
-    "a dependent with the foregroundDeletion finalizer is deleted in the foreground",
+    'an owner reference with the wrong name counts as dangling',
+    ownedBy(owner, { name: 'other' }),
+    [owner],
+    'Background',
+  ],
+  [
+    'an owner reference with the wrong kind counts as dangling',
+    ownedBy(owner, { kind: 'Pod' }),
+    [owner],
+    'Background',
+  ],
+  [
+    'a dependent with the orphan finalizer is deleted with the Orphan policy',
+    { finalizers: ['orphan'], ...blockingReference },
+    [],
+    'Orphan',
+  ],
+  [
+    'a dependent with the foregroundDeletion finalizer is deleted in the foreground',
     { finalizers: ['foregroundDeletion'], ...blockingReference },
     [],
     'Foreground',
@@ -42,8 +60,18 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
     [foregroundDeletingOwner, makeSecret('leaf', ownedBy(makeSecret('x')))],
     'Foreground',
   ],
-  ['a background deletion propagates', blockingReference, [makeSecret('leaf', ownedBy(makeSecret('x')))], 'Background'],
-  ["during a foreground deletion, a leaf object is deleted in the background", blockingReference, [foregroundDeletingOwner], 'Background'],
+  [
+    'a background deletion propagates',
+    blockingReference,
+    [makeSecret('leaf', ownedBy(makeSecret('x')))],
+    'Background',
+  ],
+  [
+    'during a foreground deletion, a leaf object is deleted in the background',
+    blockingReference,
+    [foregroundDeletingOwner],
+    'Background',
+  ],
 ];
 for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {

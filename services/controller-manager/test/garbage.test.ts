@@ -19,7 +19,7 @@ import { renewNodeLease } from '@kubelab/client';
 import t from 'tap';
 import { kindOfCrd } from '../src/custom-kinds.js';
 import { chooseControllers } from '../src/start.js';
-import { TestCluster, makePodTemplate } from './harness.js';
+import { makePodTemplate, TestCluster } from './harness.js';
 
 const labels = { app: 'web' };
 const makeDeployment = (): Deployment => ({
@@ -44,7 +44,7 @@ const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) =
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, makeDeployment());
   await cluster.waitUntil(
-    "two pods are available",
+    'two pods are available',
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 2,
   );
   return cluster;
@@ -109,10 +109,16 @@ t.test('an owner with another uid does not count; the reference to a missing own
   });
   const owner = await cluster.create<ConfigMap>(configMapKind, makeConfigMap('owner', [], []));
   await cluster.create(configMapKind, makeConfigMap('wrong', ['owner'], ['another-uid']));
-  await cluster.create(configMapKind, makeConfigMap('both', ['owner', 'gone'], [owner.metadata.uid ?? '', 'gone-uid']));
-  await cluster.waitUntil('collected', async () => (await cluster.find(configMapKind, 'wrong')) === undefined);
+  await cluster.create(
+    configMapKind,
+    makeConfigMap('both', ['owner', 'gone'], [owner.metadata.uid ?? '', 'gone-uid']),
+  );
   await cluster.waitUntil(
-    "the dangling owner reference is removed",
+    'collected',
+    async () => (await cluster.find(configMapKind, 'wrong')) === undefined,
+  );
+  await cluster.waitUntil(
+    'the dangling owner reference is removed',
     async () =>
       (await cluster.find<ConfigMap>(configMapKind, 'both'))?.metadata.ownerReferences?.length === 1,
   );
@@ -144,17 +150,27 @@ t.test('foreground: dependents with another owner stay, and do not block the del
   const firstOwner = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('first', []));
   const secondOwner = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('second', []));
   await cluster.create(configMapKind, makeOwnedConfigMap('both', [firstOwner, secondOwner]));
-  const singleOwnerChild = await cluster.create<ConfigMap>(configMapKind, makeOwnedConfigMap('only', [firstOwner]));
+  const singleOwnerChild = await cluster.create<ConfigMap>(
+    configMapKind,
+    makeOwnedConfigMap('only', [firstOwner]),
+  );
   await cluster.create(configMapKind, makeOwnedConfigMap('below', [singleOwnerChild]));
   await cluster.advance(1_000);
   await cluster.delete(configMapKind, 'first', { propagationPolicy: 'Foreground' });
-  await cluster.waitUntil('gone', async () => (await cluster.find(configMapKind, 'first')) === undefined, 30_000);
+  await cluster.waitUntil(
+    'gone',
+    async () => (await cluster.find(configMapKind, 'first')) === undefined,
+    30_000,
+  );
   await cluster.advance(5_000);
   const remainingConfigMaps = (await cluster.list<ConfigMap>(configMapKind)).filter(({ metadata }) =>
     ['both', 'second', 'only', 'below'].includes(metadata.name),
   );
   t.strictSame(
-    remainingConfigMaps.map(({ metadata }) => [metadata.name, (metadata.ownerReferences ?? []).map(({ name }) => name)]),
+    remainingConfigMaps.map(({ metadata }) => [
+      metadata.name,
+      (metadata.ownerReferences ?? []).map(({ name }) => name),
+    ]),
     [
       ['both', ['second']],
       ['second', []],
@@ -187,9 +203,16 @@ t.test('owners in another namespace are invalid, also for cluster-scoped objects
   });
   const { ownerReferences = [] } = child.metadata;
   const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'kept', ownerReferences } };
-  const danglingReferences = ownerReferences.map((reference) => ({ ...reference, name: 'lost', uid: 'lost-uid' }));
+  const danglingReferences = ownerReferences.map((reference) => ({
+    ...reference,
+    name: 'lost',
+    uid: 'lost-uid',
+  }));
   await cluster.create(nodeKind, node);
-  await cluster.create(nodeKind, { ...node, metadata: { name: 'kept-too', ownerReferences: danglingReferences } });
+  await cluster.create(nodeKind, {
+    ...node,
+    metadata: { name: 'kept-too', ownerReferences: danglingReferences },
+  });
   await cluster.waitUntil(
     'collected',
     async () => (await cluster.find(configMapKind, 'child')) === undefined,
@@ -211,7 +234,10 @@ t.test('the Lease of a node is deleted with it', async (t) => {
     await cluster.runUntilDone(() => renewNodeLease(cluster.client, node, cluster.world.clock.nowMs()));
   t.match(await cluster.find(leaseKind, 'node-1'), { spec: { holderIdentity: 'node-1' } });
   await cluster.delete(nodeKind, 'node-1');
-  await cluster.waitUntil("the Lease is deleted", async () => (await cluster.find(leaseKind, 'node-1')) === undefined);
+  await cluster.waitUntil(
+    'the Lease is deleted',
+    async () => (await cluster.find(leaseKind, 'node-1')) === undefined,
+  );
   t.strictSame(cluster.errors, []);
 });
 
@@ -222,7 +248,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     kind: 'Namespace',
     metadata: { name: 'team' },
   });
-  await cluster.waitUntil("the root CA is published", async () => {
+  await cluster.waitUntil('the root CA is published', async () => {
     const configMaps = await cluster.list<ConfigMap>(configMapKind);
     return configMaps.some(
       ({ metadata, data }) =>
@@ -232,7 +258,10 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     );
   });
   const webDeployment = makeDeployment();
-  await cluster.create<Deployment>(deploymentKind, { ...webDeployment, metadata: { name: 'web', namespace: 'team' } });
+  await cluster.create<Deployment>(deploymentKind, {
+    ...webDeployment,
+    metadata: { name: 'web', namespace: 'team' },
+  });
   await cluster.waitUntil('pods', async () => {
     const pods = await cluster.listPods();
     return pods.length === 2 && pods.every(({ status }) => status?.phase === 'Running');
@@ -262,7 +291,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
   );
   t.equal((await cluster.list(deploymentKind)).length, 1, 'other objects stay while pods run');
   await cluster.waitUntil(
-    "only the ConfigMap with a finalizer remains",
+    'only the ConfigMap with a finalizer remains',
     async () => (await getCondition('NamespaceFinalizersRemaining'))?.status === 'True',
   );
   t.match(await getCondition('NamespaceFinalizersRemaining'), {
@@ -307,7 +336,7 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
     },
   };
   await cluster.create(crdKind, definition);
-  await cluster.waitUntil("the custom kind is served", async () => {
+  await cluster.waitUntil('the custom kind is served', async () => {
     const storedCrd = await cluster.get<CustomResourceDefinition>(crdKind, definition.metadata.name);
     return kindOfCrd(storedCrd) !== undefined;
   });

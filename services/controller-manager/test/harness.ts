@@ -60,7 +60,11 @@ export class TestCluster extends SimulatedCluster {
     t: { teardown(cleanUp: () => Promise<void>): unknown },
     setup: ClusterSetup,
   ): Promise<TestCluster> {
-    const apiserverSimulation = await simulateApiserver(setup.seed, setup.serviceCidr, setup.kubernetesVersion);
+    const apiserverSimulation = await simulateApiserver(
+      setup.seed,
+      setup.serviceCidr,
+      setup.kubernetesVersion,
+    );
     const options = {
       nodeMonitorGraceMs: 40_000,
       caPem: apiserverSimulation.caPem,
@@ -79,7 +83,9 @@ export class TestCluster extends SimulatedCluster {
 
   #runControllers({ controllers: controllerNames, rejectRequest, mockResponse }: ClusterSetup): void {
     const enabledControllers = every.filter(({ name }) => controllerNames.includes(name));
-    const unknownNames = controllerNames.filter((name) => !enabledControllers.some((controller) => controller.name === name));
+    const unknownNames = controllerNames.filter(
+      (name) => !enabledControllers.some((controller) => controller.name === name),
+    );
     if (unknownNames.length > 0) throw new Error(`no such controllers: ${unknownNames.join(', ')}`);
     const { world, options } = this;
     const log = this.errorRecordingLogger('controller-manager');
@@ -88,7 +94,11 @@ export class TestCluster extends SimulatedCluster {
       withInterceptors(transport, rejectRequest ?? (() => undefined), mockResponse ?? (() => undefined)),
     );
     const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
-    this.#controllersStopped = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopController.signal);
+    this.#controllersStopped = runControllers(
+      enabledControllers,
+      { world, log, client, events, options },
+      this.#stopController.signal,
+    );
   }
 
   /** Returns the pods, sorted by name. */
@@ -181,13 +191,17 @@ class FakeKubelet {
       return;
     }
     if (deletionTimestamp !== undefined) {
-      this.#scheduleOnce(`stop ${uid}`, behavior.stopAfterMs ?? 100, () => this.#terminatePod(pod, behavior.exitCode ?? 0, true));
+      this.#scheduleOnce(`stop ${uid}`, behavior.stopAfterMs ?? 100, () =>
+        this.#terminatePod(pod, behavior.exitCode ?? 0, true),
+      );
       return;
     }
     if (behavior.readyAfterMs !== undefined)
       this.#scheduleOnce(`ready ${uid}`, behavior.readyAfterMs, () => this.#setRunning(pod));
     if (behavior.exitAfterMs !== undefined)
-      this.#scheduleOnce(`exit ${uid}`, behavior.exitAfterMs, () => this.#terminatePod(pod, behavior.exitCode ?? 0, false));
+      this.#scheduleOnce(`exit ${uid}`, behavior.exitAfterMs, () =>
+        this.#terminatePod(pod, behavior.exitCode ?? 0, false),
+      );
   }
 
   /** Chooses the node of the pod's affinity, or else the one with the fewest pods. */
@@ -196,7 +210,8 @@ class FakeKubelet {
       pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
     const pinnedNode = terms?.[0]?.matchFields?.[0]?.values?.[0];
     if (pinnedNode !== undefined) return pinnedNode;
-    const countPodsOn = (name: string) => this.#pods.list().filter(({ spec }) => spec?.nodeName === name).length;
+    const countPodsOn = (name: string) =>
+      this.#pods.list().filter(({ spec }) => spec?.nodeName === name).length;
     const nodeNames = this.#nodes.list().map(({ metadata }) => metadata.name);
     return nodeNames.sort((a, b) => countPodsOn(a) - countPodsOn(b) || (a < b ? -1 : 1))[0];
   }
@@ -216,7 +231,8 @@ class FakeKubelet {
 
   async #setRunning({ metadata }: Pod): Promise<void> {
     const currentPod = this.#pods.get(`${metadata.namespace}/${metadata.name}`);
-    if (currentPod?.metadata.uid !== metadata.uid || currentPod?.metadata.deletionTimestamp !== undefined) return;
+    if (currentPod?.metadata.uid !== metadata.uid || currentPod?.metadata.deletionTimestamp !== undefined)
+      return;
     if (currentPod?.status?.phase !== 'Pending') return;
     const now = this.#currentTimestamp();
     this.#lastHostNumber += 1;
@@ -244,8 +260,18 @@ class FakeKubelet {
         restartCount: 0,
         state: { terminated },
       }));
-      const readyCondition = { type: 'Ready', status: 'False', reason: 'PodCompleted', lastTransitionTime: now };
-      await this.#patchStatus(currentPod, { ...currentPod.status, phase, conditions: [readyCondition], containerStatuses });
+      const readyCondition = {
+        type: 'Ready',
+        status: 'False',
+        reason: 'PodCompleted',
+        lastTransitionTime: now,
+      };
+      await this.#patchStatus(currentPod, {
+        ...currentPod.status,
+        phase,
+        conditions: [readyCondition],
+        containerStatuses,
+      });
     }
     if (!isDeleting) return;
     const { namespace, name, uid } = pod.metadata;

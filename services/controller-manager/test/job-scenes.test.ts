@@ -12,8 +12,8 @@ import { planPods } from '../src/controllers/jobs/job-pods.js';
 import { matchFailurePolicy } from '../src/controllers/jobs/job-policy.js';
 import {
   atSecond,
-  deletionMetadata,
   baseObject,
+  deletionMetadata,
   type Metadata,
   ownedBy,
   podInState,
@@ -72,20 +72,29 @@ t.test('a Job fails or succeeds exactly when a limit or success criterion is rea
     [makeJob({ activeDeadlineSeconds: 10, suspend: true }), []],
     [makeJob({ activeDeadlineSeconds: 10 }, { conditions: [{ type: 'Suspended', status: 'True' }] }), []],
     [makeJob({ maxFailedIndexes: 1, ...indexedSpec }, { failedIndexes: '0' }), []],
-    [makeJob({ maxFailedIndexes: 1, ...indexedSpec }, { failedIndexes: '0,1' }), [], 'MaxFailedIndexesExceeded'],
+    [
+      makeJob({ maxFailedIndexes: 1, ...indexedSpec }, { failedIndexes: '0,1' }),
+      [],
+      'MaxFailedIndexesExceeded',
+    ],
     [makeJob(needsTwoIndexes, { completedIndexes: '0,1,3-9' }), []],
     [makeJob(needsTwoIndexes, { completedIndexes: '0,2' }), [], 'SuccessPolicy'],
     [makeJob(), [makePod('Succeeded'), makePod('Running', 'y')]],
     [makeJob(policyForUnreadyPods('FailJob')), [makePod('Succeeded')], 'CompletionsReached'],
     [
-      makeJob({}, { failed: 9, conditions: [{ type: 'SuccessCriteriaMet', status: 'True', reason: 'Earlier' }] }),
+      makeJob(
+        {},
+        { failed: 9, conditions: [{ type: 'SuccessCriteriaMet', status: 'True', reason: 'Earlier' }] },
+      ),
       [],
       'Earlier',
     ],
     [makeJob({}, { conditions: [{ type: 'FailureTarget', status: 'False' }] }), []],
   ];
   t.strictSame(
-    cases.map(([testJob, pods]) => decideOutcome(testJob, pods, countPods(testJob, pods), sceneStartMs)?.reason),
+    cases.map(
+      ([testJob, pods]) => decideOutcome(testJob, pods, countPods(testJob, pods), sceneStartMs)?.reason,
+    ),
     cases.map(([, , reason]) => reason),
   );
 });
@@ -97,8 +106,16 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
     { action: 'FailJob', onExitCodes: { operator: 'NotIn', values: [2] } },
     { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
   ];
-  const actionFor = (failedPod: Pod) => matchFailurePolicy(makeJob({ podFailurePolicy: { rules } }), failedPod).action;
-  const containers = [{}, exitedStatus(0), exitedStatus(1), exitedStatus(2), { name: 'side', ...exitedStatus(2) }, exitedStatus(3)];
+  const actionFor = (failedPod: Pod) =>
+    matchFailurePolicy(makeJob({ podFailurePolicy: { rules } }), failedPod).action;
+  const containers = [
+    {},
+    exitedStatus(0),
+    exitedStatus(1),
+    exitedStatus(2),
+    { name: 'side', ...exitedStatus(2) },
+    exitedStatus(3),
+  ];
   t.equal(
     containers.map((status) => actionFor(podWithContainers('Failed', status))).join(),
     'Count,Count,Count,Count,FailIndex,FailJob',
@@ -112,7 +129,11 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
 });
 
 t.test('a terminating pod counts as failed, unless the Job awaits its exit or succeeded', async (t) => {
-  const pods = [makePod('Running', 'going', deletionMetadata), makePod('Running', 'busy'), makePod('Failed', 'failed')];
+  const pods = [
+    makePod('Running', 'going', deletionMetadata),
+    makePod('Running', 'busy'),
+    makePod('Failed', 'failed'),
+  ];
   for (const [spec, endingCondition, expectedFailedUids, expectedReleases] of [
     [{}, undefined, 'going,failed', 2],
     [{ podReplacementPolicy: 'Failed' }, undefined, 'failed', 1],
@@ -121,9 +142,15 @@ t.test('a terminating pod counts as failed, unless the Job awaits its exit or su
     [{}, 'FailureTarget', 'going,busy,failed', 3],
   ] as const) {
     const { status, podsToRelease } = countPods(makeJob(spec), pods, endingCondition);
-    t.strictSame([status.uncountedTerminatedPods?.failed?.join(), podsToRelease.length], [expectedFailedUids, expectedReleases]);
+    t.strictSame(
+      [status.uncountedTerminatedPods?.failed?.join(), podsToRelease.length],
+      [expectedFailedUids, expectedReleases],
+    );
   }
-  t.equal(countPods({ ...makeJob(), ...baseObject('Job', 'work', deletionMetadata) }, pods).podsToRelease.length, 3);
+  t.equal(
+    countPods({ ...makeJob(), ...baseObject('Job', 'work', deletionMetadata) }, pods).podsToRelease.length,
+    3,
+  );
 });
 
 t.test(
@@ -140,7 +167,13 @@ t.test(
       [1, 2, 6, 7, 9].map((count) => backoffSecondsAfter(...makeFailedPods(count))),
       [10, 20, 320, 600, 600],
     );
-    t.equal(backoffSecondsAfter(podWithContainers('Failed', exitedStatus(1, 3), exitedStatus(1, 7)), ...makeFailedPods(1)), 27);
+    t.equal(
+      backoffSecondsAfter(
+        podWithContainers('Failed', exitedStatus(1, 3), exitedStatus(1, 7)),
+        ...makeFailedPods(1),
+      ),
+      27,
+    );
     t.equal(
       backoffSecondsAfter(
         makePod('Ready', 'x', { deletionTimestamp: atSecond(35), deletionGracePeriodSeconds: 30 }),
@@ -158,7 +191,12 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
     makePod('Failed', 'z', indexMetadata(1)),
   ];
   const summarizePlan = (action: string, seconds: number) => {
-    const testJob = makeJob({ ...indexedSpec, completions: 2, backoffLimitPerIndex: 2, ...policyForUnreadyPods(action) });
+    const testJob = makeJob({
+      ...indexedSpec,
+      completions: 2,
+      backoffLimitPerIndex: 2,
+      ...policyForUnreadyPods(action),
+    });
     const times = { nowMs: sceneStartMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
     const { podsToCreate, requeueAfterMs } = planPods(
       testJob,
@@ -166,7 +204,10 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
       countPods(testJob, pods),
       times,
     );
-    return requeueAfterMs ?? podsToCreate?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '));
+    return (
+      requeueAfterMs ??
+      podsToCreate?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '))
+    );
   };
   // A number is the remaining backoff in milliseconds. A string describes a created pod: its index, counted
   // failures and ignored failures.
@@ -203,7 +244,11 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
     ['Running', 1],
     ['Failed', 0],
   ] as const) {
-    const scene = new Scene(jobController, expiredJob, makePod(state, 'x', { finalizers: [], ...deletionMetadata }));
+    const scene = new Scene(
+      jobController,
+      expiredJob,
+      makePod(state, 'x', { finalizers: [], ...deletionMetadata }),
+    );
     t.strictSame(await scene.run(), []);
     t.hasStrict(scene.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
     t.equal(scene.events.length, 1 - terminating);
@@ -266,9 +311,14 @@ t.test('the pods of a job without indexes have neither an index nor a hostname',
 });
 
 t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
-  const [testJob, failedPod] = [makeJob({ backoffLimitPerIndex: 1, ...indexedSpec }), makePod('Failed', 'x', indexMetadata(0))];
+  const [testJob, failedPod] = [
+    makeJob({ backoffLimitPerIndex: 1, ...indexedSpec }),
+    makePod('Failed', 'x', indexMetadata(0)),
+  ];
   t.strictSame(countPods(testJob, [failedPod]).podsToRelease, []);
-  t.strictSame(countPods(testJob, [failedPod, makePod('Running', 'y', indexMetadata(0))]).podsToRelease, [failedPod]);
+  t.strictSame(countPods(testJob, [failedPod, makePod('Running', 'y', indexMetadata(0))]).podsToRelease, [
+    failedPod,
+  ]);
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {

@@ -23,12 +23,15 @@ const exitsWith = (exitCode = 0, exitAfterMs = 2_000): PodBehavior => ({
   exitAfterMs,
   exitCode,
 });
-const startCluster = (t: Parameters<typeof TestCluster.start>[0], podBehavior: (pod: Pod) => PodBehavior = () => exitsWith()) =>
-  TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], podBehavior });
+const startCluster = (
+  t: Parameters<typeof TestCluster.start>[0],
+  podBehavior: (pod: Pod) => PodBehavior = () => exitsWith(),
+) => TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], podBehavior });
 const getStatus = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
 const findTrueCondition = async (cluster: TestCluster, type: string) =>
   (await getStatus(cluster))?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
-const completionIndexOf = (pod: Pod) => Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
+const completionIndexOf = (pod: Pod) =>
+  Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
 const countCreatedPods = (cluster: TestCluster) =>
   new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
 
@@ -39,7 +42,9 @@ t.test(
     await cluster.create(jobKind, makeJob({ parallelism: 2, completions: 5 }));
     let maxActive = 0;
     await cluster.waitUntil('complete', async () => {
-      const activeCount = (await cluster.listPods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
+      const activeCount = (await cluster.listPods()).filter(
+        (pod) => pod.status?.phase !== 'Succeeded',
+      ).length;
       maxActive = Math.max(maxActive, activeCount);
       return (await findTrueCondition(cluster, 'Complete')) !== undefined;
     });
@@ -77,7 +82,10 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
     },
   });
   await cluster.create(jobKind, makeJob());
-  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil(
+    'complete',
+    async () => (await findTrueCondition(cluster, 'Complete')) !== undefined,
+  );
   await cluster.advance(5_000);
   t.equal(rejectedCount, 2);
   const events = (await cluster.list<Event>(eventKind)).filter(({ reason }) => reason === 'Completed');
@@ -87,7 +95,10 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
 t.test('without completions, the first success completes the job', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(0, 1_000));
   await cluster.create(jobKind, makeJob({ parallelism: 3 }));
-  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil(
+    'complete',
+    async () => (await findTrueCondition(cluster, 'Complete')) !== undefined,
+  );
   t.equal(countCreatedPods(cluster), 3, 'no pod was recreated');
   t.equal((await getStatus(cluster))?.succeeded, 3);
 });
@@ -106,7 +117,9 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
   const creationTimesMs = (await cluster.listPods())
     .map((pod) => Date.parse(pod.metadata.creationTimestamp ?? ''))
     .sort();
-  const gapsMs = creationTimesMs.slice(1).map((createdAtMs, previousIndex) => createdAtMs - (creationTimesMs[previousIndex] ?? 0));
+  const gapsMs = creationTimesMs
+    .slice(1)
+    .map((createdAtMs, previousIndex) => createdAtMs - (creationTimesMs[previousIndex] ?? 0));
   t.ok((gapsMs[0] ?? 0) >= 10_000 && (gapsMs[1] ?? 0) >= 20_000, `${gapsMs} ms apart`);
 });
 
@@ -117,7 +130,10 @@ t.test(
       exitsWith(completionIndexOf(pod) === 1 && countCreatedPods(cluster) <= 3 ? 1 : 0, 1_000),
     );
     await cluster.create(jobKind, makeJob({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
-    await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
+    await cluster.waitUntil(
+      'complete',
+      async () => (await findTrueCondition(cluster, 'Complete')) !== undefined,
+    );
     t.match(await getStatus(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
     const firstPod = (await cluster.listPods()).find((pod) => completionIndexOf(pod) === 0);
     t.match(firstPod?.metadata.name, /^work-0-[a-z0-9]{5}$/);
@@ -135,7 +151,10 @@ t.test('backoffLimitPerIndex: an index that fails permanently does not affect th
   );
   await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
   t.match(await getStatus(cluster), { completedIndexes: '0,2', failedIndexes: '1', failed: 2, succeeded: 2 });
-  t.match(await findTrueCondition(cluster, 'Failed'), { reason: 'FailedIndexes', message: 'Job has failed indexes' });
+  t.match(await findTrueCondition(cluster, 'Failed'), {
+    reason: 'FailedIndexes',
+    message: 'Job has failed indexes',
+  });
 });
 
 t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) => {
@@ -153,7 +172,11 @@ t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) 
 
 t.test('podFailurePolicy Ignore does not count failures', async (t) => {
   let attemptCount = 0;
-  const cluster = await startCluster(t, () => ({ readyAfterMs: 200, exitAfterMs: 500, exitCode: attemptCount > 2 ? 0 : 7 }));
+  const cluster = await startCluster(t, () => ({
+    readyAfterMs: 200,
+    exitAfterMs: 500,
+    exitCode: attemptCount > 2 ? 0 : 7,
+  }));
   const rules = [{ action: 'Ignore', onExitCodes: { operator: 'In', values: [7] } }];
   await cluster.create(jobKind, makeJob({ backoffLimit: 0, podFailurePolicy: { rules } }));
   await cluster.waitUntil('complete', async () => {
@@ -164,13 +187,18 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
 });
 
 t.test('successPolicy: enough successful indexes complete the job and stop the other pods', async (t) => {
-  const cluster = await startCluster(t, (pod) => (completionIndexOf(pod) === 0 ? exitsWith(0, 1_000) : { readyAfterMs: 100 }));
+  const cluster = await startCluster(t, (pod) =>
+    completionIndexOf(pod) === 0 ? exitsWith(0, 1_000) : { readyAfterMs: 100 },
+  );
   const successPolicy = { rules: [{ succeededIndexes: '0', succeededCount: 1 }] };
   await cluster.create(
     jobKind,
     makeJob({ completionMode: 'Indexed', completions: 3, parallelism: 3, successPolicy }),
   );
-  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil(
+    'complete',
+    async () => (await findTrueCondition(cluster, 'Complete')) !== undefined,
+  );
   t.match(await findTrueCondition(cluster, 'Complete'), {
     reason: 'SuccessPolicy',
     message: 'Matched rules at index 0',
@@ -185,14 +213,17 @@ t.test('suspend stops the pods without counting them, resume starts them again',
   await cluster.waitUntil('2 active', async () => (await getStatus(cluster))?.active === 2);
   const { startTime = '' } = (await getStatus(cluster)) ?? {};
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
-  await cluster.waitUntil("all pods are deleted", async () => (await cluster.listPods()).length === 0);
+  await cluster.waitUntil('all pods are deleted', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(1_000);
   t.ok(await findTrueCondition(cluster, 'Suspended'));
   const suspendedStatus = await getStatus(cluster);
   t.equal(suspendedStatus?.startTime, startTime);
   t.equal(suspendedStatus?.failed, undefined);
   await cluster.patch(jobKind, 'work', { spec: { suspend: false } });
-  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil(
+    'complete',
+    async () => (await findTrueCondition(cluster, 'Complete')) !== undefined,
+  );
   t.strictSame(
     (await cluster.events()).filter((event) => /^(Suspended|Resumed)/.test(event)),
     ['Suspended: Job suspended', 'Resumed: Job resumed'],
@@ -223,17 +254,20 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
   await cluster.advance(10_000);
   t.equal((await cluster.listPods()).length, 1);
   t.match(await getStatus(cluster), { terminating: 1 });
-  await cluster.waitUntil("a replacement pod is created", async () => countCreatedPods(cluster) === 2);
+  await cluster.waitUntil('a replacement pod is created', async () => countCreatedPods(cluster) === 2);
 });
 
 t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere is ignored', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(jobKind, makeJob({ ttlSecondsAfterFinished: 30 }));
-  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil(
+    'complete',
+    async () => (await findTrueCondition(cluster, 'Complete')) !== undefined,
+  );
   await cluster.advance(25_000);
   t.ok(await cluster.find(jobKind, 'work'));
   await cluster.waitUntil(
-    "the Job and its pods are deleted",
+    'the Job and its pods are deleted',
     async () => (await cluster.list(jobKind)).length + (await cluster.listPods()).length === 0,
   );
   await cluster.create(jobKind, makeJob({ managedBy: 'example.com/other' }));
@@ -256,7 +290,9 @@ t.test('a crash between the two steps of counting pods loses none and counts non
     pod('b', 'Failed', true),
   ]);
   t.strictSame(repeatedCount.status, firstCount.status, 'counting again does not add the pods twice');
-  const finalCount = countPods({ ...makeJob(), status: repeatedCount.status }, [pod('a', 'Succeeded', false)]);
+  const finalCount = countPods({ ...makeJob(), status: repeatedCount.status }, [
+    pod('a', 'Succeeded', false),
+  ]);
   t.match(finalCount.status, { succeeded: 1, failed: 1, uncountedTerminatedPods: {} });
   t.strictSame(finalCount.status.uncountedTerminatedPods?.succeeded, []);
 });
@@ -304,7 +340,10 @@ t.test('pods that are orphaned by the deletion of their Job lose the tracking fi
 
 t.test('an index keeps its number of failures although its failed pod is deleted', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(1, 500));
-  await cluster.create(jobKind, makeJob({ completionMode: 'Indexed', completions: 1, backoffLimitPerIndex: 1 }));
+  await cluster.create(
+    jobKind,
+    makeJob({ completionMode: 'Indexed', completions: 1, backoffLimitPerIndex: 1 }),
+  );
   await cluster.advance(2_000);
   await cluster.delete(podKind, (await cluster.listPods())[0]?.metadata.name ?? '');
   await cluster.advance(15_000);

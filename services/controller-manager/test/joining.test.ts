@@ -57,7 +57,8 @@ t.test('cluster-info has a signature for each signing token, until the token exp
     metadata: { namespace: 'kube-public', name: 'cluster-info' },
     data: { kubeconfig: 'kind: Config', 'jws-kubeconfig-former': 'stale' },
   });
-  const getClusterInfo = async () => (await cluster.get<ConfigMap>(configMapKind, 'cluster-info', 'kube-public')).data;
+  const getClusterInfo = async () =>
+    (await cluster.get<ConfigMap>(configMapKind, 'cluster-info', 'kube-public')).data;
   await cluster.advance(1_000);
   // The expected signature matches the output of `openssl dgst -sha256 -hmac`.
   const signature = 'eyJhbGciOiJIUzI1NiIsImtpZCI6ImFiY2RlZiJ9..5IxTJZuUi-RG4VduNRNzZYa2uID5-Tra1OrvgeNVHM4';

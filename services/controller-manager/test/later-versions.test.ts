@@ -19,12 +19,16 @@ import { podCertificateCleaner } from '../src/controllers/auth/certificates.js';
 import { controllers } from '../src/controllers/index.js';
 import { kindOfCrd } from '../src/custom-kinds.js';
 import * as kinds from '../src/kinds.js';
-import { type ClusterSetup, TestCluster, makePodTemplate } from './harness.js';
+import { type ClusterSetup, makePodTemplate, TestCluster } from './harness.js';
 import { baseObject, Scene } from './scene.js';
 
 const workload = { selector: { matchLabels: { app: 'web' } }, template: makePodTemplate({ app: 'web' }) };
 
-async function startCluster(t: Test, controllerNames: readonly string[], overrides: Partial<ClusterSetup> = {}) {
+async function startCluster(
+  t: Test,
+  controllerNames: readonly string[],
+  overrides: Partial<ClusterSetup> = {},
+) {
   const podBehavior = () => ({ readyAfterMs: 100, stopAfterMs: 5_000 });
   const cluster = await TestCluster.start(t, {
     controllers: controllerNames,
@@ -62,7 +66,12 @@ t.test('feature-gated controllers send no requests in the oldest Kubernetes vers
 });
 
 t.test('workload statuses follow the rules of later Kubernetes versions', async (t) => {
-  const { cluster, create, statusAfter } = await startCluster(t, ['deployment', 'replicaset', 'job', 'statefulset']);
+  const { cluster, create, statusAfter } = await startCluster(t, [
+    'deployment',
+    'replicaset',
+    'job',
+    'statefulset',
+  ]);
   await create(deploymentKind, 'web', { replicas: 3, ...workload });
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 1 } });
   t.has(await statusAfter(1_000, deploymentKind, 'web'), { replicas: 1, terminatingReplicas: 2 });
@@ -76,7 +85,9 @@ t.test('workload statuses follow the rules of later Kubernetes versions', async 
   }
 
   await create(kinds.statefulSetKind, 'db', { updateStrategy: { type: 'OnDelete' }, ...workload });
-  await cluster.patch(kinds.statefulSetKind, 'db', { spec: { template: { metadata: { labels: { a: 'b' } } } } });
+  await cluster.patch(kinds.statefulSetKind, 'db', {
+    spec: { template: { metadata: { labels: { a: 'b' } } } },
+  });
   await cluster.delete(podKind, 'db-0');
   await cluster.advance(7_000);
   const { status } = await cluster.get<StatefulSet>(kinds.statefulSetKind, 'db');
@@ -150,11 +161,14 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
   const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
   const claim = await create(kinds.resourceClaimKind, 'gpu', { devices: { requests } });
   const resourceClaims = [{ name: 'gpu', resourceClaimName: 'gpu' }];
-  const { name, uid } = (await create(podKind, 'train', makePodTemplate({}, { resourceClaims }).spec)).metadata;
+  const { name, uid } = (await create(podKind, 'train', makePodTemplate({}, { resourceClaims }).spec))
+    .metadata;
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 10 }];
   const results = [{ request: 'gpu', driver: 'example.com', pool: 'a', device: 'gpu-0', tolerations }];
   const status = { allocation: { devices: { results } }, reservedFor: [{ resource: 'pods', name, uid }] };
-  await cluster.runUntilDone(() => cluster.client.for(kinds.resourceClaimKind).updateStatus({ ...claim, status }));
+  await cluster.runUntilDone(() =>
+    cluster.client.for(kinds.resourceClaimKind).updateStatus({ ...claim, status }),
+  );
   const createTaintRule = (rule: string, effect: string, pool: string) =>
     create(kinds.taintRuleKind, rule, { deviceSelector: { pool }, taint: { key: 'hot', effect } });
   await createTaintRule('elsewhere', 'NoExecute', 'b');
@@ -165,7 +179,9 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
   await createTaintRule('hot', 'NoExecute', 'a');
   t.has(await statusAfter(7_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'True' }] });
   t.has(await statusAfter(3_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'False' }] });
-  t.match((await cluster.listPods())[0]?.status?.conditions?.at(-1), { reason: 'DeletionByDeviceTaintManager' });
+  t.match((await cluster.listPods())[0]?.status?.conditions?.at(-1), {
+    reason: 'DeletionByDeviceTaintManager',
+  });
 });
 
 t.test('a PodCertificateRequest is deleted after 15 minutes', async (t) => {

@@ -88,12 +88,18 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
     [40, 51, 0.01],
     [4, 4, 0.1],
   ] as const) {
-    const nodes = Array.from({ length: nodeCount }, (_, index) => makeNode('n', index < unhealthyCount ? 'False' : 'True'));
+    const nodes = Array.from({ length: nodeCount }, (_, index) =>
+      makeNode('n', index < unhealthyCount ? 'False' : 'True'),
+    );
     const nodeInOtherZone = {
       ...makeNode('e'),
       ...baseObject('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
     };
-    t.equal(evictionsPerSecond('/', [nodeInOtherZone, ...nodes]), expectedRate, `${unhealthyCount} of ${nodeCount}`);
+    t.equal(
+      evictionsPerSecond('/', [nodeInOtherZone, ...nodes]),
+      expectedRate,
+      `${unhealthyCount} of ${nodeCount}`,
+    );
   }
 });
 
@@ -115,7 +121,11 @@ t.test('user-defined taints are preserved, and beta labels are synced with stabl
 });
 
 function setUpHeartbeats({ isPortClosed = true } = {}) {
-  const state = { nowMs: 1_000, exitCallbacksByPort: new Map<number, () => void>(), exitedNodes: new Set<string>() };
+  const state = {
+    nowMs: 1_000,
+    exitCallbacksByPort: new Map<number, () => void>(),
+    exitedNodes: new Set<string>(),
+  };
   const world = {
     ...createSimulation({ seed: 1 }).world('a'),
     clock: { nowMs: () => 0, monotonicMs: () => state.nowMs },

@@ -3,7 +3,7 @@
 
 import { type Lease, leaseKind, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
-import { evictionsPerSecond, computeZoneStates } from '../src/controllers/nodes/eviction-rates.js';
+import { computeZoneStates, evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
 import { computeEvictionTime } from '../src/controllers/nodes/taint-eviction.js';
 import { TestCluster } from './harness.js';
 
@@ -25,7 +25,8 @@ function startHeartbeats(cluster: TestCluster, liveNodes: Set<string>): void {
     nodesWithLease.add(name);
   };
   cluster.world.timers.setInterval(() => {
-    for (const name of liveNodes) renewLease(name).catch((error: unknown) => cluster.errors.push(String(error)));
+    for (const name of liveNodes)
+      renewLease(name).catch((error: unknown) => cluster.errors.push(String(error)));
   }, heartbeatIntervalMs);
 }
 const makePod = (name: string, nodeName: string, tolerations: object[] = []): Pod => ({
@@ -117,7 +118,10 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
     { status: { conditions: [makeCondition('Ready', 'True'), makeCondition('MemoryPressure', 'True')] } },
     'status',
   );
-  await cluster.waitUntil("the node has both taints", async () => (await listTaints(cluster, 'node-1')).length === 2);
+  await cluster.waitUntil(
+    'the node has both taints',
+    async () => (await listTaints(cluster, 'node-1')).length === 2,
+  );
   t.strictSame(await listTaints(cluster, 'node-1'), [
     'node.kubernetes.io/unschedulable:NoSchedule',
     'node.kubernetes.io/memory-pressure:NoSchedule',
@@ -144,9 +148,17 @@ t.test("a user's NoExecute taint evicts each pod when its toleration expires", a
     spec: { taints: [{ key: 'broken', value: 'yes', effect: 'NoExecute' }] },
   });
   const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name);
-  await cluster.waitUntil("the pod without a toleration is evicted", async () => !(await listPodNames()).includes('plain'), 10_000);
+  await cluster.waitUntil(
+    'the pod without a toleration is evicted',
+    async () => !(await listPodNames()).includes('plain'),
+    10_000,
+  );
   t.strictSame(await listPodNames(), ['friend', 'short']);
-  await cluster.waitUntil("the pod with a 30 s toleration is evicted", async () => (await listPodNames()).join() === 'friend', 40_000);
+  await cluster.waitUntil(
+    'the pod with a 30 s toleration is evicted',
+    async () => (await listPodNames()).join() === 'friend',
+    40_000,
+  );
 });
 
 t.test('a changed taint or toleration is evaluated again', async (t) => {
@@ -160,17 +172,28 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   const baseToleration = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
   await setNodeTaint('1');
   await cluster.create(podKind, makePod('one', 'node-1', [{ key: 'a', value: '1', effect: 'NoExecute' }]));
-  await cluster.create(podKind, makePod('patient', 'node-1', [{ ...baseToleration, tolerationSeconds: 3_000 }]));
+  await cluster.create(
+    podKind,
+    makePod('patient', 'node-1', [{ ...baseToleration, tolerationSeconds: 3_000 }]),
+  );
   await cluster.advance(5_000);
   t.equal(await listPodNames(), 'one,patient');
   await setNodeTaint('2');
-  await cluster.waitUntil("the pod that tolerates only the old value is evicted", async () => (await listPodNames()) === 'patient', 10_000);
+  await cluster.waitUntil(
+    'the pod that tolerates only the old value is evicted',
+    async () => (await listPodNames()) === 'patient',
+    10_000,
+  );
   const { spec } = await cluster.get<Pod>(podKind, 'patient');
   const tolerations = spec?.tolerations?.map((toleration) =>
     toleration.key === 'a' ? { ...toleration, tolerationSeconds: 1 } : toleration,
   );
   await cluster.patch(podKind, 'patient', { spec: { tolerations } });
-  await cluster.waitUntil("the pod with the shortened toleration is evicted", async () => (await listPodNames()) === '', 10_000);
+  await cluster.waitUntil(
+    'the pod with the shortened toleration is evicted',
+    async () => (await listPodNames()) === '',
+    10_000,
+  );
   t.strictSame(cluster.errors, []);
 });
 
@@ -296,11 +319,19 @@ const makeZoneNodes = (name: string, readyCount: number, downCount: number) => [
 ];
 t.test('the state of a zone determines its eviction rate', async (t) => {
   const cases: readonly (readonly [what: string, nodes: Node[], perSecond: number])[] = [
-    ["one of three nodes is down", makeZoneNodes('a', 2, 1), 0.1],
-    ["most of a small zone is down", makeZoneNodes('a', 2, 3), 0],
-    ["most of a large zone is down", makeZoneNodes('a', 20, 40), 0.01],
-    ["a whole zone is down while another is healthy", [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 3, 0)], 0.1],
-    ["all zones are down, which suggests a control plane partition", [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 0, 3)], 0],
+    ['one of three nodes is down', makeZoneNodes('a', 2, 1), 0.1],
+    ['most of a small zone is down', makeZoneNodes('a', 2, 3), 0],
+    ['most of a large zone is down', makeZoneNodes('a', 20, 40), 0.01],
+    [
+      'a whole zone is down while another is healthy',
+      [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 3, 0)],
+      0.1,
+    ],
+    [
+      'all zones are down, which suggests a control plane partition',
+      [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 0, 3)],
+      0,
+    ],
   ];
   for (const [title, nodes, perSecond] of cases) t.equal(evictionsPerSecond('/a', nodes), perSecond, title);
   t.strictSame([...computeZoneStates(makeZoneNodes('a', 2, 3))], [['/a', 'partial']]);
@@ -308,7 +339,8 @@ t.test('the state of a zone determines its eviction rate', async (t) => {
 
 t.test("a pod's tolerations determine when a NoExecute taint evicts it", async (t) => {
   const taint = { key: 'k', effect: 'NoExecute' };
-  const evictionTime = (tolerations: object[]) => computeEvictionTime(makePod('p', 'n', tolerations), [taint], () => 1_000);
+  const evictionTime = (tolerations: object[]) =>
+    computeEvictionTime(makePod('p', 'n', tolerations), [taint], () => 1_000);
   t.equal(evictionTime([]), 0);
   t.equal(evictionTime([{ key: 'k', operator: 'Exists' }]), undefined);
   t.equal(

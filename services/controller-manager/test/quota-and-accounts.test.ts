@@ -28,7 +28,8 @@ const toBase64 = (text: string) => Buffer.from(text).toString('base64');
 t.test('a new quota counts existing objects, and subtracts finished and deleted pods', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['resourcequota'],
-    podBehavior: ({ metadata }) => (metadata.name === 'ends' ? { exitAfterMs: 60_000 } : { readyAfterMs: 100 }),
+    podBehavior: ({ metadata }) =>
+      metadata.name === 'ends' ? { exitAfterMs: 60_000 } : { readyAfterMs: 100 },
   });
   const makePod = (name: string, cpu: string) => ({
     apiVersion: 'v1',
@@ -52,11 +53,14 @@ t.test('a new quota counts existing objects, and subtracts finished and deleted 
     return usage?.pods === pods && usage['requests.cpu'] === cpu;
   };
   await cluster.waitUntil('counted', hasUsage('3', '1750m'), 10_000);
-  await t.rejects(cluster.create(podKind, makePod('more', '100m')), /exceeded quota: team, requested: pods=1/);
+  await t.rejects(
+    cluster.create(podKind, makePod('more', '100m')),
+    /exceeded quota: team, requested: pods=1/,
+  );
   await cluster.delete(podKind, 'goes');
-  await cluster.waitUntil("the deleted pod no longer counts", hasUsage('2', '750m'), 10_000);
+  await cluster.waitUntil('the deleted pod no longer counts', hasUsage('2', '750m'), 10_000);
   await cluster.create(podKind, makePod('more', '100m'));
-  await cluster.waitUntil("the finished pod no longer counts", hasUsage('2', '600m'), 120_000);
+  await cluster.waitUntil('the finished pod no longer counts', hasUsage('2', '600m'), 120_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -123,14 +127,24 @@ t.test(
     });
     const listTeamAccounts = async () => {
       const allAccounts = await cluster.list<ServiceAccount>(serviceAccountKind);
-      return allAccounts.filter(({ metadata }) => metadata.namespace === 'team').map(({ metadata }) => metadata);
+      return allAccounts
+        .filter(({ metadata }) => metadata.namespace === 'team')
+        .map(({ metadata }) => metadata);
     };
-    await cluster.waitUntil("the default ServiceAccount is created", async () => (await listTeamAccounts()).length === 1, 10_000);
+    await cluster.waitUntil(
+      'the default ServiceAccount is created',
+      async () => (await listTeamAccounts()).length === 1,
+      10_000,
+    );
     const [originalAccount] = await listTeamAccounts();
     t.equal(originalAccount?.name, 'default');
     const target = { namespace: 'team', name: 'default' };
     await cluster.runUntilDone(() => cluster.client.for(serviceAccountKind).delete(target));
-    await cluster.waitUntil("the default ServiceAccount is recreated", async () => (await listTeamAccounts())[0]?.uid !== originalAccount?.uid, 10_000);
+    await cluster.waitUntil(
+      'the default ServiceAccount is recreated',
+      async () => (await listTeamAccounts())[0]?.uid !== originalAccount?.uid,
+      10_000,
+    );
 
     const account = {
       apiVersion: 'v1',
@@ -146,7 +160,11 @@ t.test(
       type: 'kubernetes.io/service-account-token',
     });
     const findSecret = () => cluster.find<Secret>(secretKind, 'robot-token');
-    await cluster.waitUntil("the Secret has a token", async () => (await findSecret())?.data?.token !== undefined, 10_000);
+    await cluster.waitUntil(
+      'the Secret has a token',
+      async () => (await findSecret())?.data?.token !== undefined,
+      10_000,
+    );
     const data = (await findSecret())?.data;
     t.match(fromBase64(data?.['ca.crt']), /^-----BEGIN CERTIFICATE/);
     t.equal(fromBase64(data?.namespace), 'default');

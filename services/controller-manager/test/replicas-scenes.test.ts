@@ -7,14 +7,14 @@ import { daemonSetController } from '../src/controllers/workloads/daemonset.js';
 import { replicaSetController } from '../src/controllers/workloads/replicaset.js';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
 import {
-  deletionMetadata,
   baseObject,
+  deletionMetadata,
   labels,
   type Metadata,
-  revisionLabels,
+  makeRevisions,
   ownedBy,
   podInState,
-  makeRevisions,
+  revisionLabels,
   Scene,
   workloadSpec,
 } from './scene.js';
@@ -83,7 +83,11 @@ t.test(
       ...baseObject('ReplicaSet', name, ownedBy(baseObject('Deployment', owner))),
       spec: { replicas, ...workloadSpec },
     });
-    const [set, siblingSet, unrelatedSet] = [makeReplicaSet('new', 'web', 1), makeReplicaSet('old', 'web', 1), makeReplicaSet('other', 'db', 2)];
+    const [set, siblingSet, unrelatedSet] = [
+      makeReplicaSet('new', 'web', 1),
+      makeReplicaSet('old', 'web', 1),
+      makeReplicaSet('other', 'db', 2),
+    ];
     const otherPods = [
       podInState('Ready', 'y', ownedBy(set), 'b'),
       podInState('Ready', 'related', ownedBy(siblingSet), 'b'),

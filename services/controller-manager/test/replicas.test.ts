@@ -1,7 +1,7 @@
 import { type Pod, podKind, type ReplicaSet, type ReplicationController, replicaSetKind } from '@kubelab/api';
 import t from 'tap';
 import { replicationControllerKind } from '../src/kinds.js';
-import { TestCluster, makePodTemplate } from './harness.js';
+import { makePodTemplate, TestCluster } from './harness.js';
 
 const labels = { app: 'web' };
 const makeReplicaSet = (name: string, replicas: number, overrides: object = {}): ReplicaSet => ({
@@ -32,7 +32,7 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
   const { status } = await cluster.get<ReplicaSet>(replicaSetKind, 'web');
   t.match(status, { replicas: 3, readyReplicas: 3, fullyLabeledReplicas: 3, observedGeneration: 1 });
   const uids = new Set(cluster.podHistory.map((pod) => pod.metadata.uid));
-  t.equal(uids.size, 3, "no extra pod was created");
+  t.equal(uids.size, 3, 'no extra pod was created');
   const [pod] = await cluster.listPods();
   t.match(pod?.metadata.ownerReferences, [
     { kind: 'ReplicaSet', name: 'web', controller: true, blockOwnerDeletion: true },
@@ -63,7 +63,10 @@ t.test('a failed pod is replaced; pods of other owners are ignored', async (t) =
   const otherOwner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
   await cluster.create(podKind, makeBarePod('theirs', { ownerReferences: [otherOwner] }));
   await cluster.create(replicaSetKind, makeReplicaSet('web', 1));
-  await cluster.waitUntil("the ReplicaSet creates a pod", async () => (await cluster.listPods()).length === 2);
+  await cluster.waitUntil(
+    'the ReplicaSet creates a pod',
+    async () => (await cluster.listPods()).length === 2,
+  );
   const ownedPod = (await cluster.listPods()).find(({ metadata }) => metadata.name !== 'theirs');
   await cluster.patch(podKind, ownedPod?.metadata.name ?? '', { status: { phase: 'Failed' } }, 'status');
   await cluster.waitUntil('replaced', async () => (await cluster.listPods()).length === 3);
@@ -80,7 +83,8 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
   };
   const cluster = await TestCluster.start(t, { controllers: ['replicaset'], rejectRequest });
   await cluster.create(replicaSetKind, makeReplicaSet('web', 100));
-  const readConditions = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status?.conditions;
+  const readConditions = async () =>
+    (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status?.conditions;
   await cluster.waitUntil('the set has a condition', async () => (await readConditions()) !== undefined);
   t.match(await readConditions(), [
     { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: /exceeded quota/ },
@@ -89,7 +93,7 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
   t.ok(attempts < 30, `${attempts} attempts, not 100 each time`);
   t.match((await cluster.events('FailedCreate'))[0], /^FailedCreate: Error creating: pods "web-1" is/);
   isQuotaFull = false;
-  await cluster.waitUntil("all pods are created", async () => (await cluster.listPods()).length === 100);
+  await cluster.waitUntil('all pods are created', async () => (await cluster.listPods()).length === 100);
   await cluster.waitUntil('the condition is gone', async () => (await readConditions()) === undefined);
 });
 

@@ -48,7 +48,10 @@ export class Scene {
     const options = { nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '/' };
     const controllerContext = { world, log, tracer, client, events, options };
     // The controller starts during the first `run`, so its informers list all objects added until then.
-    world.timers.setTimeout(() => void runControllers([controller], controllerContext, new AbortController().signal), 0);
+    world.timers.setTimeout(
+      () => void runControllers([controller], controllerContext, new AbortController().signal),
+      0,
+    );
   }
 
   put(...objects: KubeObject[]): this {

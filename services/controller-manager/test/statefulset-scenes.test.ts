@@ -4,12 +4,23 @@
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
-import { deletionMetadata, baseObject, revisionLabels, ownedBy, podInState, makeRevisions, Scene, workloadSpec } from './scene.js';
+import {
+  baseObject,
+  deletionMetadata,
+  makeRevisions,
+  ownedBy,
+  podInState,
+  revisionLabels,
+  Scene,
+  workloadSpec,
+} from './scene.js';
 
 type Spec = Partial<NonNullable<StatefulSet['spec']>>;
 const owner = baseObject('StatefulSet', 'web');
 const parallelPolicy = { podManagementPolicy: 'Parallel' };
-const rollingStrategy = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
+const rollingStrategy = (rollingUpdate: object) => ({
+  updateStrategy: { type: 'RollingUpdate', rollingUpdate },
+});
 
 /**
  * `podStates` has one word per ordinal. In `- Ready:old Running`, web-0 is missing, web-1 is ready at the old
@@ -29,15 +40,30 @@ function createScene(spec: Spec, podStates: string): Scene {
 }
 
 const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
-  ["scaling down waits until the remaining pods are ready", {}, 'Running Ready', []],
+  ['scaling down waits until the remaining pods are ready', {}, 'Running Ready', []],
   ['scaling down waits for a terminating pod', {}, 'Ready Ready Terminating', []],
-  ["scaling down deletes the last pod if no other pod is unhealthy", {}, 'Ready Ready Running', [2]],
-  ["an unhealthy pod is not deleted while a lower ordinal is unhealthy", {}, 'Ready Running Running', []],
-  ["a healthy surplus pod is deleted even if another surplus pod is unhealthy", {}, 'Ready Running Ready', [2]],
+  ['scaling down deletes the last pod if no other pod is unhealthy', {}, 'Ready Ready Running', [2]],
+  ['an unhealthy pod is not deleted while a lower ordinal is unhealthy', {}, 'Ready Running Running', []],
+  [
+    'a healthy surplus pod is deleted even if another surplus pod is unhealthy',
+    {},
+    'Ready Running Ready',
+    [2],
+  ],
   ['Parallel scales down at once', parallelPolicy, 'Running Ready Running Terminating', [2, 1]],
   ['pods below the start ordinal are surplus', { ordinals: { start: 1 } }, 'Ready Ready', [0]],
-  ['an update waits for a terminating pod', { replicas: 2, ...parallelPolicy }, 'Ready:old Terminating:old', []],
-  ["an update waits until the updated pod is ready", { replicas: 2, ...parallelPolicy }, 'Ready:old Running', []],
+  [
+    'an update waits for a terminating pod',
+    { replicas: 2, ...parallelPolicy },
+    'Ready:old Terminating:old',
+    [],
+  ],
+  [
+    'an update waits until the updated pod is ready',
+    { replicas: 2, ...parallelPolicy },
+    'Ready:old Running',
+    [],
+  ],
   [
     'the partition counts from the start ordinal',
     { replicas: 2, ordinals: { start: 1 }, ...rollingStrategy({ partition: 1 }) },

@@ -8,7 +8,7 @@ import {
 import t from 'tap';
 import { assignSlots, planStatefulSet } from '../src/controllers/workloads/statefulset-plan.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../src/kinds.js';
-import { type PodBehavior, TestCluster, makePodTemplate } from './harness.js';
+import { makePodTemplate, type PodBehavior, TestCluster } from './harness.js';
 
 const labels = { app: 'db' };
 const makeStatefulSet = (replicas: number, overrides: object = {}): StatefulSet => ({
@@ -42,8 +42,10 @@ const startCluster = (
     nodes: ['node-1', 'node-2'],
     podBehavior,
   });
-const getStatus = async (cluster: TestCluster) => (await cluster.get<StatefulSet>(statefulSetKind, 'db')).status;
-const listPodNames = async (cluster: TestCluster) => (await cluster.listPods()).map((pod) => pod.metadata.name);
+const getStatus = async (cluster: TestCluster) =>
+  (await cluster.get<StatefulSet>(statefulSetKind, 'db')).status;
+const listPodNames = async (cluster: TestCluster) =>
+  (await cluster.listPods()).map((pod) => pod.metadata.name);
 
 t.test('OrderedReady starts pods one after the other, and removes the last one first', async (t) => {
   const cluster = await startCluster(t);
@@ -80,11 +82,17 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
 
 t.test('Parallel starts all pods at once; a start ordinal shifts their names', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(statefulSetKind, makeStatefulSet(3, { podManagementPolicy: 'Parallel', ordinals: { start: 5 } }));
+  await cluster.create(
+    statefulSetKind,
+    makeStatefulSet(3, { podManagementPolicy: 'Parallel', ordinals: { start: 5 } }),
+  );
   await cluster.advance(500);
   t.strictSame(await listPodNames(cluster), ['db-5', 'db-6', 'db-7']);
   await cluster.patch(statefulSetKind, 'db', { spec: { ordinals: { start: 6 } } });
-  await cluster.waitUntil("the ordinals have shifted", async () => (await listPodNames(cluster)).join() === 'db-6,db-7,db-8');
+  await cluster.waitUntil(
+    'the ordinals have shifted',
+    async () => (await listPodNames(cluster)).join() === 'db-6,db-7,db-8',
+  );
 });
 
 t.test('a failed or deleted pod is recreated with the same name', async (t) => {
@@ -146,11 +154,18 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     const cluster = await startCluster(t);
     const podTemplate = makePodTemplate(labels, { terminationGracePeriodSeconds: 0 });
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition } };
-    await cluster.create(statefulSetKind, makeStatefulSet(3, { template: podTemplate, ordinals, updateStrategy }));
+    await cluster.create(
+      statefulSetKind,
+      makeStatefulSet(3, { template: podTemplate, ordinals, updateStrategy }),
+    );
     await cluster.waitUntil('3 ready', async () => (await getStatus(cluster))?.readyReplicas === 3);
     await cluster.patch(statefulSetKind, 'db', imagePatch('node:2'));
     await cluster.advance(30_000);
-    t.strictSame((await cluster.listPods()).map(imageOf), images, `partition ${partition} from ${ordinals.start}`);
+    t.strictSame(
+      (await cluster.listPods()).map(imageOf),
+      images,
+      `partition ${partition} from ${ordinals.start}`,
+    );
     const deletionCount = (await cluster.events('SuccessfulDelete')).length;
     t.equal(deletionCount, images.filter((name) => name === 'node:2').length, 'each pod is deleted once');
   }
@@ -165,8 +180,8 @@ t.test('returning to an old template reuses its revision with a new number', asy
     await cluster.waitUntil(`${name} runs`, async () => {
       const currentStatus = await getStatus(cluster);
       return (
-        imageOf((await cluster.listPods())[0] ?? { apiVersion: '', kind: '', metadata: { name: '' } }) === name &&
-        currentStatus?.currentRevision === currentStatus?.updateRevision
+        imageOf((await cluster.listPods())[0] ?? { apiVersion: '', kind: '', metadata: { name: '' } }) ===
+          name && currentStatus?.currentRevision === currentStatus?.updateRevision
       );
     });
   }
@@ -205,7 +220,10 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
   const policy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
   await cluster.create(
     statefulSetKind,
-    makeStatefulSet(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: policy }),
+    makeStatefulSet(2, {
+      volumeClaimTemplates: [claimTemplate],
+      persistentVolumeClaimRetentionPolicy: policy,
+    }),
   );
   await cluster.waitUntil('2 ready', async () => (await getStatus(cluster))?.readyReplicas === 2);
   const listClaims = async () =>
@@ -221,7 +239,10 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
     'create Claim data-db-0 Pod db-0 in StatefulSet db success',
   );
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 1 } });
-  await cluster.waitUntil("the PVC of the removed pod is deleted", async () => (await listClaims()).length === 1);
+  await cluster.waitUntil(
+    'the PVC of the removed pod is deleted',
+    async () => (await listClaims()).length === 1,
+  );
   await cluster.delete(statefulSetKind, 'db', { propagationPolicy: 'Foreground' });
   await cluster.waitUntil('the set is gone', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(10_000);

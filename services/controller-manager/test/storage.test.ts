@@ -52,7 +52,8 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   });
 const getClaim = (cluster: TestCluster, name = 'c') =>
   cluster.get<PersistentVolumeClaim>(persistentVolumeClaimKind, name);
-const getClaimPhase = async (cluster: TestCluster, name = 'c') => (await getClaim(cluster, name)).status?.phase;
+const getClaimPhase = async (cluster: TestCluster, name = 'c') =>
+  (await getClaim(cluster, name)).status?.phase;
 const getVolumePhase = async (cluster: TestCluster, name: string) =>
   (await cluster.find<PersistentVolume>(persistentVolumeKind, name))?.status?.phase;
 
@@ -135,7 +136,10 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
 
 t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(storageClassKind, makeStorageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }));
+  await cluster.create(
+    storageClassKind,
+    makeStorageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }),
+  );
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi', { storageClassName: 'late' }));
   await cluster.advance(20_000);
   t.equal(await getClaimPhase(cluster), 'Pending');
@@ -165,7 +169,10 @@ t.test(
       ...makeStorageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }),
       metadata: { name: 'late', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
-    await cluster.waitUntil("the PVC has the default class", async () => (await getClaim(cluster)).spec?.storageClassName === 'late');
+    await cluster.waitUntil(
+      'the PVC has the default class',
+      async () => (await getClaim(cluster)).spec?.storageClassName === 'late',
+    );
     t.equal(await getClaimPhase(cluster), 'Pending');
   },
 );
@@ -210,7 +217,10 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   };
   await cluster.create(podKind, pod);
   await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
-  await cluster.waitUntil("the pod is running", async () => (await cluster.listPods())[0]?.status?.phase === 'Running');
+  await cluster.waitUntil(
+    'the pod is running',
+    async () => (await cluster.listPods())[0]?.status?.phase === 'Running',
+  );
   t.strictSame((await getClaim(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.advance(10_000);
@@ -218,7 +228,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   await cluster.delete(persistentVolumeKind, 'v');
   await cluster.delete(podKind, 'user');
   await cluster.waitUntil(
-    "the PVC and its PV are deleted",
+    'the PVC and its PV are deleted',
     async () =>
       (await cluster.list(persistentVolumeClaimKind)).length +
         (await cluster.list(persistentVolumeKind)).length ===

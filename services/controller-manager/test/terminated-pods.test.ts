@@ -20,11 +20,12 @@ t.test('terminated pods are deleted in order: evicted, then oldest; running ones
     makePod('waits', 0, 'Pending'),
     makePod('middle', 3, 'Succeeded'),
   ];
-  const surplusNamesFor = (threshold: number) => findSurplusPods(pods, threshold).map(({ metadata }) => metadata.name);
+  const surplusNamesFor = (threshold: number) =>
+    findSurplusPods(pods, threshold).map(({ metadata }) => metadata.name);
   t.strictSame(surplusNamesFor(3), ['evicted']);
   t.strictSame(surplusNamesFor(1), ['evicted', 'old', 'middle']);
   t.strictSame(surplusNamesFor(4), []);
-  t.strictSame(surplusNamesFor(0), [], "a limit of 0 disables deletion");
+  t.strictSame(surplusNamesFor(0), [], 'a limit of 0 disables deletion');
 });
 
 t.test('the number of terminated pods is limited', async (t) => {

@@ -29,7 +29,10 @@ const makeNode = (
 ): Node => ({
   apiVersion: 'v1',
   kind: 'Node',
-  metadata: { name, labels: { ...(zone === '' ? {} : { 'topology.kubernetes.io/zone': zone }), ...extraLabels } },
+  metadata: {
+    name,
+    labels: { ...(zone === '' ? {} : { 'topology.kubernetes.io/zone': zone }), ...extraLabels },
+  },
   status: { allocatable: { cpu }, conditions: [{ type: 'Ready', status: 'True' }] },
 });
 const makeEndpoints = (...zones: readonly string[]): Endpoint[] =>
@@ -41,12 +44,19 @@ const makeEndpoints = (...zones: readonly string[]): Endpoint[] =>
   }));
 /** `a>b` is an endpoint in zone a with a hint for zone b; `a>` has no hint. */
 const formatZoneHints = (allEndpoints: readonly Endpoint[]) =>
-  allEndpoints.map(({ zone = '', hints }) => `${zone}>${(hints?.forZones ?? []).map(({ name }) => name).join()}`);
+  allEndpoints.map(
+    ({ zone = '', hints }) => `${zone}>${(hints?.forZones ?? []).map(({ name }) => name).join()}`,
+  );
 
 t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoints first', async (t) => {
   const equalZones = [makeNode('x', 'a', '4'), makeNode('y', 'b', '4')];
   const cases: readonly (readonly [string, readonly Node[], Endpoint[], readonly string[]])[] = [
-    ["evenly spread endpoints serve their local zone", equalZones, makeEndpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
+    [
+      'evenly spread endpoints serve their local zone',
+      equalZones,
+      makeEndpoints('a', 'a', 'b', 'b'),
+      ['a>a', 'a>a', 'b>b', 'b>b'],
+    ],
     [
       'endpoints are lent to another zone',
       equalZones,
@@ -64,7 +74,12 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoi
     ['one zone only', [makeNode('x', 'a', '4')], makeEndpoints('a', 'a'), ['a>', 'a>']],
     ['a node without a zone', [...equalZones, makeNode('z', '', '4')], makeEndpoints('a', 'b'), ['a>', 'b>']],
     ['an endpoint without a zone', equalZones, makeEndpoints('a', ''), ['a>', '>']],
-    ["no hints if one endpoint would be overloaded", [makeNode('x', 'a', '9'), makeNode('y', 'b', '1')], makeEndpoints('a', 'b'), ['a>', 'b>']],
+    [
+      'no hints if one endpoint would be overloaded',
+      [makeNode('x', 'a', '9'), makeNode('y', 'b', '1')],
+      makeEndpoints('a', 'b'),
+      ['a>', 'b>'],
+    ],
     [
       'control planes do not count',
       [...equalZones, makeNode('z', '', '4', { 'node-role.kubernetes.io/control-plane': '' })],
@@ -73,7 +88,11 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoi
     ],
   ];
   for (const [title, nodes, allEndpoints, expectedHints] of cases)
-    t.strictSame(formatZoneHints(withHints(autoModeService, allEndpoints, nodes).endpoints), expectedHints, title);
+    t.strictSame(
+      formatZoneHints(withHints(autoModeService, allEndpoints, nodes).endpoints),
+      expectedHints,
+      title,
+    );
 });
 
 t.test('trafficDistribution prefers ready endpoints in the same zone, or on the same node', async (t) => {
@@ -84,9 +103,17 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
     spec: { trafficDistribution },
   });
   const [zoneAEndpoint, zoneBEndpoint] = makeEndpoints('a', 'b');
-  const unreadyEndpoint: Endpoint = { ...makeEndpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
+  const unreadyEndpoint: Endpoint = {
+    ...makeEndpoints('a')[0],
+    addresses: ['10.0.0.9'],
+    conditions: { ready: false },
+  };
   const allEndpoints = [zoneAEndpoint, zoneBEndpoint, unreadyEndpoint].flatMap((endpoint) => endpoint ?? []);
-  t.strictSame(formatZoneHints(withHints(makeService('PreferClose'), allEndpoints, []).endpoints), ['a>a', 'b>b', 'a>']);
+  t.strictSame(formatZoneHints(withHints(makeService('PreferClose'), allEndpoints, []).endpoints), [
+    'a>a',
+    'b>b',
+    'a>',
+  ]);
   t.strictSame(withHints(makeService('PreferSameNode'), allEndpoints, []).endpoints[1]?.hints, {
     forNodes: [{ name: 'node-b' }],
     forZones: [{ name: 'b' }],
@@ -100,7 +127,10 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
     podBehavior: () => ({ readyAfterMs: 100 }),
   });
   const labels = { app: 'web' };
-  await cluster.create(serviceKind, { ...autoModeService, spec: { selector: labels, ports: [{ port: 80 }] } });
+  await cluster.create(serviceKind, {
+    ...autoModeService,
+    spec: { selector: labels, ports: [{ port: 80 }] },
+  });
   await cluster.addNode('node-a', makeNode('node-a', 'a', '8'));
   await cluster.addNode('node-b', makeNode('node-b', 'b', '8'));
   // Both pods run in zone a, so deleting node-b changes no pod: only the node's event can remove the hints.
@@ -118,7 +148,11 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
       .filter(({ conditions }) => conditions?.ready);
   await cluster.waitUntil('both pods are ready', async () => (await listReadyEndpoints()).length === 2);
   await cluster.advance(1_000);
-  t.strictSame(formatZoneHints(await listReadyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
+  t.strictSame(
+    formatZoneHints(await listReadyEndpoints()).sort(),
+    ['a>a', 'a>b'],
+    'each zone gets one endpoint',
+  );
 
   await cluster.delete(nodeKind, 'node-b');
   await cluster.advance(1_000);

@@ -7,9 +7,9 @@ import {
   noBytes,
   onChange,
   type PartialResult,
-  ResourceMap,
   queryComponent,
   queryComponents,
+  ResourceMap,
   type WireClient,
   type WireContext,
   WireError,
@@ -95,7 +95,8 @@ export function createComponentClients(
       if (peers.get(name)?.client === client) notifyListeners(name, change);
     };
     // Report a connection timeout as `closed`, not `refused`, because the component may only be busy.
-    const onRefused = (_machine: unknown, isTimeout?: boolean) => createHook(isTimeout ? 'closed' : 'refused')();
+    const onRefused = (_machine: unknown, isTimeout?: boolean) =>
+      createHook(isTimeout ? 'closed' : 'refused')();
     const hooks = { onOpen: createHook('opened'), onClose: createHook('closed'), onRefused };
     const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
     return { name, client, end: () => void client.close() };
@@ -133,7 +134,8 @@ export function createComponentClients(
       queryComponents(
         context.world,
         targetNames.flatMap((name) => peers.get(name) ?? []),
-        async (client, callOptions) => (await client.request(method, { head, payload: noBytes }, callOptions)).head,
+        async (client, callOptions) =>
+          (await client.request(method, { head, payload: noBytes }, callOptions)).head,
         { timeoutMs },
       ),
     read: async (name, method, head) => {

@@ -45,7 +45,8 @@ export async function handleDashboardRequest(
   if (path.startsWith('past/') && dependencies.isTestCluster === true) throw noHistoryError();
   if (path.startsWith('past/'))
     return dependencies.calls.queryHistory(path.slice('past/'.length), body, user);
-  const queryHistory = (method: string, request: object) => dependencies.calls.queryHistory(method, request, user);
+  const queryHistory = (method: string, request: object) =>
+    dependencies.calls.queryHistory(method, request, user);
   if (path.startsWith('last-known/')) {
     if (dependencies.isTestCluster === true) throw noHistoryError();
     // Import lazily: this module loads the table columns of every kind, and is needed only during an API

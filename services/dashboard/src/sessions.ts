@@ -33,10 +33,13 @@ export function createSessions(
 ): Sessions {
   // The HMAC label below must differ from the label of older releases, which gave browsers a session cookie.
   // Browsers sent those cookies to every port of the host, so their sessions must stay invalid.
-  const signingKey = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
+  const signingKey = createHmac('sha256', secret)
+    .update('kubelab dashboard session, kept by its origin')
+    .digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
   const revokedSignatures = new Set<string>();
-  const sign = (encodedPayload: string) => createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
+  const sign = (encodedPayload: string) =>
+    createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
   return {
     mintToken: (identity) => {
       const nowMs = world.clock.nowMs();
@@ -51,24 +54,33 @@ export function createSessions(
     redeemToken: (token) => {
       const tokenEntry = tokens.get(token);
       tokens.delete(token);
-      return tokenEntry !== undefined && tokenEntry.untilMs > world.clock.nowMs() ? tokenEntry.identity : undefined;
+      return tokenEntry !== undefined && tokenEntry.untilMs > world.clock.nowMs()
+        ? tokenEntry.identity
+        : undefined;
     },
     createSession: ({ commonName, organizations }) => {
       const untilMs = world.clock.nowMs() + sessionTtlMs;
-      const encodedPayload = Buffer.from(JSON.stringify({ commonName, organizations, untilMs })).toString('base64url');
+      const encodedPayload = Buffer.from(JSON.stringify({ commonName, organizations, untilMs })).toString(
+        'base64url',
+      );
       return `${encodedPayload}.${sign(encodedPayload)}`;
     },
     verifySession: (session) => {
       const [encodedPayload = '', givenSignature = ''] = session.split('.', 2);
       const [givenBytes, expectedBytes] = [Buffer.from(givenSignature), Buffer.from(sign(encodedPayload))];
-      if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revokedSignatures.has(givenSignature))
+      if (
+        givenBytes.length !== expectedBytes.length ||
+        !timingSafeEqual(givenBytes, expectedBytes) ||
+        revokedSignatures.has(givenSignature)
+      )
         return undefined;
       const payload: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
       return parseUnexpiredIdentity(payload, world.clock.nowMs());
     },
     revoke: (session) => {
       const oldest = revokedSignatures.values().next();
-      if (revokedSignatures.size >= revokedMax && oldest.done !== true) revokedSignatures.delete(oldest.value);
+      if (revokedSignatures.size >= revokedMax && oldest.done !== true)
+        revokedSignatures.delete(oldest.value);
       revokedSignatures.add(session.split('.', 2)[1] ?? '');
     },
   };

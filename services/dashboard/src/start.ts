@@ -1,7 +1,7 @@
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { connectStore } from '@kubelab/store';
 import { parseInstanceName, portOf } from '@kubelab/topology';
-import { currentValueOf, mapLiveValue, type MaybeLive, serveWire } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, mapLiveValue, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
 import { createComponentClients } from './component-clients.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
@@ -9,7 +9,7 @@ import { loadAssets } from './http/assets.js';
 import { serveWeb } from './http/web-server.adapter.js';
 import { createLiveData } from './live/live.js';
 import { serveSocket } from './live/socket.adapter.js';
-import { isOperator, handleDashboardRequest } from './respond.js';
+import { handleDashboardRequest, isOperator } from './respond.js';
 import { createSessions, sessionTtlMs } from './sessions.js';
 
 export interface DashboardConfig extends ComponentConfig {
@@ -116,7 +116,10 @@ function secureAddressOf(name: string, { components, apiservers }: DashboardConf
   const description = parseInstanceName(name)?.description;
   if (rpcAddress === undefined || description?.kind !== 'apiserver') return undefined;
   const securePort = portOf(description, 'secure');
-  const candidatePorts = [rpcAddress.port + securePort.offset - description.ports.wire.offset, securePort.container];
+  const candidatePorts = [
+    rpcAddress.port + securePort.offset - description.ports.wire.offset,
+    securePort.container,
+  ];
   const addressesOnHost = currentValueOf(apiservers).filter(({ host }) => host === rpcAddress.host);
   return candidatePorts.flatMap((port) => addressesOnHost.filter((address) => address.port === port))[0];
 }

@@ -84,13 +84,14 @@ async function startProxy(t: Test) {
 t.test('open requests to an unresponsive apiserver are aborted, and sent to another one', async (t) => {
   const { proxy, port, get, sendRequest, pauseFirst, firstServer } = await startProxy(t);
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
-  const upgradedSocket = await new Promise<{ readonly name: string; readonly ended: Promise<void> }>((resolve) =>
-    request({ host, port, path: '/', headers })
-      .on('upgrade', ({ headers }, socket) => {
-        const ended = new Promise<void>((end) => socket.on('close', () => end()));
-        resolve({ name: String(headers.upgrade), ended });
-      })
-      .end(),
+  const upgradedSocket = await new Promise<{ readonly name: string; readonly ended: Promise<void> }>(
+    (resolve) =>
+      request({ host, port, path: '/', headers })
+        .on('upgrade', ({ headers }, socket) => {
+          const ended = new Promise<void>((end) => socket.on('close', () => end()));
+          resolve({ name: String(headers.upgrade), ended });
+        })
+        .end(),
   );
   t.equal(upgradedSocket.name, 'first');
   const watch = await get('/?watch=true');

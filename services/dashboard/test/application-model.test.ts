@@ -6,7 +6,7 @@ import { activePodCuts, type PodCut } from '@kubelab/chaos';
 import { podFlows } from '@kubelab/history/pod-flows';
 import type { Connection, Hop } from '@kubelab/telemetry/connections';
 import t from 'tap';
-import { type Application, filterAndLimitRows, buildRows } from '../page/src/model/application.js';
+import { type Application, buildRows, filterAndLimitRows } from '../page/src/model/application.js';
 import type { Box } from '../page/src/model/boxes.js';
 import { buildChart, rowSizeOf } from '../page/src/model/chart.js';
 import { connectionRoutes } from '../page/src/model/connection-routes.js';
@@ -70,7 +70,10 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
     ['2 2', '2 2', '0 2'],
   );
   t.match(filterAndLimitRows(rows, 'App2-1'), { isTruncated: false, rows: [{ pods: [{ name: 'app2-1' }] }] });
-  t.match(filterAndLimitRows(buildRows(buildApplication(201, 0), undefined), ''), { isTruncated: true, rows: { length: 200 } });
+  t.match(filterAndLimitRows(buildRows(buildApplication(201, 0), undefined), ''), {
+    isTruncated: true,
+    rows: { length: 200 },
+  });
 });
 
 t.test("every pod gets a unique position inside its node's column and its Service's row", async (t) => {
@@ -132,7 +135,9 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
     retransmits: 0,
   });
   const primaryPod = { pod: 'default/app0-0', uid: '', node: 'node-1', addresses: [], listening: [] };
-  const flows = podFlows([{ ...primaryPod, timeMs: 0, periodMs: 2_000, flows: [flowFromReplica(1, 0), flowFromReplica(2, 1)] }]);
+  const flows = podFlows([
+    { ...primaryPod, timeMs: 0, periodMs: 2_000, flows: [flowFromReplica(1, 0), flowFromReplica(2, 1)] },
+  ]);
   const describeLinks = (cuts: PodCut[]) => [
     ...buildPodLinks(flows, cuts, layOutChart(objects)).map(
       ({ state, bytesPerSecond }) => `${state} ${bytesPerSecond}`,
@@ -163,10 +168,14 @@ t.test('a scene with one pod draws it large, with its container', async (t) => {
 });
 
 t.test('on a phone, a scene has three nodes side by side and needs no scrolling', async (t) => {
-  const { layout, scale } = layOutChart(buildApplication(1, 6), ['pods', 'services', 'kubelet', 'apiserver'], {
-    width: 370,
-    height: 240,
-  });
+  const { layout, scale } = layOutChart(
+    buildApplication(1, 6),
+    ['pods', 'services', 'kubelet', 'apiserver'],
+    {
+      width: 370,
+      height: 240,
+    },
+  );
   t.equal(new Set(layout.machines.map(({ y }) => y)).size, 1);
   t.ok(layout.height * scale <= 241);
 });
@@ -233,9 +242,14 @@ t.test('a failed connection is unresolved until the client reaches every pod tha
     ...connection,
     hops: [buildHop('kube-proxy', 'kube-proxy-1', ...pods)],
   });
-  const [refusedConnection, reroutedConnection] = [{ ...connectionTo(), outcome: 'refused' } as const, connectionTo('a', 'b')];
+  const [refusedConnection, reroutedConnection] = [
+    { ...connectionTo(), outcome: 'refused' } as const,
+    connectionTo('a', 'b'),
+  ];
   t.strictSame(unresolvedFailures([connectionTo('a'), refusedConnection]), [refusedConnection]);
-  t.strictSame(unresolvedFailures([refusedConnection, reroutedConnection, connectionTo('b')]), [reroutedConnection]);
+  t.strictSame(unresolvedFailures([refusedConnection, reroutedConnection, connectionTo('b')]), [
+    reroutedConnection,
+  ]);
   t.strictSame(unresolvedFailures([reroutedConnection, connectionTo('b'), connectionTo('a')]), []);
 });
 
@@ -277,7 +291,9 @@ t.test('connections have arrowheads, and are drawn around a node that is down', 
       [3],
     );
     t.strictSame(
-      routes.flatMap(({ route }) => buildTrack(route).points).filter((point) => contains(downMachines[0], point)),
+      routes
+        .flatMap(({ route }) => buildTrack(route).points)
+        .filter((point) => contains(downMachines[0], point)),
       [],
     );
   }

@@ -1,10 +1,15 @@
 import t from 'tap';
-import { mergeActivity, collapseRepeats } from '../page/src/model/collapse-repeats.js';
 import type { ActivityEntry } from '../page/src/model/activity-entry.js';
-import { endOfFirstBurst, computeTicks } from '../page/src/model/trace-axis.js';
+import { collapseRepeats, mergeActivity } from '../page/src/model/collapse-repeats.js';
+import { computeTicks, endOfFirstBurst } from '../page/src/model/trace-axis.js';
 
 t.test('the activity feed merges repeated changes and pins a recent failure above them', async (t) => {
-  const changeAt = (atMs: number): ActivityEntry => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
+  const changeAt = (atMs: number): ActivityEntry => ({
+    atMs,
+    name: 'You',
+    text: 'changed tick',
+    tone: 'accent',
+  });
   const changes = collapseRepeats([changeAt(4_000), ...collapseRepeats([changeAt(3_000), changeAt(2_000)])]);
   t.strictSame(changes, [{ ...changeAt(4_000), count: 3 }]);
   const events: ActivityEntry[] = [{ atMs: 1_000, name: 'node-1', text: 'is down', tone: 'bad' }];

@@ -18,28 +18,36 @@ const cases: readonly {
   readonly expectedReason: RegExp | undefined;
 }[] = [
   { title: 'reads from this machine', facts: httpRequest, expectedReason: undefined },
-  { title: 'reads by the name localhost', facts: { ...httpRequest, host: 'localhost:6499' }, expectedReason: undefined },
+  {
+    title: 'reads by the name localhost',
+    facts: { ...httpRequest, host: 'localhost:6499' },
+    expectedReason: undefined,
+  },
   { title: 'reads by IPv6', facts: { ...httpRequest, host: '[::1]:6499' }, expectedReason: undefined },
   {
-    title: "a non-local host name over HTTP (DNS rebinding)",
+    title: 'a non-local host name over HTTP (DNS rebinding)',
     facts: { ...httpRequest, host: 'evil.example:6499' },
     expectedReason: /not a local host name/,
   },
-  { title: "an empty Host header", facts: { ...httpRequest, host: '' }, expectedReason: /not a local host name/ },
+  {
+    title: 'an empty Host header',
+    facts: { ...httpRequest, host: '' },
+    expectedReason: /not a local host name/,
+  },
   { title: 'any name over HTTPS', facts: httpsRequest, expectedReason: undefined },
   { title: 'a write without an Origin', facts: { ...httpRequest, method: 'POST' }, expectedReason: /Origin/ },
   {
-    title: "a write from the dashboard origin",
+    title: 'a write from the dashboard origin',
     facts: { ...httpRequest, method: 'PATCH', origin: 'http://127.0.0.1:6499' },
     expectedReason: undefined,
   },
   {
-    title: "a write from an origin with another port",
+    title: 'a write from an origin with another port',
     facts: { ...httpRequest, method: 'POST', origin: 'http://127.0.0.1:80' },
     expectedReason: /are not allowed/,
   },
   {
-    title: "a read from a foreign origin",
+    title: 'a read from a foreign origin',
     facts: { ...httpRequest, origin: 'https://evil.example' },
     expectedReason: /are not allowed/,
   },
@@ -49,13 +57,17 @@ const cases: readonly {
     expectedReason: /are not allowed/,
   },
   {
-    title: "an HTTPS request from an HTTP origin",
+    title: 'an HTTPS request from an HTTP origin',
     facts: { ...httpsRequest, origin: 'http://dashboard.example:8443' },
     expectedReason: /are not allowed/,
   },
-  { title: 'a WebSocket without an Origin', facts: { ...httpRequest, isUpgrade: true }, expectedReason: /Origin/ },
   {
-    title: "a WebSocket from the dashboard origin",
+    title: 'a WebSocket without an Origin',
+    facts: { ...httpRequest, isUpgrade: true },
+    expectedReason: /Origin/,
+  },
+  {
+    title: 'a WebSocket from the dashboard origin',
     facts: { ...httpRequest, isUpgrade: true, origin: 'http://127.0.0.1:6499' },
     expectedReason: undefined,
   },
@@ -65,7 +77,7 @@ const cases: readonly {
     expectedReason: undefined,
   },
   {
-    title: "a client certificate with a foreign origin",
+    title: 'a client certificate with a foreign origin',
     facts: { ...httpsRequest, method: 'POST', hasCertificate: true, origin: 'https://evil.example' },
     expectedReason: /are not allowed/,
   },

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { hasExpectedResult } from '@kubelab/chaos';
 import { parseInstanceName } from '@kubelab/topology';
 import t from 'tap';
-import { parseDirectives, parseChapter } from '../page/src/learn/model/chapter.js';
+import { parseChapter, parseDirectives } from '../page/src/learn/model/chapter.js';
 import { findDiagramPart, splitAtPartNames } from '../page/src/learn/model/part-names.js';
 import { spareWorkerTimes } from '../page/src/model/spare-worker-times.js';
 

@@ -2,7 +2,7 @@ import { openSoloStore } from '@kubelab/etcd-raft/solo';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { parseTable, parseRow, selectColumns } from '../page/src/objects/model/table.js';
+import { parseRow, parseTable, selectColumns } from '../page/src/objects/model/table.js';
 import { handleHistory, listTraces } from '../src/history/history-service.js';
 import { handleLastKnown } from '../src/history/last-known.js';
 
@@ -31,13 +31,15 @@ t.test('an object revision is read from etcd, or from the history service after 
   const responses = { object: {} };
   const { sources, store, put: putSecret } = createSources(t, responses);
   const revision = await putSecret({ data: { password: 'aHVudGVy' } });
-  const objectAt = (requestedRevision: unknown) => handleHistory(sources, 'object', { ...secretLocation, revision: requestedRevision });
+  const objectAt = (requestedRevision: unknown) =>
+    handleHistory(sources, 'object', { ...secretLocation, revision: requestedRevision });
   t.has(await objectAt(revision), { modRevision: revision, object: { data: { password: '(not kept)' } } });
   await store.compact(await putSecret({}));
   await t.rejects(objectAt(revision), { code: 'failedPrecondition' });
   responses.object = { change: {}, object: { kind: 'Secret' }, modRevision: revision };
   t.strictSame(await objectAt(revision), { revision, modRevision: revision, object: { kind: 'Secret' } });
-  for (const invalidInput of ['1', revision + 100]) await t.rejects(objectAt(invalidInput), { code: 'invalidArgument' });
+  for (const invalidInput of ['1', revision + 100])
+    await t.rejects(objectAt(invalidInput), { code: 'invalidArgument' });
 });
 
 t.test('change and trace lists include their backward-compatible fields', async (t) => {

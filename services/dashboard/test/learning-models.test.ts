@@ -3,18 +3,23 @@
 import type { ScenarioEvent } from '@kubelab/chaos';
 import { splitComment } from '@kubelab/chaos';
 import t from 'tap';
-import { parseChapter, findSectionIndex } from '../page/src/learn/model/chapter.js';
-import { type LabRun, buildSlides, buildStepRows, applyLabEvent } from '../page/src/learn/model/lab-slides.js';
+import { findSectionIndex, parseChapter } from '../page/src/learn/model/chapter.js';
+import {
+  applyLabEvent,
+  buildSlides,
+  buildStepRows,
+  type LabRun,
+} from '../page/src/learn/model/lab-slides.js';
 import { stopwatchText } from '../page/src/model/format.js';
 import type { ShellEvent } from '../page/src/tab/contract.js';
 import { describeMessage } from '../page/src/workbench/model/describe-message.js';
 import {
   applyCompletion,
+  applyShellEvent,
   commandsMax,
-  runsUntilInterrupted,
   isUnfinished,
   outputLengthMax,
-  applyShellEvent,
+  runsUntilInterrupted,
 } from '../page/src/workbench/model/transcript.js';
 
 const outline = [
@@ -36,8 +41,14 @@ t.test('a routine lab step is collapsed only after it has passed', async (t) => 
   };
   const killRow = { number: 2, state: 'passed', sentence: 'Kill.' };
   const checkRow = { number: 3, sentence: 'Check.' };
-  t.strictSame(rowsForState('running'), { visibleRows: [killRow, { ...checkRow, state: 'running' }], collapsedRows: [] });
-  t.strictSame(rowsForState('passed'), { visibleRows: [killRow], collapsedRows: [{ ...checkRow, state: 'passed' }] });
+  t.strictSame(rowsForState('running'), {
+    visibleRows: [killRow, { ...checkRow, state: 'running' }],
+    collapsedRows: [],
+  });
+  t.strictSame(rowsForState('passed'), {
+    visibleRows: [killRow],
+    collapsedRows: [{ ...checkRow, state: 'passed' }],
+  });
   t.strictSame(rowsForState('failed'), {
     visibleRows: [killRow, { ...checkRow, state: 'failed', error: 'line 9: expect' }],
     collapsedRows: [],
@@ -51,7 +62,8 @@ t.test('a lab shows an answer only after the steps that demonstrate it', async (
     { atMs: 0, step: 2, state: 'passed', text: 'kill' },
     { atMs: 0, step: 3, state: 'waiting', text: 'expect', lesson: { explain: 'second' } },
   ];
-  const slidesAfter = (count: number) => buildSlides(events.slice(0, count).reduce(applyLabEvent, initialRun));
+  const slidesAfter = (count: number) =>
+    buildSlides(events.slice(0, count).reduce(applyLabEvent, initialRun));
   t.strictSame(
     slidesAfter(2).map(({ kind }) => kind),
     ['goal', 'question'],
@@ -102,11 +114,10 @@ t.test('the prompt completes words, and detects watches and unfinished commands'
   t.equal(applyCompletion('kubectl logs ', ['web-1', 'web-2']), 'kubectl logs web-');
   t.equal(applyCompletion('cat ex', ['examples/']), 'cat examples/');
   t.equal(applyCompletion('cat ex', []), 'cat ex');
-  t.strictSame(['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(runsUntilInterrupted), [
-    true,
-    true,
-    false,
-  ]);
+  t.strictSame(
+    ['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(runsUntilInterrupted),
+    [true, true, false],
+  );
   t.strictSame(['ls \\', "cat <<'EOF'\na", 'cat <<EOF\na\nEOF'].map(isUnfinished), [true, true, false]);
 });
 

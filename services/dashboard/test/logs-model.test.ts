@@ -1,9 +1,15 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
-import { applyViewChanges, toSearchPattern, logsLink, parseLogViewState, fromSearchPattern } from '../page/src/logs/model/view-state.js';
-import { periodOf, addToHistogram } from '../page/src/logs/model/counts.js';
+import { addToHistogram, periodOf } from '../page/src/logs/model/counts.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
 import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
+import {
+  applyViewChanges,
+  fromSearchPattern,
+  logsLink,
+  parseLogViewState,
+  toSearchPattern,
+} from '../page/src/logs/model/view-state.js';
 
 /** A marker for five log lines that were lost at the given time. */
 const gapAt = (timeMs: number) => ({ source: 'node-1', lane: 'logs', count: 5, timeMs });
@@ -73,7 +79,15 @@ t.test('adding lines to a full histogram widens its buckets', async (t) => {
   const histogram = { fromMs: 100, bucketMs: 10, counts: [1, 2, 3] };
   t.strictSame(addToHistogram(histogram, [125, 140]).counts, [1, 2, 4, 0, 1]);
   const widenedHistogram = addToHistogram(histogram, [100 + 5_000]);
-  t.strictSame([widenedHistogram.bucketMs, widenedHistogram.counts[0], widenedHistogram.counts.at(-1), widenedHistogram.counts.length], [40, 6, 1, 126]);
+  t.strictSame(
+    [
+      widenedHistogram.bucketMs,
+      widenedHistogram.counts[0],
+      widenedHistogram.counts.at(-1),
+      widenedHistogram.counts.length,
+    ],
+    [40, 6, 1, 126],
+  );
   t.strictSame(periodOf(histogram, [2, 1]), { sinceMs: 110, untilMs: 130 });
 });
 

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { Collection } from '../page/src/objects/model/collection.js';
+import { buildDecisionMatrix } from '../page/src/objects/model/decision-matrix.js';
 import {
   authorOf,
   buildBars,
@@ -19,16 +20,15 @@ import {
 } from '../page/src/objects/model/kinds.js';
 import { diffLines, foldUnchanged } from '../page/src/objects/model/line-diff.js';
 import { findLines, LogLines, splitAtMatches } from '../page/src/objects/model/log-lines.js';
-import { countTreeNodes, type OwnedObject, buildOwnerTrees } from '../page/src/objects/model/owners.js';
+import { buildOwnerTrees, countTreeNodes, type OwnedObject } from '../page/src/objects/model/owners.js';
 import {
   cellText,
   compareRows,
   matchesWords,
-  parseTable,
   parseRow,
+  parseTable,
   splitWords,
 } from '../page/src/objects/model/table.js';
-import { buildDecisionMatrix } from '../page/src/objects/model/decision-matrix.js';
 
 const buildResource = (name: string, kind: string, overrides: object = {}) => ({
   resource: name,
@@ -119,8 +119,8 @@ t.test('Table rows are parsed, sorted by column and searched', async (t) => {
   t.equal(table.columns[3]?.priority, 1);
   const namesSortedBy = (column: number, descending = false) =>
     [...rows].sort(compareRows(table.columns, { column, descending })).map(({ name }) => name);
-  t.strictSame(namesSortedBy(0), ['a', 'a9', 'a10', 'b'], "numbers within names sort numerically");
-  t.strictSame(namesSortedBy(1), ['a9', 'a10', 'b', 'a'], "integer columns sort by value");
+  t.strictSame(namesSortedBy(0), ['a', 'a9', 'a10', 'b'], 'numbers within names sort numerically');
+  t.strictSame(namesSortedBy(1), ['a9', 'a10', 'b', 'a'], 'integer columns sort by value');
   t.strictSame(namesSortedBy(2), ['a9', 'a10', 'b', 'a'], 'the youngest first');
   t.strictSame(namesSortedBy(2, true), ['a', 'b', 'a10', 'a9']);
   const [row] = rows;
@@ -188,7 +188,11 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
   t.strictSame(changedLine, { kind: 'removed', text: 'b', before: 2, after: undefined });
   const longText = Array.from({ length: 3_000 }, (_, index) => `${index}\n`).join('');
   const unrelatedText = Array.from({ length: 3_000 }, (_, index) => `x${index}\n`).join('');
-  t.equal(reconstructFromDiff(longText, unrelatedText).after, unrelatedText, 'texts that have nothing in common');
+  t.equal(
+    reconstructFromDiff(longText, unrelatedText).after,
+    unrelatedText,
+    'texts that have nothing in common',
+  );
 });
 
 t.test('unchanged lines are folded, except some around changes', async (t) => {
@@ -244,14 +248,34 @@ const textsOf = (log: LogLines) => log.lines().map(({ text }) => text);
 
 t.test('a followed log continues where its stream ended, without missing or repeated lines', async (t) => {
   const longLine = 'x'.repeat(10_000);
-  const writtenLines = ['09:01 one', '09:02 two', '09:02 two', '09:02 three', `09:03 ${longLine}`, '09:04 four', ''];
+  const writtenLines = [
+    '09:01 one',
+    '09:02 two',
+    '09:02 two',
+    '09:02 three',
+    `09:03 ${longLine}`,
+    '09:04 four',
+    '',
+  ];
   const fullText = writtenLines.join('\n');
   const uninterruptedLog = new LogLines(100, true);
   uninterruptedLog.push(fullText);
-  t.match(textsOf(uninterruptedLog), ['09:01 one', '09:02 two', '09:02 two', '09:02 three', /x$/, /x$/, '09:04 four']);
+  t.match(textsOf(uninterruptedLog), [
+    '09:01 one',
+    '09:02 two',
+    '09:02 two',
+    '09:02 three',
+    /x$/,
+    /x$/,
+    '09:04 four',
+  ]);
   const failingOffsets: number[] = [];
   // Break the stream at every offset, but take large steps through the long line.
-  for (let breakOffset = 0; breakOffset <= fullText.length; breakOffset += breakOffset > 50 && breakOffset < 10_000 ? 997 : 1) {
+  for (
+    let breakOffset = 0;
+    breakOffset <= fullText.length;
+    breakOffset += breakOffset > 50 && breakOffset < 10_000 ? 997 : 1
+  ) {
     const log = new LogLines(100, true);
     log.beginStream();
     log.push(fullText.slice(0, breakOffset));
@@ -267,7 +291,11 @@ t.test('a followed log continues where its stream ended, without missing or repe
   const burstLog = new LogLines(9_999, false);
   t.strictSame(burstLog.nextQuery, { tailLines: 2_000 });
   burstLog.push('09:00 at once\n'.repeat(2_000));
-  t.strictSame(burstLog.nextQuery, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
+  t.strictSame(
+    burstLog.nextQuery,
+    { sinceTime: '09:00', tailLines: 2_000 },
+    'more lines may have this timestamp',
+  );
 });
 
 t.test('log chunks are reassembled into a bounded list of lines without ANSI codes', async (t) => {
@@ -318,7 +346,11 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
       verb: 'update',
       subresource: '',
     }) as const;
-  const merged = mergeChanges([buildChange(1), buildChange(2)], [buildChange(2), buildChange(2, 'b'), buildChange(3)], 3);
+  const merged = mergeChanges(
+    [buildChange(1), buildChange(2)],
+    [buildChange(2), buildChange(2, 'b'), buildChange(3)],
+    3,
+  );
   t.strictSame(
     merged.map(({ revision, name }) => `${revision} ${name}`),
     ['2 web', '2 b', '3 web'],
@@ -335,7 +367,9 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
   );
   const mixedChanges = [buildChange(1), buildChange(2, 'db'), buildChange(3), buildChange(4)];
   const rows = (selected: number, isExpanded: boolean) =>
-    buildChangeRows(mixedChanges, selected, () => isExpanded).map(({ change, count }) => `${change.revision} x${count}`);
+    buildChangeRows(mixedChanges, selected, () => isExpanded).map(
+      ({ change, count }) => `${change.revision} x${count}`,
+    );
   t.strictSame(rows(3, false), ['4 x3', '2 x1']);
   t.strictSame(rows(0, false), ['4 x3', '2 x1', '1 x1'], 'the selected change stays visible');
   t.equal(rows(3, true).length, 4);

@@ -1,19 +1,27 @@
 import type { Deployment, Job, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
 import t from 'tap';
-import { isUnhealthyCondition, toNodeCard, computeNodeLoads, usageFractions, taintText } from '../page/src/objects/model/nodes.js';
-import { bytesText, cpuText, podAmounts, toPodCell, podTone } from '../page/src/objects/model/pods.js';
+import {
+  computeNodeLoads,
+  isUnhealthyCondition,
+  taintText,
+  toNodeCard,
+  usageFractions,
+} from '../page/src/objects/model/nodes.js';
+import { bytesText, cpuText, podAmounts, podTone, toPodCell } from '../page/src/objects/model/pods.js';
 import { restartPatch, undoPatch } from '../page/src/objects/model/rollout-patches.js';
 import {
   deploymentWorkload,
+  groupByRevision,
   jobWorkload,
   podsByOwner,
   progressOf,
   replicaSetCard,
-  groupByRevision,
   statefulSetWorkload,
 } from '../page/src/objects/model/workloads.js';
 
-const buildPod = (overrides: { metadata?: object; spec?: Partial<Pod['spec']>; status?: Pod['status'] } = {}): Pod => ({
+const buildPod = (
+  overrides: { metadata?: object; spec?: Partial<Pod['spec']>; status?: Pod['status'] } = {},
+): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'p', namespace: 'n', uid: 'u', ...overrides.metadata },
@@ -46,7 +54,10 @@ t.test('pod requests: containers and sidecars, or the largest init container, pl
   const podWithRequests = buildPod({
     spec: {
       containers: [buildContainer('100m', '64Mi'), buildContainer('0.4', '64Mi')],
-      initContainers: [buildContainer('50m', '32Mi', { restartPolicy: 'Always' }), buildContainer('1', '1Mi')],
+      initContainers: [
+        buildContainer('50m', '32Mi', { restartPolicy: 'Always' }),
+        buildContainer('1', '1Mi'),
+      ],
       overhead: { cpu: '10m' },
     },
   });
@@ -86,7 +97,11 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
   const cases: [Deployment, string, RegExp][] = [
     [buildDeployment({}, rolledOutStatus), 'complete', /3 of 3/],
     [buildDeployment({}, rolledOutStatus, 2), 'progressing', /has not seen/],
-    [buildDeployment({}, { ...rolledOutStatus, updatedReplicas: 1 }), 'progressing', /1 of 3 pods have the new/],
+    [
+      buildDeployment({}, { ...rolledOutStatus, updatedReplicas: 1 }),
+      'progressing',
+      /1 of 3 pods have the new/,
+    ],
     [buildDeployment({}, { ...rolledOutStatus, replicas: 4 }), 'progressing', /One old pod is pending/],
     [buildDeployment({}, { ...rolledOutStatus, availableReplicas: 2 }), 'progressing', /2 of 3 new pods/],
     [buildDeployment({ paused: true }, { ...rolledOutStatus, updatedReplicas: 1 }), 'paused', /Paused/],
@@ -172,7 +187,9 @@ t.test('revisions are shown side by side with their pods', async (t) => {
     );
   const groups = groupByRevision(
     deploymentWorkload(buildDeployment({}, undefined)),
-    [buildReplicaSet('c', '3', 2), buildReplicaSet('a', '1', 0), buildReplicaSet('b', '2', 1)].map(replicaSetCard),
+    [buildReplicaSet('c', '3', 2), buildReplicaSet('a', '1', 0), buildReplicaSet('b', '2', 1)].map(
+      replicaSetCard,
+    ),
     podsByOwner([podOwnedBy('one', 'b'), podOwnedBy('two', 'c'), podOwnedBy('other', 'z')]),
   );
   t.strictSame(
@@ -241,7 +258,10 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
   t.equal(load?.node.ready, false);
   t.strictSame(load?.node.conditions.map(isUnhealthyCondition), [true, false]);
   t.strictSame(
-    [isUnhealthyCondition({ type: 'NetworkPolicies', status: 'True' }), isUnhealthyCondition({ type: 'ResourceLimits', status: 'False' })],
+    [
+      isUnhealthyCondition({ type: 'NetworkPolicies', status: 'True' }),
+      isUnhealthyCondition({ type: 'ResourceLimits', status: 'False' }),
+    ],
     [false, false],
   );
   t.strictSame(load?.node.taints.map(taintText), ['a=b:NoSchedule']);

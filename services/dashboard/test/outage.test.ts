@@ -5,8 +5,8 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import type { ApiHealth } from '../page/src/model/api-health.js';
 import { ActivityLog } from '../page/src/model/activity-log.js';
+import type { ApiHealth } from '../page/src/model/api-health.js';
 import { summarizeImpact } from '../page/src/model/impact-summary.js';
 import { addUnreportedMembers, quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
@@ -74,7 +74,9 @@ t.test('quorum is reported as lost only with evidence', async (t) => {
 t.test('short delays of unrelated components become one notice, but outages stay listed', async (t) => {
   const feedAfterTwoOutages = (names: readonly string[], outageState: 'silent' | 'down') => {
     const activity = new ActivityLog();
-    for (const [step, state] of (['running', outageState, 'running', outageState, 'running'] as const).entries()) {
+    for (const [step, state] of (
+      ['running', outageState, 'running', outageState, 'running'] as const
+    ).entries()) {
       const sinceMs = step * 9_000;
       activity.recordComponents(
         names.map((name) => ({ name, state, sinceMs, role: '', restarts: 0 })),
@@ -132,7 +134,11 @@ t.test(
     liveData.createHealthHandler().onOpen((frame) => frames.push(JSON.parse(frame)) > 0, t.fail);
     readyComponents.delete('apiserver-1');
     await advanceTime(3_000);
-    t.strictSame(disconnectedNames, ['apiserver-1'], "the proxy disconnects from an apiserver that has lost etcd");
+    t.strictSame(
+      disconnectedNames,
+      ['apiserver-1'],
+      'the proxy disconnects from an apiserver that has lost etcd',
+    );
     const etcdLostAtMs = context.world.clock.nowMs();
     simulation.crash('etcd-raft-0');
     await advanceTime(10_000);

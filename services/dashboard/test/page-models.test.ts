@@ -4,16 +4,16 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import t from 'tap';
 import { findBrokenLinks } from '../page/src/live/topology/broken-links.js';
-import { faultChoices, buildFault } from '../page/src/model/fault-fields.js';
+import { buildFault, faultChoices } from '../page/src/model/fault-fields.js';
 import { messageGroupOf } from '../page/src/model/message-groups.js';
 import { Playback } from '../page/src/model/playback.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { linkKey, Rates } from '../page/src/model/rates.js';
 import {
-  essentialSpans,
-  mainPath,
-  flattenTree,
   buildSequence,
+  essentialSpans,
+  flattenTree,
+  mainPath,
   spanSubject,
   type TraceNode,
 } from '../page/src/model/trace-layout.js';
@@ -63,7 +63,11 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
   history.add(110, 'etcd-raft-1', buildMemberStatus('etcd-raft-1'));
   history.add(200, 'etcd-raft-0', undefined);
   history.add(210, 'etcd-raft-0', undefined);
-  history.add(300, 'etcd-raft-1', buildMemberStatus('etcd-raft-1', { role: 'leader', term: 2, vote: 'etcd-raft-1' }));
+  history.add(
+    300,
+    'etcd-raft-1',
+    buildMemberStatus('etcd-raft-1', { role: 'leader', term: 2, vote: 'etcd-raft-1' }),
+  );
   history.add(400, 'etcd-raft-0', buildMemberStatus('etcd-raft-0', { term: 2 }));
   const rolesAt = (atMs: number) => history.membersAt(atMs).map(({ status }) => status?.role);
   t.strictSame(rolesAt(50), [undefined, undefined]);
@@ -93,7 +97,8 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
 
 t.test('the history of Raft is bounded', async (t) => {
   const history = new RaftHistory();
-  for (let timeMs = 0; timeMs < 7_000; timeMs += 1) history.add(timeMs, 'm', buildMemberStatus('m', { lastIndex: timeMs }));
+  for (let timeMs = 0; timeMs < 7_000; timeMs += 1)
+    history.add(timeMs, 'm', buildMemberStatus('m', { lastIndex: timeMs }));
   t.equal(history.timeRange()?.fromMs, 1_000);
 });
 
@@ -157,7 +162,10 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
 t.test("a span's subject is derived from its URL path or etcd key", async (t) => {
   const subjectOf = (attributes: SpanRecord['attributes']) =>
     spanSubject({ ...buildSpan('1', 'a', 'b', 0), attributes });
-  t.equal(subjectOf({ 'url.path': '/apis/apps/v1/namespaces/default/deployments/web/status' }), 'default/web');
+  t.equal(
+    subjectOf({ 'url.path': '/apis/apps/v1/namespaces/default/deployments/web/status' }),
+    'default/web',
+  );
   t.equal(subjectOf({ 'url.path': '/api/v1/nodes/node-1?watch=true' }), 'node-1');
   t.equal(subjectOf({ 'url.path': '/api/v1/namespaces/default/pods' }), 'default');
   t.equal(subjectOf({ 'kubelab.store.key': '/registry/core/pods/default/web-0' }), 'default/web-0');
@@ -169,10 +177,10 @@ t.test('faults are shown at the links that they affect', async (t) => {
   const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2', 'apiserver-0', 'apiserver-1'];
   const brokenLinksFor = (fault: Parameters<typeof findBrokenLinks>[0][number]['fault']) =>
     [...findBrokenLinks([{ fault }], names)].sort();
-  t.strictSame(brokenLinksFor({ kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']] }), [
-    'etcd-raft-0|etcd-raft-1',
-    'etcd-raft-0|etcd-raft-2',
-  ]);
+  t.strictSame(
+    brokenLinksFor({ kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']] }),
+    ['etcd-raft-0|etcd-raft-1', 'etcd-raft-0|etcd-raft-2'],
+  );
   t.strictSame(brokenLinksFor({ kind: 'link', from: 'apiserver', to: 'etcd-raft-2', delayMs: 5 }), [
     'apiserver-0|etcd-raft-2',
     'apiserver-1|etcd-raft-2',
@@ -230,7 +238,11 @@ t.test("the fault form's field values are converted to a fault", async (t) => {
     target: 'dns',
     delayMs: 2_000,
   });
-  t.strictSame(buildFault('disk', defaultValues('disk')), { kind: 'disk', target: 'etcd-raft-1', fsyncDelayMs: 200 });
+  t.strictSame(buildFault('disk', defaultValues('disk')), {
+    kind: 'disk',
+    target: 'etcd-raft-1',
+    fsyncDelayMs: 200,
+  });
   t.strictSame(buildFault('disk', { ...defaultValues('disk'), full: 'true' }), {
     kind: 'disk',
     target: 'etcd-raft-1',
@@ -240,8 +252,16 @@ t.test("the fault form's field values are converted to a fault", async (t) => {
     buildFault('api', { effect: 'fail', code: '409', verbs: 'update, patch', user: ' ', count: '2' }),
     { kind: 'api', effect: 'fail', code: 409, verbs: ['update', 'patch'], count: 2 },
   );
-  t.strictSame(buildFault('clock', defaultValues('clock')), { kind: 'clock', target: 'etcd-raft-1', skewMs: 10_000 });
-  t.strictSame(buildFault('podKill', defaultValues('podKill')), { kind: 'podKill', namespace: 'default', count: 1 });
+  t.strictSame(buildFault('clock', defaultValues('clock')), {
+    kind: 'clock',
+    target: 'etcd-raft-1',
+    skewMs: 10_000,
+  });
+  t.strictSame(buildFault('podKill', defaultValues('podKill')), {
+    kind: 'podKill',
+    namespace: 'default',
+    count: 1,
+  });
 });
 
 t.test('a recorded status lists only changed components; the others stay the same', async (t) => {
@@ -285,11 +305,20 @@ t.test('a recorded status lists only changed components; the others stay the sam
     { t: 5, status: [leaderStatus('a', 'stopped'), leaderStatus('b', 'running')] },
   ];
   const failover = new Playback({ ...playback.recording, entries });
-  t.strictSame([failover.leadersAt(2), failover.leadersAt(6)], [['a'], ['b']], 'a stopped member does not lead');
+  t.strictSame(
+    [failover.leadersAt(2), failover.leadersAt(6)],
+    [['a'], ['b']],
+    'a stopped member does not lead',
+  );
 });
 
 t.test('a recording can be viewed at any moment', async (t) => {
-  const buildMessage = (timeMs: number, from: string, to: string, direction: 'send' | 'receive' = 'send') => ({
+  const buildMessage = (
+    timeMs: number,
+    from: string,
+    to: string,
+    direction: 'send' | 'receive' = 'send',
+  ) => ({
     timeMs,
     direction,
     from,
@@ -337,7 +366,7 @@ t.test('a recording can be viewed at any moment', async (t) => {
     ],
     'a message that both ends report counts once',
   );
-  t.strictSame(playback.flowsBetween(10, 11), [], "the start of the range is exclusive");
+  t.strictSame(playback.flowsBetween(10, 11), [], 'the start of the range is exclusive');
   t.strictSame(playback.faultsAt(19), []);
   t.equal(playback.faultsAt(25)[0]?.state, 'active');
   t.equal(playback.faultsAt(45)[0]?.state, 'healed');

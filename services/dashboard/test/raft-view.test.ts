@@ -28,7 +28,9 @@ function buildHistory(...reports: (readonly [atMs: number, leftMs: number])[]): 
 
 t.test('the election timer counts down between reports and resets at a heartbeat', async (t) => {
   const history = buildHistory([1_000, 1_400], [1_200, 1_450]);
-  const remainingMs = [999, 1_000, 1_149, 1_150, 1_200, 2_000, 2_680].map((ms) => history.timerAt(name, ms)?.leftMs);
+  const remainingMs = [999, 1_000, 1_149, 1_150, 1_200, 2_000, 2_680].map(
+    (ms) => history.timerAt(name, ms)?.leftMs,
+  );
   t.strictSame(remainingMs, [undefined, 1_400, 1_251, 1_500, 1_450, 650, 0]);
   t.equal(history.timerAt(name, 3_000), undefined, 'an old report is ignored');
 });

@@ -3,16 +3,16 @@
 import type { Node } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
-import { LiveValue, createLinks, noBytes, serveWire } from '@kubelab/wire';
+import { createLinks, LiveValue, noBytes, serveWire } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import t from 'tap';
+import { ActivityLog } from '../page/src/model/activity-log.js';
 import { buildCard } from '../page/src/model/cards.js';
 import { withExistingInstances } from '../page/src/model/fault-fields.js';
-import { ActivityLog } from '../page/src/model/activity-log.js';
 import { fitLayout } from '../page/src/model/layout.js';
 import { quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
-import { foreignNodesOf, toNodeCard, describeNode } from '../page/src/objects/model/nodes.js';
+import { describeNode, foreignNodesOf, toNodeCard } from '../page/src/objects/model/nodes.js';
 import { createComponentClients } from '../src/component-clients.js';
 import { pollStatus } from '../src/live/status-polls.js';
 
@@ -96,7 +96,10 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
     return toNodeCard(node, 'Ready');
   };
   const names = ['apiserver-0', 'node-3'];
-  const foreignNodes = foreignNodesOf([buildNodeCard('node-3'), buildNodeCard('real'), buildNodeCard('h', { type: 'hollow' })], names);
+  const foreignNodes = foreignNodesOf(
+    [buildNodeCard('node-3'), buildNodeCard('real'), buildNodeCard('h', { type: 'hollow' })],
+    names,
+  );
   const { layout } = fitLayout(
     { names, foreignNodes, rows: [], hasOtherNodes: true },
     { width: 1_000, height: 600 },
@@ -105,7 +108,10 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
     layout.machines.map(({ name }) => name),
     ['node-3', 'real', 'other nodes'],
   );
-  t.equal(describeNode(buildNodeCard('real', { 'topology.kubernetes.io/zone': 'a' })), 'zone a · 2 CPU · 4Gi');
+  t.equal(
+    describeNode(buildNodeCard('real', { 'topology.kubernetes.io/zone': 'a' })),
+    'zone a · 2 CPU · 4Gi',
+  );
 });
 
 t.test('the fault form proposes components that exist', async (t) => {

@@ -51,7 +51,10 @@ t.test('a session survives a restart, but not expiry, tampering or a key change'
   t.equal(createSessions(world, 'another').verifySession(session), undefined);
   const [payload = '', signature = ''] = session.split('.');
   const forgedPayload = JSON.stringify({ ...admin, commonName: 'somebody', untilMs: 1e15 });
-  t.equal(restartedSessions.verifySession(`${Buffer.from(forgedPayload).toString('base64url')}.${signature}`), undefined);
+  t.equal(
+    restartedSessions.verifySession(`${Buffer.from(forgedPayload).toString('base64url')}.${signature}`),
+    undefined,
+  );
   t.equal(restartedSessions.verifySession(`${payload}.`), undefined);
   t.equal(restartedSessions.verifySession('nonsense'), undefined);
   world.advanceTime(12 * 3_600_000);

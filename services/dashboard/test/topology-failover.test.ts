@@ -4,8 +4,8 @@
 import type { Pod } from '@kubelab/api';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
-import { buildCard } from '../page/src/model/cards.js';
 import { ActivityLog, findRelatedIncident } from '../page/src/model/activity-log.js';
+import { buildCard } from '../page/src/model/cards.js';
 import { PodMoveTracker } from '../page/src/model/pod-moves.js';
 import { diagnosePod } from '../page/src/objects/model/pod-findings.js';
 import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
@@ -103,7 +103,11 @@ t.test('an event links to the incident of its component and time', async (t) => 
   const linkedIncidentId = (name: string, atMs: number) =>
     findRelatedIncident({ name, atMs, text: '', tone: 'bad' }, incidents)?.id;
   t.equal(linkedIncidentId('etcd-raft-0', 10_005), 1);
-  t.equal(linkedIncidentId('etcd-raft-1', 60_300), 2, "an event of another member links to the etcd incident");
+  t.equal(
+    linkedIncidentId('etcd-raft-1', 60_300),
+    2,
+    'an event of another member links to the etcd incident',
+  );
   t.equal(linkedIncidentId('node-1', 61_000), 3);
   t.equal(linkedIncidentId('etcd-raft-0', 30_000), undefined);
 });
@@ -119,18 +123,28 @@ t.test("a card shows its component's status, and a stale leader is not shown as 
   const staleLeader = buildMember(0, 'leader', 2, 'etcd-raft-0');
   t.match(cardOfFirstMember('running', 'leader', staleLeader), { isLeader: false, statusText: 'replaced' });
   t.match(cardOfFirstMember('down', 'leader', staleLeader), { isLeader: false, statusText: 'down' });
-  t.match(cardOfFirstMember('starting', 'preCandidate', buildMember(0, 'preCandidate', 2, '')), { statusText: 'cut off' });
-  t.match(cardOfFirstMember('starting', '', staleLeader), { statusText: 'starting' });
-  t.match(buildCard('etcd-raft-1', buildSnapshot('etcd-raft-1', 'running', 'follower'), [staleLeader, successor]), {
-    isLeader: true,
-    statusText: 'leader · term 3',
+  t.match(cardOfFirstMember('starting', 'preCandidate', buildMember(0, 'preCandidate', 2, '')), {
+    statusText: 'cut off',
   });
+  t.match(cardOfFirstMember('starting', '', staleLeader), { statusText: 'starting' });
+  t.match(
+    buildCard('etcd-raft-1', buildSnapshot('etcd-raft-1', 'running', 'follower'), [staleLeader, successor]),
+    {
+      isLeader: true,
+      statusText: 'leader · term 3',
+    },
+  );
   t.match(buildCard('node-1', buildSnapshot('node-1', 'running', 'serving'), []), {
     title: 'kubelet',
     statusText: 'runs pods',
   });
-  t.match(buildCard('node-1', buildSnapshot('node-1', 'starting', 'serving'), []), { statusText: 'not ready' });
-  const customScheduler = { ...buildSnapshot('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
+  t.match(buildCard('node-1', buildSnapshot('node-1', 'starting', 'serving'), []), {
+    statusText: 'not ready',
+  });
+  const customScheduler = {
+    ...buildSnapshot('scheduler-2', 'running', 'standby'),
+    program: 'kube-scheduler',
+  };
   t.match(buildCard('scheduler-2', customScheduler, []), { statusText: 'standby · kube-scheduler' });
 });
 
@@ -146,7 +160,10 @@ function buildPod(name: string, nodeName: string, options: { uid?: string; delet
     ],
     deletionTimestamp: options.deleted && '2026-01-01T00:00:00Z',
   };
-  return toPodCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName, containers: [] } }, 'Running');
+  return toPodCell(
+    { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName, containers: [] } },
+    'Running',
+  );
 }
 
 t.test('a replacement pod is reported as a move from the lost pod once it is scheduled', async (t) => {
@@ -155,7 +172,10 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
     moveTracker.update(pods, nowMs).map(({ from, to }) => `${from.uid} > ${to.uid}`);
   const lostPod = buildPod('web-a', 'node-1', { deleted: true });
   t.strictSame(movesAt(0, buildPod('web-a', 'node-1'), buildPod('db-0', 'node-1')), []);
-  t.strictSame(movesAt(1, lostPod, buildPod('db-0', 'node-1'), buildPod('web-b', ''), buildPod('api-a', 'node-2')), []);
+  t.strictSame(
+    movesAt(1, lostPod, buildPod('db-0', 'node-1'), buildPod('web-b', ''), buildPod('api-a', 'node-2')),
+    [],
+  );
   const webPods = [lostPod, buildPod('web-b', 'node-2'), buildPod('web-c', 'node-2')];
   t.strictSame(
     movesAt(60_000, ...webPods, buildPod('db-0', 'node-1')),
@@ -165,7 +185,11 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
   const db = buildPod('db-0', 'node-2', { uid: 'second' });
   t.strictSame(movesAt(60_001, ...webPods, db), ['db-0 > second']);
   t.strictSame(movesAt(60_002, db), []);
-  t.strictSame(movesAt(120_000, db, buildPod('web-d', 'node-1')), [], 'scaled up long after it was scaled down');
+  t.strictSame(
+    movesAt(120_000, db, buildPod('web-d', 'node-1')),
+    [],
+    'scaled up long after it was scaled down',
+  );
 });
 
 t.test('scaling to zero and back is not a pod move, but is reported as a Service outage', async (t) => {
@@ -173,7 +197,14 @@ t.test('scaling to zero and back is not a pod move, but is reported as a Service
   const originalPod = buildPod('web-a', 'node-1');
   const countMovesAtScale = (desired: number, ...pods: PodCell[]) =>
     moveTracker.update(pods, 0, [{ uid: originalPod.owner, desired }]).length;
-  t.strictSame([countMovesAtScale(1, originalPod), countMovesAtScale(0), countMovesAtScale(1, buildPod('web-b', 'node-2'))], [0, 0, 0]);
+  t.strictSame(
+    [
+      countMovesAtScale(1, originalPod),
+      countMovesAtScale(0),
+      countMovesAtScale(1, buildPod('web-b', 'node-2')),
+    ],
+    [0, 0, 0],
+  );
   t.equal(countMovesAtScale(1, buildPod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
   for (const [index, serves] of [false, true, false, true].entries())
@@ -199,15 +230,32 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
   };
-  t.match(topFinding({ containerStatuses: [crashingStatus] }), /^bad CrashLoopBackOff: .*137.*OOMKilled.*4 times/);
+  t.match(
+    topFinding({ containerStatuses: [crashingStatus] }),
+    /^bad CrashLoopBackOff: .*137.*OOMKilled.*4 times/,
+  );
   const initializingStatus = { ...baseStatus, state: { waiting: { reason: 'PodInitializing' } } };
-  t.match(topFinding({ initContainerStatuses: [crashingStatus], containerStatuses: [initializingStatus] }), /^bad CrashLoop/);
-  const unschedulableCondition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no cpu' };
+  t.match(
+    topFinding({ initContainerStatuses: [crashingStatus], containerStatuses: [initializingStatus] }),
+    /^bad CrashLoop/,
+  );
+  const unschedulableCondition = {
+    type: 'PodScheduled',
+    status: 'False',
+    reason: 'Unschedulable',
+    message: 'no cpu',
+  };
   t.equal(topFinding({ conditions: [unschedulableCondition] }), 'bad Unschedulable: no cpu');
   const probeEvent = { reason: 'Unhealthy', message: 'Readiness probe failed: 500', count: 3 };
   const runningStatus = { containerStatuses: [{ ...baseStatus, state: { running: {} } }] };
   t.equal(topFinding(runningStatus, probeEvent), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
-  t.match(topFinding({ ...runningStatus, conditions: [{ type: 'Ready', status: 'True' }] }, probeEvent), /^good Ready/);
+  t.match(
+    topFinding({ ...runningStatus, conditions: [{ type: 'Ready', status: 'True' }] }, probeEvent),
+    /^good Ready/,
+  );
   const mountEvent = { reason: 'FailedMount', message: 'no such Secret', count: 1 };
-  t.equal(topFinding({ containerStatuses: [initializingStatus] }, mountEvent), 'bad FailedMount: no such Secret');
+  t.equal(
+    topFinding({ containerStatuses: [initializingStatus] }, mountEvent),
+    'bad FailedMount: no such Secret',
+  );
 });

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Box, PlacedCard, Size } from '../page/src/model/boxes.js';
 import { fitLayout, type Layout } from '../page/src/model/layout.js';
 import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
-import { moveAlong, buildTrack } from '../page/src/model/track.js';
+import { buildTrack, moveAlong } from '../page/src/model/track.js';
 
 function componentNamesOf(topology: Partial<Topology>): string[] {
   const defaults = { etcdMembers: 3, apiservers: 2, electedInstances: 2, nodes: 2, dnsServers: 2 };

@@ -57,7 +57,9 @@ t.test('kinds and links beyond the limit are combined or omitted', async (t) => 
   for (let index = 0; index < 1_000; index += 1) traffic.add(buildMessage({ kind: `kind${index}` }));
   const { kinds, flow } = traffic.takeFrame();
   t.equal(kinds.names.length, 500);
-  const totalMessages = flow.filter((_value, index) => index % 4 === 2).reduce((sum, count) => sum + count, 0);
+  const totalMessages = flow
+    .filter((_value, index) => index % 4 === 2)
+    .reduce((sum, count) => sum + count, 0);
   t.equal(totalMessages, 1_000, 'nothing is lost');
   for (let index = 0; index < 3_000; index += 1) traffic.add(buildMessage({ from: `c${index}` }));
   t.ok(traffic.nameTables().edges.names.length <= 2_000);

@@ -2,15 +2,21 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import type { UsageResponse } from '@kubelab/history/usage';
 import t from 'tap';
 import {
+  buildCharts,
+  buildMarks,
+  isolatedPoints,
+  valuesAt,
+  valueText,
+} from '../page/src/usage/model/charts.js';
+import {
   drillDown,
-  usageLink,
   parseUsageViewState,
   periodChanges,
   periodOf,
-  toUsageQuery,
   shiftPeriod,
+  toUsageQuery,
+  usageLink,
 } from '../page/src/usage/model/view-state.js';
-import { buildCharts, isolatedPoints, buildMarks, valuesAt, valueText } from '../page/src/usage/model/charts.js';
 
 const parseState = (query: string) => parseUsageViewState(new URLSearchParams(query));
 

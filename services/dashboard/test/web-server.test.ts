@@ -87,7 +87,9 @@ t.test(
   'a browser that opens a sign-in link gets the dashboard and a bearer session, but no cookie',
   async (t) => {
     const token = mintToken();
-    const linkResponse = await fetch(`${origin}/login?token=${token}`, { headers: { accept: browserAccept } });
+    const linkResponse = await fetch(`${origin}/login?token=${token}`, {
+      headers: { accept: browserAccept },
+    });
     t.strictSame([linkResponse.status, linkResponse.headers.get('set-cookie')], [200, null]);
     t.match(await linkResponse.text(), '<title>kubelab</title>');
     const loginResponse = await signIn(token);
@@ -98,8 +100,13 @@ t.test(
     });
     t.equal((await getSession({})).status, 401);
     t.equal((await signIn(token)).status, 403, 'the link works once');
-    const reusedLinkResponse = await fetch(`${origin}/login?token=${token}`, { headers: { accept: browserAccept } });
-    t.match([reusedLinkResponse.status, await reusedLinkResponse.text()], [403, /This link has already been used/]);
+    const reusedLinkResponse = await fetch(`${origin}/login?token=${token}`, {
+      headers: { accept: browserAccept },
+    });
+    t.match(
+      [reusedLinkResponse.status, await reusedLinkResponse.text()],
+      [403, /This link has already been used/],
+    );
     for (const body of ['', '{', 'null', '{"token":{}}']) {
       const malformedResponse = await fetch(`${origin}/dashboard/login`, {
         method: 'POST',
@@ -134,7 +141,9 @@ t.test('a WebSocket sends the session as a subprotocol, which the response does 
   ws.send('{"edge":["a",{"toString":1}]}');
   const [code] = await once(ws, 'close');
   t.equal(code, 1007, 'an invalid message closes only its own connection');
-  const anonymousSocket = new WebSocket(`ws://${host}:${port}/dashboard/live`, ['v1.page.kubelab.dev'], { origin });
+  const anonymousSocket = new WebSocket(`ws://${host}:${port}/dashboard/live`, ['v1.page.kubelab.dev'], {
+    origin,
+  });
   const [error] = await once(anonymousSocket, 'error');
   t.match(String(error), /401/);
 });

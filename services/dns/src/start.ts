@@ -6,7 +6,7 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
-import { Client, connectApiserver, Informer, createWatchableProcess } from '@kubelab/client';
+import { Client, connectApiserver, createWatchableProcess, Informer } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';

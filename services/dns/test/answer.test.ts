@@ -6,8 +6,9 @@ import { createClusterObjects, shopCluster } from './cluster.js';
 const objects = createClusterObjects(shopCluster);
 
 /**
- * Resolves a name against the `shopCluster` fixture of cluster.ts, and returns one record per line. `ZONE` stands
- * for `cluster.local`, `+` marks an additional record, and `+ -> NAME` a name that must be resolved upstream.
+ * Resolves a name against the `shopCluster` fixture of cluster.ts, and returns one record per line. `ZONE`
+ * stands for `cluster.local`, `+` marks an additional record, and `+ -> NAME` a name that must be resolved
+ * upstream.
  */
 function resolveToText(name: string, type: string): string {
   const labels = name.replaceAll('ZONE', 'cluster.local').split('.');
@@ -30,16 +31,16 @@ const abbreviateZone = (name: string) => name.replace('cluster.local', 'ZONE');
 const cases: readonly (readonly [what: string, question: string, ...answer: string[]])[] = [
   ['a ClusterIP', 'web.shop.svc.ZONE A', 'A 10.96.0.20'],
   ['a ClusterIP without endpoints', 'plain.shop.svc.ZONE A', 'A 10.96.0.21'],
-  ["an AAAA query for an IPv4 Service", 'web.shop.svc.ZONE AAAA', 'noData'],
-  ["a record type that the Service lacks", 'web.shop.svc.ZONE MX', 'noData'],
-  ["an unknown record type", 'web.shop.svc.ZONE UNKNOWN_65', 'noData'],
+  ['an AAAA query for an IPv4 Service', 'web.shop.svc.ZONE AAAA', 'noData'],
+  ['a record type that the Service lacks', 'web.shop.svc.ZONE MX', 'noData'],
+  ['an unknown record type', 'web.shop.svc.ZONE UNKNOWN_65', 'noData'],
   ['both families', 'dual.shop.svc.ZONE A', 'A 10.96.0.22'],
   ['both families', 'dual.shop.svc.ZONE AAAA', 'AAAA fd00::22'],
   ['no such Service', 'webb.shop.svc.ZONE A', 'noName'],
-  ["an AAAA query for an unknown Service", 'webb.shop.svc.ZONE AAAA', 'noName'],
+  ['an AAAA query for an unknown Service', 'webb.shop.svc.ZONE AAAA', 'noName'],
   ['no such namespace', 'web.shopp.svc.ZONE A', 'noName'],
   ['a headless Service', 'db.shop.svc.ZONE A', 'A 10.244.1.2', 'A 10.244.1.3', 'A 10.244.1.4'],
-  ["an AAAA query for a headless IPv4 Service", 'db.shop.svc.ZONE AAAA', 'noData'],
+  ['an AAAA query for a headless IPv4 Service', 'db.shop.svc.ZONE AAAA', 'noData'],
   ['a headless IPv6 Service', 'six.shop.svc.ZONE AAAA', 'AAAA fd00::1:2'],
   ['a headless Service without ports', 'portless.shop.svc.ZONE A', 'A 10.244.2.2'],
   ['a headless Service without ready endpoints', 'starting.shop.svc.ZONE A', 'noName'],
@@ -74,8 +75,18 @@ const cases: readonly (readonly [what: string, question: string, ...answer: stri
   ['ports of a Service without ports', 'portless.shop.svc.ZONE SRV', 'noData'],
   ['too many labels', 'a._http._tcp.web.shop.svc.ZONE A', 'noName'],
   ['an ExternalName', 'out.shop.svc.ZONE CNAME', 'CNAME db.example.com'],
-  ["an ExternalName that points outside the cluster", 'out.shop.svc.ZONE A', 'CNAME db.example.com', '+ -> db.example.com'],
-  ["an ExternalName that points into the cluster", 'in.shop.svc.ZONE A', 'CNAME web.shop.svc.ZONE', 'A 10.96.0.20'],
+  [
+    'an ExternalName that points outside the cluster',
+    'out.shop.svc.ZONE A',
+    'CNAME db.example.com',
+    '+ -> db.example.com',
+  ],
+  [
+    'an ExternalName that points into the cluster',
+    'in.shop.svc.ZONE A',
+    'CNAME web.shop.svc.ZONE',
+    'A 10.96.0.20',
+  ],
   ['an ExternalName whose target does not exist', 'lost.shop.svc.ZONE A', 'noData'],
   ['a loop of ExternalNames', 'loop.shop.svc.ZONE A', 'noData'],
   ['an ExternalName, another type', 'out.shop.svc.ZONE MX', 'noData'],
@@ -85,7 +96,7 @@ const cases: readonly (readonly [what: string, question: string, ...answer: stri
   ['a leading zero', '01-2-3-4.shop.pod.ZONE A', 'noName'],
   ['a leading zero', '020.0.96.10.in-addr.arpa PTR', 'outside'],
   ['an ExternalName that is an address', 'address.shop.svc.ZONE A', 'noName'],
-  ["an ExternalName with an overlong label", 'long.shop.svc.ZONE A', 'noName'],
+  ['an ExternalName with an overlong label', 'long.shop.svc.ZONE A', 'noName'],
   ['a name below an ExternalName', 'x.out.shop.svc.ZONE A', 'noName'],
   ['reverse lookup of a ClusterIP', '20.0.96.10.in-addr.arpa PTR', 'PTR web.shop.svc.ZONE'],
   ['reverse lookup of an endpoint', '3.1.244.10.in-addr.arpa PTR', 'PTR db-1.db.shop.svc.ZONE'],
@@ -95,7 +106,7 @@ const cases: readonly (readonly [what: string, question: string, ...answer: stri
   ['reverse lookup of an incomplete address', '3.2.1.in-addr.arpa PTR', 'outside'],
   ['a pod', '1-2-3-4.shop.pod.ZONE A', 'A 1.2.3.4'],
   ['an IPv6 pod', 'fd00--5.shop.pod.ZONE AAAA', 'AAAA fd00::5'],
-  ["an AAAA query for an IPv4 pod", '1-2-3-4.shop.pod.ZONE AAAA', 'noData'],
+  ['an AAAA query for an IPv4 pod', '1-2-3-4.shop.pod.ZONE AAAA', 'noData'],
   ['an invalid pod address', '1-2-3-400.shop.pod.ZONE A', 'noName'],
   ['a pod in an unknown namespace', '1-2-3-4.shopp.pod.ZONE A', 'noName'],
   ['the version', 'dns-version.ZONE TXT', 'TXT 1.1.0'],

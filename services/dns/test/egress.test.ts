@@ -34,7 +34,9 @@ t.test('with an egress socket, upstream queries go through that socket', async (
       client.end('HTTP/1.1 502 Bad Gateway\r\n\r\n');
       return;
     }
-    const upstreamSocket = connect({ host, port: Number(port) }, () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
+    const upstreamSocket = connect({ host, port: Number(port) }, () =>
+      client.write('HTTP/1.1 200 OK\r\n\r\n'),
+    );
     upstreamSocket.pipe(client).pipe(upstreamSocket);
     upstreamSocket.on('error', () => client.destroy());
     client.on('error', () => upstreamSocket.destroy());
@@ -45,7 +47,10 @@ t.test('with an egress socket, upstream queries go through that socket', async (
   const answer = await exchange.query(upstream.address, buildQuery('example.com'), 'udp');
   t.match(decode(answer.message).answers, [{ data: '192.0.2.7' }]);
   await exchange.query(upstream.address, buildQuery('example.com'), 'tcp');
-  t.strictSame(connectRequests, [`127.0.0.1:${upstream.address.port} UDP`, `127.0.0.1:${upstream.address.port} TCP`]);
+  t.strictSame(connectRequests, [
+    `127.0.0.1:${upstream.address.port} UDP`,
+    `127.0.0.1:${upstream.address.port} TCP`,
+  ]);
   const refusedQuery = exchange.query({ host: '192.0.2.1', port: 53 }, buildQuery('example.com'), 'udp');
   await t.rejects(refusedQuery, /refused 192\.0\.2\.1: HTTP\/1\.1 502/);
 });

@@ -142,7 +142,11 @@ t.test('non-requests are ignored, and malformed or unsupported requests get an e
   t.match(readQuery(withUint16(4, 2)), expectedError(rcodes.formatError), 'two questions');
   t.match(readQuery(withUint16(6, 0xffff)), expectedError(rcodes.formatError), 'answers');
   t.match(readQuery(withUint16(10, 0xffff)), expectedError(rcodes.formatError), 'many additional records');
-  t.match(readQuery(withUint16(12, 0xc00c)), expectedError(rcodes.formatError), 'a name that points to itself');
+  t.match(
+    readQuery(withUint16(12, 0xc00c)),
+    expectedError(rcodes.formatError),
+    'a name that points to itself',
+  );
   t.match(readQuery(validQuery.subarray(0, -1)), expectedError(rcodes.formatError), 'an incomplete question');
   t.match(readQuery(withUint16(validQuery.length - 2, 3)), expectedError(rcodes.refused), 'the class CHAOS');
   const error = decode(writeError({ id: 7, flags: 0, rcode: rcodes.formatError }));
@@ -167,7 +171,10 @@ t.test('random bytes never throw', async () => {
   };
   fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => survivesParsing(Buffer.from(bytes))));
   // Also mutate a valid query, so that the parser gets beyond the header.
-  const byteEdits = fc.array(fc.tuple(fc.nat(validQuery.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
+  const byteEdits = fc.array(fc.tuple(fc.nat(validQuery.length - 1), fc.nat(255)), {
+    minLength: 1,
+    maxLength: 4,
+  });
   fc.assert(
     fc.property(byteEdits, fc.uint8Array({ maxLength: 100 }), (edits, extraBytes) => {
       const copy = Buffer.concat([validQuery, extraBytes]);

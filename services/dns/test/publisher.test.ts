@@ -72,7 +72,10 @@ function jsonResponse(code: number, value: object) {
 const simulation = createSimulation({ seed: 1 });
 const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
-/** Starts two servers. `exitCallbacks` maps the name of a server to a function that reports its exit to its peer. */
+/**
+ * Starts two servers. `exitCallbacks` maps the name of a server to a function that reports its exit to its
+ * peer.
+ */
 async function startTwoServers(api = new FakeApi()) {
   const exitCallbacks = new Map<string, () => void>();
   const unresponsiveServers = new Set<string>();
@@ -139,7 +142,9 @@ t.test('a running server that is wrongly reported as exited ends up ready again'
 t.test('an unresponsive server is removed, but is not removed again after it adds itself back', async (t) => {
   const { api, servers, unresponsiveServers } = await startTwoServers();
   const readinessWrites: unknown[] = [];
-  api.slices.addHandlers({ changed: ({ endpoints }) => readinessWrites.push(endpoints?.[0]?.conditions?.ready) });
+  api.slices.addHandlers({
+    changed: ({ endpoints }) => readinessWrites.push(endpoints?.[0]?.conditions?.ready),
+  });
   unresponsiveServers.add('dns-1');
   await advanceTime(60_000);
   t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);

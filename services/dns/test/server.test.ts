@@ -10,7 +10,7 @@ import { NetworkExchange } from '../src/forward/exchange.adapter.js';
 import { Forwarder } from '../src/forward/forwarder.js';
 import { listenForQueries } from '../src/server/listener.adapter.js';
 import { Responder } from '../src/server/responder.js';
-import { FrameDecoder, encodeFrame } from '../src/wire/frames.js';
+import { encodeFrame, FrameDecoder } from '../src/wire/frames.js';
 import type { ClusterObjects } from '../src/zone/objects.js';
 import { createClusterObjects, service, shopCluster, slice } from './cluster.js';
 import { startUpstream } from './upstream.js';
@@ -102,7 +102,11 @@ t.test('cluster names are resolved over UDP and TCP', async (t) => {
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
   t.strictSame(answerDataOf(answer), ['10.96.0.20']);
   const unknownNameResponse = await queryUdp(address, encodeQuery('webb.shop.svc.ZONE'));
-  t.match(unknownNameResponse, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
+  t.match(unknownNameResponse, {
+    rcode: 'NXDOMAIN',
+    answers: { length: 0 },
+    authorities: [{ type: 'SOA', ttl: 5 }],
+  });
   const aaaaResponse = await queryUdp(address, encodeQuery('web.shop.svc.ZONE', 'AAAA'));
   t.match(aaaaResponse, {
     rcode: 'NOERROR',
@@ -110,9 +114,16 @@ t.test('cluster names are resolved over UDP and TCP', async (t) => {
     authorities: [{ type: 'SOA', data: { minimum: 5 } }],
   });
   t.equal(telemetry.messages.recent().at(-1)?.key, 'web.shop.svc.cluster.local NODATA');
-  const pipelinedQueries = [encodeQuery('web.shop.svc.ZONE', 'A', 1), encodeQuery('kube-dns.kube-system.svc.ZONE', 'A', 2)];
+  const pipelinedQueries = [
+    encodeQuery('web.shop.svc.ZONE', 'A', 1),
+    encodeQuery('kube-dns.kube-system.svc.ZONE', 'A', 2),
+  ];
   const tcpResponses = await queryTcp(address, pipelinedQueries, 5);
-  t.strictSame(tcpResponses.flatMap(answerDataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
+  t.strictSame(
+    tcpResponses.flatMap(answerDataOf),
+    ['10.96.0.20', '10.96.0.10'],
+    'two pipelined queries, sent in pieces',
+  );
   t.match(telemetry.messages.recent()[0], {
     from: 'client',
     to: 'dns-0',
@@ -144,7 +155,10 @@ t.test('zone transfers are refused, and the DNSSEC OK flag is echoed', async (t)
   for (const type of ['AXFR', 'IXFR'] as const)
     t.match(await queryTcp(address, [encodeQuery('ZONE', type)]), [{ rcode: 'REFUSED' }]);
   // Append an OPT record with the DO (DNSSEC OK) flag, and set the count of additional records to 1.
-  const dnssecQuery = Buffer.concat([encodeQuery('web.shop.svc.ZONE'), Buffer.from('00002904d0000080000000', 'hex')]);
+  const dnssecQuery = Buffer.concat([
+    encodeQuery('web.shop.svc.ZONE'),
+    Buffer.from('00002904d0000080000000', 'hex'),
+  ]);
   dnssecQuery.writeUInt16BE(1, 10);
   t.match(await queryUdp(address, dnssecQuery), { additionals: [{ flag_do: true }] });
 });
@@ -159,13 +173,21 @@ t.test('external names are forwarded and cached, and cluster names are never for
   await queryUdp(address, encodeQuery('example.com.shop.svc.ZONE'));
   t.strictSame(upstream.queries, ['example.com A', 'nothing.example.com A']);
   const aliasResponse = await queryUdp(address, encodeQuery('out.shop.svc.ZONE'));
-  t.strictSame(answerDataOf(aliasResponse), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
+  t.strictSame(
+    answerDataOf(aliasResponse),
+    ['db.example.com', '192.0.2.8'],
+    'an ExternalName is resolved upstream',
+  );
 });
 
 t.test('forwarding handles upstream servers that send forged, refused or damaged responses', async (t) => {
   const forgingUpstream = await startUpstream(t, { 'example.com': '192.0.2.7' }, { sendForgedFirst: true });
   const { address } = await startServer(t, [forgingUpstream.address]);
-  t.strictSame(answerDataOf(await queryUdp(address, encodeQuery('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
+  t.strictSame(
+    answerDataOf(await queryUdp(address, encodeQuery('example.com'))),
+    ['192.0.2.7'],
+    'a wrong id is ignored',
+  );
   const refusingUpstream = await startUpstream(t, {}, { rcode: 5 });
   const serverWithFallback = await startServer(t, [refusingUpstream.address, forgingUpstream.address]);
   t.strictSame(
@@ -175,10 +197,18 @@ t.test('forwarding handles upstream servers that send forged, refused or damaged
   );
   const serverWithoutFallback = await startServer(t, [refusingUpstream.address]);
   t.match(await queryUdp(serverWithoutFallback.address, encodeQuery('example.com')), { rcode: 'SERVFAIL' });
-  t.match(await queryUdp((await startServer(t)).address, encodeQuery('example.com')), { rcode: 'SERVFAIL' }, 'no server');
+  t.match(
+    await queryUdp((await startServer(t)).address, encodeQuery('example.com')),
+    { rcode: 'SERVFAIL' },
+    'no server',
+  );
   const aliasResponse = await queryUdp(serverWithoutFallback.address, encodeQuery('out.shop.svc.ZONE'));
   t.match(aliasResponse, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
-  const damagedUpstream = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { sendDamagedRecords: true });
+  const damagedUpstream = await startUpstream(
+    t,
+    { 'db.example.com': '192.0.2.8' },
+    { sendDamagedRecords: true },
+  );
   const { address: serverAddress } = await startServer(t, [damagedUpstream.address]);
   t.strictSame(
     answerDataOf(await queryUdp(serverAddress, encodeQuery('out.shop.svc.ZONE'))),
@@ -200,7 +230,9 @@ t.test('DNS faults affect only the selected names', async (t) => {
   const message = encodeQuery('web.shop.svc.ZONE');
   const wrongAnswerServer = await startWithFault({ answer: 'wrong' });
   t.strictSame(answerDataOf(await queryUdp(wrongAnswerServer.address, message)), ['127.255.255.254']);
-  t.strictSame(answerDataOf(await queryUdp(wrongAnswerServer.address, encodeQuery('dual.shop.svc.ZONE'))), ['10.96.0.22']);
+  t.strictSame(answerDataOf(await queryUdp(wrongAnswerServer.address, encodeQuery('dual.shop.svc.ZONE'))), [
+    '10.96.0.22',
+  ]);
   t.match(await queryUdp((await startWithFault({ answer: 'NXDOMAIN' })).address, message), {
     rcode: 'NXDOMAIN',
   });

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import type { Address } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 import { decode, encode } from 'dns-packet';
-import { FrameDecoder, encodeFrame } from '../src/wire/frames.js';
+import { encodeFrame, FrameDecoder } from '../src/wire/frames.js';
 
 interface Test {
   teardown(after: () => unknown): void;
@@ -24,8 +24,8 @@ const sshfpType = 44;
 const recordBytes = 14;
 
 /**
- * Starts a fake upstream DNS server on 127.0.0.1. `addressesByName` maps names to IPv4 addresses. The result lists the
- * received queries.
+ * Starts a fake upstream DNS server on 127.0.0.1. `addressesByName` maps names to IPv4 addresses. The result
+ * lists the received queries.
  */
 export async function startUpstream(
   t: Test,

@@ -145,7 +145,10 @@ function parseDurationMs(flag: string, text: string): number {
   return ms;
 }
 
-function createBackendOpener(world: World, kind: string): ((directory: string) => Promise<Backend>) | undefined {
+function createBackendOpener(
+  world: World,
+  kind: string,
+): ((directory: string) => Promise<Backend>) | undefined {
   if (kind === 'memory') return undefined;
   if (kind !== 'lmdb') throw new Error(`--backend must be memory or lmdb, not '${kind}'`);
   return async (directory) => {

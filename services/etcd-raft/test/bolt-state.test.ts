@@ -10,7 +10,7 @@ import { saveState } from '../src/bolt/save-state.js';
 import { MemoryBackend } from '../src/mvcc/memory-backend.js';
 import { MvccStore } from '../src/mvcc/mvcc-store.js';
 import { StoreState } from '../src/state/state-machine.js';
-import { bytes, allKeys, header, nextTurn, text, timers } from './mvcc/mvcc-stores.js';
+import { allKeys, bytes, header, nextTurn, text, timers } from './mvcc/mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -89,7 +89,10 @@ async function dumpState({ store, lessor, auth, alarms }: StoreState) {
   };
 }
 
-const keyArbitrary = fc.oneof(fc.constantFrom('a', 'b', 'c', 'd'), fc.string({ minLength: 1, maxLength: 30 }));
+const keyArbitrary = fc.oneof(
+  fc.constantFrom('a', 'b', 'c', 'd'),
+  fc.string({ minLength: 1, maxLength: 30 }),
+);
 const valueArbitrary = fc.oneof(
   { weight: 20, arbitrary: fc.string({ maxLength: 300 }) },
   { weight: 1, arbitrary: fc.integer({ min: 3_900, max: 20_000 }).map((length) => 'x'.repeat(length)) },
@@ -102,14 +105,16 @@ type Step = (state: StoreState) => void;
 const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 12,
-    arbitrary: fc.tuple(keyArbitrary, valueArbitrary, fc.constantFrom(0n, 1n, 2n ** 62n + 1n), fc.boolean()).map(
-      ([key, value, lease, isTraced]): Step =>
-        (state) => {
-          const leaseId = state.lessor.exists(lease) ? lease : 0n;
-          const trace = isTraced ? '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01' : undefined;
-          commitTxn(state, [put(toLatin1(key), toLatin1(value), leaseId)], trace);
-        },
-    ),
+    arbitrary: fc
+      .tuple(keyArbitrary, valueArbitrary, fc.constantFrom(0n, 1n, 2n ** 62n + 1n), fc.boolean())
+      .map(
+        ([key, value, lease, isTraced]): Step =>
+          (state) => {
+            const leaseId = state.lessor.exists(lease) ? lease : 0n;
+            const trace = isTraced ? '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01' : undefined;
+            commitTxn(state, [put(toLatin1(key), toLatin1(value), leaseId)], trace);
+          },
+      ),
   },
   {
     weight: 4,
@@ -201,7 +206,10 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
 t.test('an abandoned snapshot does not block compaction, whether or not reading has started', async (t) => {
   const state = newState();
   for (let i = 0; i < 2_000; i += 1) commitTxn(state, [put('k', 'v'.repeat(400))]);
-  const [startedSnapshot, unreadSnapshot] = [await saveState(state, nextTurn), await saveState(state, nextTurn)];
+  const [startedSnapshot, unreadSnapshot] = [
+    await saveState(state, nextTurn),
+    await saveState(state, nextTurn),
+  ];
   await startedSnapshot.chunks.next();
   state.store.compact(state.store.revision);
   commitTxn(state, []);
@@ -228,7 +236,10 @@ t.test('incomplete or corrupted snapshot data is rejected', async (t) => {
   const database = await concatChunks((await saveState(state, nextTurn)).chunks);
   const fullSnapshot = appendHash(database);
   await t.rejects(loadState(readOnlyFile(database), loadOptions), /no hash at its end/);
-  await t.rejects(loadState(readOnlyFile(fullSnapshot.subarray(0, fullSnapshot.byteLength - 512)), loadOptions), /is damaged/);
+  await t.rejects(
+    loadState(readOnlyFile(fullSnapshot.subarray(0, fullSnapshot.byteLength - 512)), loadOptions),
+    /is damaged/,
+  );
   const corruptSnapshot = Buffer.from(fullSnapshot);
   corruptSnapshot.writeUInt8(corruptSnapshot.readUInt8(9_000) ^ 1, 9_000);
   await t.rejects(loadState(readOnlyFile(corruptSnapshot), loadOptions), /is damaged/);
@@ -242,13 +253,22 @@ t.test('a restore invalidates earlier tokens, and reports passwords that etcd ha
   state.auth.apply({ type: 'userAdd', user: 'root', passwordHash: '$2a$10$abcdefghijklmnopqrstuv' });
   state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
   state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
-  const snapshotFile = readOnlyFile(appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)));
+  const snapshotFile = readOnlyFile(
+    appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)),
+  );
   const loadResult = await loadState(snapshotFile, loadOptions);
   const secondLoad = await loadState(snapshotFile, loadOptions);
-  const otherClusterLoad = await loadState(snapshotFile, { ...loadOptions, clusterId: '2'.padStart(16, '0') });
+  const otherClusterLoad = await loadState(snapshotFile, {
+    ...loadOptions,
+    clusterId: '2'.padStart(16, '0'),
+  });
   t.strictSame(loadResult.usersNeedingPassword, ['root']);
   t.equal(loadResult.state.auth.enabled, true);
-  t.strictSame(loadResult.state.auth.tokenKey, secondLoad.state.auth.tokenKey, 'each member has the same key');
+  t.strictSame(
+    loadResult.state.auth.tokenKey,
+    secondLoad.state.auth.tokenKey,
+    'each member has the same key',
+  );
   t.notSame(loadResult.state.auth.tokenKey, state.auth.tokenKey);
   t.notSame(loadResult.state.auth.tokenKey, otherClusterLoad.state.auth.tokenKey);
 });

@@ -76,7 +76,9 @@ t.test('a tree with several levels, and with small and large keys, survives a ro
 
 t.test('empty, page-sized and multi-page values survive a round trip', async (t) => {
   const sizes = [0, 1, 4_040, 4_060, 4_063, 4_064, 4_065, 4_096, 8_000, 8_192, 100_000, 1_500_000];
-  const content = { key: sizes.map((size, index) => [String.fromCharCode(97 + index), 'x'.repeat(size)] as const) };
+  const content = {
+    key: sizes.map((size, index) => [String.fromCharCode(97 + index), 'x'.repeat(size)] as const),
+  };
   t.strictSame(await roundTrip(content), content);
 });
 
@@ -128,17 +130,24 @@ t.test('random buckets survive a round trip', async (t) => {
     .map((pairs) => pairs.sort(([a], [b]) => (a < b ? -1 : 1)));
   const bucketNames = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,8}$/), { maxLength: 5 });
   await fc.assert(
-    fc.asyncProperty(bucketNames, fc.array(entries, { minLength: 5, maxLength: 5 }), async (bucketNames, contents) => {
-      const sortedNames = bucketNames.sort();
-      const content = Object.fromEntries(sortedNames.map((name, index) => [name, contents[index] ?? []]));
-      t.strictSame(await roundTrip(content), content);
-    }),
+    fc.asyncProperty(
+      bucketNames,
+      fc.array(entries, { minLength: 5, maxLength: 5 }),
+      async (bucketNames, contents) => {
+        const sortedNames = bucketNames.sort();
+        const content = Object.fromEntries(sortedNames.map((name, index) => [name, contents[index] ?? []]));
+        t.strictSame(await roundTrip(content), content);
+      },
+    ),
     { numRuns: 60 },
   );
 });
 
 t.test('truncated and corrupted files are rejected; one valid meta page is enough', async (t) => {
-  const many = Array.from({ length: 400 }, (_, index) => [`${index}`.padStart(17, '0'), 'v'.repeat(50)] as const);
+  const many = Array.from(
+    { length: 400 },
+    (_, index) => [`${index}`.padStart(17, '0'), 'v'.repeat(50)] as const,
+  );
   const validFile = await writeDatabase(buildBuckets({ many }));
   const readCorrupted = (corrupt: (bytes: Buffer) => void) => {
     const copy = Buffer.from(validFile);

@@ -55,7 +55,10 @@ t.test('without elections on disconnect, a killed leader is noticed after the ti
   for (const seed of [1, 2, 3]) {
     const durationMs = await withCluster({ seed, electOnDisconnect: false }, measureFailoverMs);
     // The election timers started at the last heartbeat, up to one heartbeat interval before the crash.
-    t.ok(durationMs >= electionTimeoutMs - heartbeatIntervalMs && durationMs < 3 * electionTimeoutMs, `${durationMs} ms`);
+    t.ok(
+      durationMs >= electionTimeoutMs - heartbeatIntervalMs && durationMs < 3 * electionTimeoutMs,
+      `${durationMs} ms`,
+    );
   }
 });
 
@@ -70,7 +73,10 @@ t.test("heartbeats reset a follower's reported election timer, and a leader repo
       elapsedSamplesMs.push(timeoutMs - leftMs);
       await cluster.wait(40);
     }
-    t.ok(Math.min(...elapsedSamplesMs) < 80 && Math.max(...elapsedSamplesMs) > 180, `the timer runs down: ${elapsedSamplesMs}`);
+    t.ok(
+      Math.min(...elapsedSamplesMs) < 80 && Math.max(...elapsedSamplesMs) > 180,
+      `the timer runs down: ${elapsedSamplesMs}`,
+    );
     t.ok(Math.max(...elapsedSamplesMs) < heartbeatIntervalMs + 50, 'each heartbeat resets the timer');
   });
 });
@@ -79,20 +85,27 @@ t.test(
   'an election starts when the earliest reported timer expires, and the status lists the new term',
   async (t) => {
     await withCluster({ electOnDisconnect: false }, async (cluster, leader) => {
-      const readers = memberNames.filter((name) => name !== leader).map((name) => createStatusReader(cluster, name));
+      const readers = memberNames
+        .filter((name) => name !== leader)
+        .map((name) => createStatusReader(cluster, name));
       const readAll = () => Promise.all(readers.map((readStatus) => readStatus()));
       await readAll();
       cluster.crash(leader);
       await cluster.wait(100);
       const initialStatuses = await readAll();
-      await cluster.wait(Math.min(...initialStatuses.map(({ electionTimer }) => electionTimer?.leftMs ?? 0)) - 30);
+      await cluster.wait(
+        Math.min(...initialStatuses.map(({ electionTimer }) => electionTimer?.leftMs ?? 0)) - 30,
+      );
       t.match(await readAll(), [{ leader }, { leader }]);
       await cluster.wait(60);
       t.ok((await readAll()).some((member) => member.leader !== leader));
       await cluster.waitUntil(() => cluster.leaderName() !== undefined);
       await cluster.leader().txn(txnOf(put('key', 'value')), caller());
       const { terms = [], term } = await createStatusReader(cluster, cluster.leaderName() ?? '')();
-      t.strictSame(terms.at(-1), { index: Math.max(...initialStatuses.map(({ lastIndex }) => lastIndex)) + 1, term });
+      t.strictSame(terms.at(-1), {
+        index: Math.max(...initialStatuses.map(({ lastIndex }) => lastIndex)) + 1,
+        term,
+      });
       t.equal(terms.at(-2)?.term, initialStatuses[0]?.term);
     });
   },

@@ -1,7 +1,7 @@
 import { PackedBytes } from '@kubelab/component';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { toEncodedRuns, makeEntries } from '../src/raft/entries.js';
+import { makeEntries, toEncodedRuns } from '../src/raft/entries.js';
 import { RaftLog } from '../src/raft/log.js';
 import type { Entry } from '../src/raft/types.js';
 import { LogCompressor } from '../src/server/replication/log-compressor.js';
@@ -71,8 +71,16 @@ t.test('a compressed log returns the same results as an uncompressed log', async
     compressedLog.compress(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
     if (compressedLog.compressedIndex >= compressedLog.firstIndex) compressedSteps += 1;
     const resultsOf = (log: RaftLog) => {
-      const encodedEntries = Buffer.concat(toEncodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })));
-      return JSON.stringify([log, log.bytes, log.bytesSinceCompaction, log.compactionIndexFor(bytesMax), encodedEntries]);
+      const encodedEntries = Buffer.concat(
+        toEncodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })),
+      );
+      return JSON.stringify([
+        log,
+        log.bytes,
+        log.bytesSinceCompaction,
+        log.compactionIndexFor(bytesMax),
+        encodedEntries,
+      ]);
     };
     t.equal(resultsOf(compressedLog), resultsOf(plainLog));
   }

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { decodeMessage, describeMessage, encodeMessage } from '../src/raft/codec.js';
 import type { MessageBody } from '../src/raft/core.js';
-import { decodeEntries, toEncodedRuns, makeEntries } from '../src/raft/entries.js';
+import { decodeEntries, makeEntries, toEncodedRuns } from '../src/raft/entries.js';
 import { bytes } from './raft-group.js';
 
 const appendFields = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } as const;

@@ -40,7 +40,9 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
   const createContext = (name: string) => {
     const world = simulation.world(name);
     const telemetry = silentTelemetry(world, 'etcd-raft', name);
-    telemetry.messages.follow((_record, readContent) => contents.push(readContent?.()), { wantsContents: true });
+    telemetry.messages.follow((_record, readContent) => contents.push(readContent?.()), {
+      wantsContents: true,
+    });
     return { world, telemetry, links: createLinks() };
   };
   const tls = {

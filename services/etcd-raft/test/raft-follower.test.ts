@@ -4,7 +4,16 @@ import t from 'tap';
 import type { MessageBody } from '../src/raft/core.js';
 import type { Raft } from '../src/raft/raft.js';
 import type { Entry, RaftConfig } from '../src/raft/types.js';
-import { entriesWithTerms, makeEntry, createMember, memberIds, receive, takeSentMessages, tick, configWithVoters } from './raft-group.js';
+import {
+  configWithVoters,
+  createMember,
+  entriesWithTerms,
+  makeEntry,
+  memberIds,
+  receive,
+  takeSentMessages,
+  tick,
+} from './raft-group.js';
 
 const heartbeat = { type: 'heartbeat', commit: 0, round: 1 } as const;
 const preVote = { type: 'preVote', lastIndex: 3, lastTerm: 2 } as const;
@@ -18,7 +27,11 @@ const appendMessage = (prevIndex: number, prevTerm: number, entries: Entry[] = [
  */
 function restartMember(config: Partial<RaftConfig> = {}): Raft {
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
-  return createMember('b', { hardState, entries: entriesWithTerms(1, 2, 2), config: { random: () => 0.5, ...config } });
+  return createMember('b', {
+    hardState,
+    entries: entriesWithTerms(1, 2, 2),
+    config: { random: () => 0.5, ...config },
+  });
 }
 
 function createFollower(config: Partial<RaftConfig> = {}): Raft {
@@ -87,12 +100,39 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
     'follower 2 a',
     'requestVoteReply term=2 refused',
   ],
-  ["a candidate refuses to vote for a rival", createCandidate, voteRequest, 'candidate 3', 'requestVoteReply term=3 refused'],
-  ['a candidate follows the winner', createCandidate, heartbeat, 'follower 3 c', 'heartbeatReply term=3 round=1'],
+  [
+    'a candidate refuses to vote for a rival',
+    createCandidate,
+    voteRequest,
+    'candidate 3',
+    'requestVoteReply term=3 refused',
+  ],
+  [
+    'a candidate follows the winner',
+    createCandidate,
+    heartbeat,
+    'follower 3 c',
+    'heartbeatReply term=3 round=1',
+  ],
   ['an old request for votes is ignored', restartMember, { ...voteRequest, term: 1 }, 'follower 2'],
-  ["a follower ignores vote requests while it hears from its leader", createFollower, { ...voteRequest, term: 3 }, 'follower 2 a'],
-  ["a commit message makes its sender the known leader", restartMember, { type: 'commit', commit: 1 }, 'follower 2 c'],
-  ['a pre-vote does not count as a vote', createCandidate, { type: 'preVoteReply', granted: true }, 'candidate 3'],
+  [
+    'a follower ignores vote requests while it hears from its leader',
+    createFollower,
+    { ...voteRequest, term: 3 },
+    'follower 2 a',
+  ],
+  [
+    'a commit message makes its sender the known leader',
+    restartMember,
+    { type: 'commit', commit: 1 },
+    'follower 2 c',
+  ],
+  [
+    'a pre-vote does not count as a vote',
+    createCandidate,
+    { type: 'preVoteReply', granted: true },
+    'candidate 3',
+  ],
   [
     'a pre-vote for the next term does not count as a vote',
     createCandidate,
@@ -106,18 +146,23 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
     'preCandidate 2',
   ],
   [
-    "a pre-vote for a different term is ignored",
+    'a pre-vote for a different term is ignored',
     createPreCandidate,
     { type: 'preVoteReply', granted: true, term: 4 },
     'preCandidate 2',
   ],
   [
-    "a pre-candidate adopts the newer term of a refused pre-vote",
+    'a pre-candidate adopts the newer term of a refused pre-vote',
     createPreCandidate,
     { type: 'preVoteReply', granted: false, term: 7 },
     'follower 7',
   ],
-  ["a candidate keeps campaigning after one refused vote", createCandidate, { type: 'requestVoteReply', granted: false }, 'candidate 3'],
+  [
+    'a candidate keeps campaigning after one refused vote',
+    createCandidate,
+    { type: 'requestVoteReply', granted: false },
+    'candidate 3',
+  ],
   ['a candidate ignores TimeoutNow', createCandidate, { type: 'timeoutNow' }, 'candidate 3'],
 ];
 for (const [title, setUp, message, state, reply] of cases)
@@ -163,7 +208,11 @@ t.test('elections are repeated early, unless leases or the configuration forbid 
   t.strictSame(measureTwoTimeouts(restartMember({ electsEarly: false })), [15, 15]);
   const voter = restartMember();
   receive(voter, 'c', { ...voteRequest, term: 3 });
-  t.strictSame(measureTwoTimeouts(voter), [5, 5], 'the timeout is longer after a vote, to allow for disk writes');
+  t.strictSame(
+    measureTwoTimeouts(voter),
+    [5, 5],
+    'the timeout is longer after a vote, to allow for disk writes',
+  );
   receive(voter, 'c', heartbeat);
   voter.setTicks({ electionTicks: 20, heartbeatTicks: 1 });
   voter.reportUnreachable('a');

@@ -4,7 +4,16 @@ import t from 'tap';
 import type { Configuration, MembershipChange } from '../src/contract.js';
 import type { Raft } from '../src/raft/raft.js';
 import { type RaftConfig, raftLimits } from '../src/raft/types.js';
-import { bytes, proposeChange, createMember, processReady, receive, takeSentMessages, tick, configWithVoters } from './raft-group.js';
+import {
+  bytes,
+  configWithVoters,
+  createMember,
+  processReady,
+  proposeChange,
+  receive,
+  takeSentMessages,
+  tick,
+} from './raft-group.js';
 
 const learnerConfig = { ...configWithVoters('a', 'b', 'c'), learners: ['d'] };
 const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
@@ -61,7 +70,10 @@ t.test('a membership change is refused if members needed for the new quorum do n
     'an unresponsive voter is replaced',
   );
   t.equal(proposeChange(createLeader('b'), addVoterE, { type: 'remove', id: 'd' }), 'unhealthy');
-  t.equal(proposeChange(createLeader('b'), { type: 'remove', id: 'b' }, { type: 'remove', id: 'd' }), 'unhealthy');
+  t.equal(
+    proposeChange(createLeader('b'), { type: 'remove', id: 'b' }, { type: 'remove', id: 'd' }),
+    'unhealthy',
+  );
 });
 
 t.test('a learner can be promoted when it is at most five entries behind', async (t) => {
@@ -146,7 +158,10 @@ t.test('a commit can omit a follower if enough other voters are at least as up t
   const raft = createLeader();
   raft.transferLeadership('c');
   t.equal(sparesOf(raft), 'd');
-  const transitionalConfigs: Configuration[] = [{ ...learnerConfig, votersOutgoing: ['a'] }, configWithVoters('b', 'c', 'd')];
+  const transitionalConfigs: Configuration[] = [
+    { ...learnerConfig, votersOutgoing: ['a'] },
+    configWithVoters('b', 'c', 'd'),
+  ];
   for (const configuration of transitionalConfigs) {
     raft.applyConfiguration(configuration);
     t.equal(sparesOf(raft), '');
@@ -169,7 +184,9 @@ t.test('a read needs a commit of this term, and a heartbeat sent after it (disse
 
 t.test('the number of waiting reads is limited', async (t) => {
   const raft = createLeader('');
-  const results = Array.from({ length: raftLimits.pendingReadsMax + 1 }, (_, context) => raft.readIndex(context));
+  const results = Array.from({ length: raftLimits.pendingReadsMax + 1 }, (_, context) =>
+    raft.readIndex(context),
+  );
   t.equal(results.indexOf(false), raftLimits.pendingReadsMax);
 });
 
@@ -208,5 +225,8 @@ t.test('a follower gets one snapshot at a time, and none while it is unresponsiv
   raft.onSnapshotSent('c', undefined);
   t.strictSame(takeSentMessages(raft), []);
   tick(raft, 10);
-  t.strictSame([snapshotsAfter(() => raft.append([bytes('x')])), snapshotsAfter(replyToHeartbeat)], [[], ['c']]);
+  t.strictSame(
+    [snapshotsAfter(() => raft.append([bytes('x')])), snapshotsAfter(replyToHeartbeat)],
+    [[], ['c']],
+  );
 });

@@ -26,13 +26,18 @@ t.test('a conflict removes the rest of the log, and a late message removes nothi
 
 t.test('a log refuses gaps, and the loss of committed or unapplied entries', async (t) => {
   t.throws(() => new RaftLog(emptyBase, [makeEntry(2, 1, '')], 0), /invariant/);
-  t.throws(() => new RaftLog(emptyBase, entriesWithTerms(1, 1), 2).merge(entriesWithTerms(1, 2)), /invariant/);
+  t.throws(
+    () => new RaftLog(emptyBase, entriesWithTerms(1, 1), 2).merge(entriesWithTerms(1, 2)),
+    /invariant/,
+  );
   t.throws(() => new RaftLog(emptyBase, entriesWithTerms(1, 1), 2, 1).compact(2), /invariant/);
 });
 
 t.test('after a restart, the commit index is between the applied and the last entry', async (t) => {
   t.strictSame(
-    [0, 3, 9].map((savedCommit) => new RaftLog(emptyBase, entriesWithTerms(1, 1, 1, 1), savedCommit, 2).commit),
+    [0, 3, 9].map(
+      (savedCommit) => new RaftLog(emptyBase, entriesWithTerms(1, 1, 1, 1), savedCommit, 2).commit,
+    ),
     [2, 3, 4],
   );
 });

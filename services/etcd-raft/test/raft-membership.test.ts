@@ -6,7 +6,15 @@ import { InvalidMembershipChangeError } from '../src/contract.js';
 import { changed } from '../src/raft/configuration.js';
 import { Quorum } from '../src/raft/quorum.js';
 import type { Raft } from '../src/raft/raft.js';
-import { memberById, bytes, proposeChange, createElectedGroup, runTicks, createMember, configWithVoters } from './raft-group.js';
+import {
+  bytes,
+  configWithVoters,
+  createElectedGroup,
+  createMember,
+  memberById,
+  proposeChange,
+  runTicks,
+} from './raft-group.js';
 
 const createJoiningMember = (id: string) =>
   createMember(id, { configuration: { voters: [], votersOutgoing: [], learners: [] } });
@@ -122,7 +130,9 @@ t.test('a learner that is too far behind is not promoted', async (t) => {
 });
 
 t.test('a learner never campaigns', async (t) => {
-  const learner = createMember('d', { configuration: { ...configWithVoters('a', 'b', 'c'), learners: ['d'] } });
+  const learner = createMember('d', {
+    configuration: { ...configWithVoters('a', 'b', 'c'), learners: ['d'] },
+  });
   for (let tick = 0; tick < 50; tick += 1) learner.tick();
   t.strictSame([learner.role, learner.term], ['follower', 0]);
 });

@@ -186,7 +186,8 @@ async function startGroup(seed: number): Promise<Group> {
 
 async function propose(group: Group, count: number, size = 4): Promise<void> {
   const { node } = group.leader();
-  for (let index = 0; index < count; index += 1) await node.enqueue(Buffer.from(`${index}`.padEnd(size, '.')));
+  for (let index = 0; index < count; index += 1)
+    await node.enqueue(Buffer.from(`${index}`.padEnd(size, '.')));
 }
 
 t.test('all members apply the same entries in the same order, also after a restart', async (t) => {
@@ -355,6 +356,9 @@ t.test('a leader whose process has exited is replaced without an election timeou
     const startedAtMs = group.simulation.nowMs;
     group.crash(group.leader().node.status().id);
     await group.run(() => group.waitUntil(() => group.hasLeader()));
-    t.ok(group.simulation.nowMs - startedAtMs < 1_000, `three ticks plus the votes' round trip, seed ${seed}`);
+    t.ok(
+      group.simulation.nowMs - startedAtMs < 1_000,
+      `three ticks plus the votes' round trip, seed ${seed}`,
+    );
   }
 });

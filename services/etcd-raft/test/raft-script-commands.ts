@@ -4,7 +4,7 @@
 import type { MembershipChange } from '../src/contract.js';
 import type { MembershipOutcome } from '../src/raft/leader.js';
 import { raftLimits } from '../src/raft/types.js';
-import { memberById, bytes, proposeChange, makeEntry, createMember, configWithVoters } from './raft-group.js';
+import { bytes, configWithVoters, createMember, makeEntry, memberById, proposeChange } from './raft-group.js';
 import type { ScriptGroup } from './raft-script-group.js';
 import { describeState } from './raft-script-text.js';
 
@@ -39,7 +39,8 @@ const commands: Readonly<Record<string, Command>> = {
   },
   deliver(group, _args, { hops }) {
     for (let hop = 0; hop < Number(hops ?? hopsMax) && !group.isNetworkIdle; hop += 1) group.deliverHop();
-    if (hops === undefined && !group.isNetworkIdle) throw new Error(`messages are in flight after ${hopsMax} hops`);
+    if (hops === undefined && !group.isNetworkIdle)
+      throw new Error(`messages are in flight after ${hopsMax} hops`);
   },
   partition(group, ids) {
     group.partitionedIds = ids;

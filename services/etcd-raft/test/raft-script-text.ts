@@ -8,7 +8,8 @@ import type { Entry, RaftMessage } from '../src/raft/types.js';
  */
 
 const formatPosition = (index: number, term: number) => `${index}@${term}`;
-const formatPositions = (entries: readonly Entry[]) => entries.map(({ index, term }) => formatPosition(index, term));
+const formatPositions = (entries: readonly Entry[]) =>
+  entries.map(({ index, term }) => formatPosition(index, term));
 
 export function describeMessage(message: RaftMessage): string {
   const { from, to, type, term } = message;
@@ -54,7 +55,8 @@ function formatFields(message: RaftMessage): string {
  * scripts print the parts that changed.
  */
 export function describeState({ role, term, log, configuration }: Raft): string[] {
-  const snapshot = log.snapshot.index === 0 ? [] : [`..${formatPosition(log.snapshot.index, log.snapshot.term)}`];
+  const snapshot =
+    log.snapshot.index === 0 ? [] : [`..${formatPosition(log.snapshot.index, log.snapshot.term)}`];
   const entries = formatPositions(log.entriesBetween(log.firstIndex, log.lastIndex));
   return [
     `${role} term=${term}`,

@@ -4,7 +4,16 @@
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage } from '../src/raft/types.js';
-import { memberById, bytes, createElectedGroup, makeEntry, deliverAll, runTicks, createMember, drainMessages } from './raft-group.js';
+import {
+  bytes,
+  createElectedGroup,
+  createMember,
+  deliverAll,
+  drainMessages,
+  makeEntry,
+  memberById,
+  runTicks,
+} from './raft-group.js';
 
 t.test('a member whose election timer expires becomes the leader (5.2)', async (t) => {
   const rafts = createElectedGroup();
@@ -143,7 +152,12 @@ t.test('conflicting entries are replaced by those of the leader (5.3)', async (t
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
   const sharedEntry = makeEntry(1, 1, 'shared');
   const currentEntries = [sharedEntry, makeEntry(2, 2, 'kept')];
-  const staleEntries = [sharedEntry, makeEntry(2, 1, 'lost'), makeEntry(3, 1, 'lost'), makeEntry(4, 1, 'lost')];
+  const staleEntries = [
+    sharedEntry,
+    makeEntry(2, 1, 'lost'),
+    makeEntry(3, 1, 'lost'),
+    makeEntry(4, 1, 'lost'),
+  ];
   const a = createMember('a', { hardState, entries: currentEntries });
   const b = createMember('b', { hardState, entries: currentEntries });
   const c = createMember('c', { hardState, entries: staleEntries });

@@ -12,7 +12,8 @@ t.test(
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('a');
-    const openStore = () => new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
+    const openStore = () =>
+      new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
     const chunksPerAttempt: string[][] = [];
     const recordChunks = async (chunks: AsyncIterable<Uint8Array>) => {
       const receivedChunks: string[] = [];

@@ -38,7 +38,8 @@ async function runSimulated<T>(
   return result.value;
 }
 
-const openWal = (world: World) => Wal.open(world.disk, '/wal', silentTelemetry(world, 'etcd-raft', 'test').log);
+const openWal = (world: World) =>
+  Wal.open(world.disk, '/wal', silentTelemetry(world, 'etcd-raft', 'test').log);
 const firstSegmentPath = '/wal/0000000000000001.wal';
 
 async function writeEntries(world: World, count: number): Promise<void> {
@@ -148,7 +149,10 @@ t.test('after a crash during an unsynced write, all acknowledged data are found'
       recoveredCount = contents.entries.length;
     });
     await simulation.run({ untilMs: 10_000, until: () => recoveredCount >= 0 });
-    t.ok(recoveredCount >= acknowledgedCount, `seed ${seed}: ${recoveredCount} found, ${acknowledgedCount} acknowledged`);
+    t.ok(
+      recoveredCount >= acknowledgedCount,
+      `seed ${seed}: ${recoveredCount} found, ${acknowledgedCount} acknowledged`,
+    );
   }
 });
 
@@ -221,6 +225,9 @@ t.test('a log of a newer version is not reported as damaged, and stays unchanged
     );
     return { openError, bytesBefore: bytes, bytesAfter: await world.disk.readFile(firstSegmentPath) };
   });
-  t.match(openError, { name: 'NewerFormatError', message: /wal was written by a newer version .*format 3; / });
+  t.match(openError, {
+    name: 'NewerFormatError',
+    message: /wal was written by a newer version .*format 3; /,
+  });
   t.strictSame(Buffer.from(bytesAfter), bytesBefore);
 });

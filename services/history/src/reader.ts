@@ -26,8 +26,8 @@ export interface Reader {
    */
   readonly isOperator: boolean;
   /**
-   * Throws WireError `permissionDenied` unless the user is an operator. `resourceName` names the requested data, such
-   * as `incidents`.
+   * Throws WireError `permissionDenied` unless the user is an operator. `resourceName` names the requested
+   * data, such as `incidents`.
    */
   requireOperator(resourceName: string): void;
   /**
@@ -44,11 +44,12 @@ export interface Reader {
 }
 
 /**
- * Creates the `Reader` for an authenticated peer. `impersonation` is the user that the dashboard server impersonates, if
- * any.
+ * Creates the `Reader` for an authenticated peer. `impersonation` is the user that the dashboard server
+ * impersonates, if any.
  */
 export function createReader(api: ApiTransport, peer: Identity, impersonation: unknown): Reader {
-  const { commonName: user, organizations } = impersonation === undefined ? peer : resolveImpersonation(peer, impersonation);
+  const { commonName: user, organizations } =
+    impersonation === undefined ? peer : resolveImpersonation(peer, impersonation);
   const isOperator = organizations.includes(groups.operators);
   const decisions = new Map<string, Promise<boolean>>();
   const isAllowed = async (permission: Permission) => {
@@ -63,7 +64,10 @@ export function createReader(api: ApiTransport, peer: Identity, impersonation: u
     isOperator,
     requireOperator: (resourceName) => {
       if (isOperator) return;
-      throw new WireError('permissionDenied', `only ${groups.operators} may read ${resourceName}; you are ${user}`);
+      throw new WireError(
+        'permissionDenied',
+        `only ${groups.operators} may read ${resourceName}; you are ${user}`,
+      );
     },
     isAllowed,
     require: async (permission) => {

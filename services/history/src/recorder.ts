@@ -37,7 +37,9 @@ export interface Source {
   /** Aborts when the component is removed from the cluster, or history-0 stops. */
   readonly stopSignal: AbortSignal;
   /** Reports changes of the connection (see DialOptions) until the returned function is called. */
-  onConnectionChange(listener: (event: 'opened' | 'refused' | ConnectionLoss, machine?: string) => void): () => void;
+  onConnectionChange(
+    listener: (event: 'opened' | 'refused' | ConnectionLoss, machine?: string) => void,
+  ): () => void;
 }
 
 /** The components that the cluster has at the moment. */

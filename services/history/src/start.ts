@@ -7,7 +7,7 @@ import {
   withDataDirectory,
 } from '@kubelab/component';
 import type { HistoryStatus } from '@kubelab/history/status';
-import { mapLiveValue, type MaybeLive, serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
+import { type MaybeLive, mapLiveValue, serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { recordDecisions } from './changes/decisions.js';
 import { recordLastKnown } from './changes/last-known.js';

@@ -5,7 +5,7 @@ import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/avai
 import { outcomeText } from '@kubelab/history/incident-words';
 import type { StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, incidentReports, apiStall, createStep } from './evidence.js';
+import { apiStall, atSecond, components, createStep, incidentReports } from './evidence.js';
 import { createTraffic } from './traffic.js';
 
 const primaryBackend = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
@@ -41,10 +41,16 @@ function firstReport(...input: Parameters<typeof incidentReports>) {
 
 t.test('a Service is up only while successes are observed', async (t) => {
   const idleReport = firstReport(apiOutage, dbService());
-  t.match(idleReport.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
+  t.match(
+    idleReport.noticed,
+    'Service db: its only endpoint stayed ready; the impact on clients is unknown.',
+  );
   t.strictSame(idleReport.statesOf('service/default/db'), ['not-observed 0']);
   const stoppedTrafficReport = firstReport(apiOutage, dbService({ connections: createTraffic(-5, 2) }));
-  t.match(stoppedTrafficReport.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
+  t.match(
+    stoppedTrafficReport.noticed,
+    'Service db: its only endpoint stayed ready; the impact on clients is unknown.',
+  );
   t.strictSame(stoppedTrafficReport.statesOf('service/default/db'), ['up 0', 'not-observed 2']);
   t.match(
     firstReport(apiOutage, dbService({ connections: createTraffic(-5, 20) })).noticed,
@@ -54,7 +60,10 @@ t.test('a Service is up only while successes are observed', async (t) => {
 
 t.test('a Service is down if client operations fail, even if connections succeed', async (t) => {
   const observations = createTraffic(2, 9, { method: 'client', failed: 5 });
-  const { noticed, statesOf } = firstReport(apiOutage, dbService({ connections: createTraffic(-5, 20), observations }));
+  const { noticed, statesOf } = firstReport(
+    apiOutage,
+    dbService({ connections: createTraffic(-5, 20), observations }),
+  );
   t.match(noticed, 'Service db had failed requests');
   t.strictSame(statesOf('service/default/db'), ['up 0', 'down 2', 'up 9']);
 });
@@ -84,9 +93,13 @@ t.test('a recovery is only presumed until a successful connection is observed', 
 });
 
 t.test('a paused load balancer makes published Services unreachable', async (t) => {
-  const { noticed, statesOf } = firstReport(pauseSteps('load-balancer-0'), dbService({ connections: createTraffic(-5, 20) }), {
-    components: [...components, 'load-balancer-0'],
-  });
+  const { noticed, statesOf } = firstReport(
+    pauseSteps('load-balancer-0'),
+    dbService({ connections: createTraffic(-5, 20) }),
+    {
+      components: [...components, 'load-balancer-0'],
+    },
+  );
   t.match(noticed, /^Published Services were unreachable for 8\.0 s\./);
   t.notMatch(noticed, 'succeeded');
   t.strictSame(statesOf('load-balancer'), ['down 0', 'not-observed 8']);
@@ -97,20 +110,30 @@ t.test('a disconnected load balancer is assumed to fail midway through the possi
     earliestMs: atSecond(0),
     inferred: true,
   });
-  const { startMs } = firstReport([silentStep, createStep(10, 'load-balancer-0', 'component.answering')], dbService(), {
-    components: [...components, 'load-balancer-0'],
-  });
+  const { startMs } = firstReport(
+    [silentStep, createStep(10, 'load-balancer-0', 'component.answering')],
+    dbService(),
+    {
+      components: [...components, 'load-balancer-0'],
+    },
+  );
   t.equal(startMs, atSecond(0.75));
 });
 
 t.test('a frozen pod is down, although the kernel accepts its connections', async (t) => {
   const service = dbService({ connections: createTraffic(-5, 40) });
-  t.match(firstReport(pauseSteps('node-1'), service).noticed, /^Service db was down for 8\.0 s.* through node-1 hung/);
+  t.match(
+    firstReport(pauseSteps('node-1'), service).noticed,
+    /^Service db was down for 8\.0 s.* through node-1 hung/,
+  );
   t.match(
     firstReport(faultSteps({ pods: primaryBackend.pods, sendsSignals: true }), service).noticed,
     /^Service db was down for 30/,
   );
-  const command = createStep(0, 'supervisor', 'command.given', { subject: 'command/pause', targets: ['node-1'] });
+  const command = createStep(0, 'supervisor', 'command.given', {
+    subject: 'command/pause',
+    targets: ['node-1'],
+  });
   t.notMatch(
     firstReport([command, ...pauseSteps('node-1')], service).noticed,
     /down|hung/,
@@ -127,12 +150,20 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
 t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {
   const kill = { subject: 'command/kill', targets: ['node-1'], includesPods: true };
   const backends = [primaryBackend, { timeMs: atSecond(27), pods: ['default/db-1'], nodes: ['node-2'] }];
-  const { noticed, notes, steps } = firstReport([createStep(0, 'supervisor', 'command.given', kill)], dbService({ backends }));
+  const { noticed, notes, steps } = firstReport(
+    [createStep(0, 'supervisor', 'command.given', kill)],
+    dbService({ backends }),
+  );
   t.match(noticed, /^Service db was down for 27\.0 s/);
   t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
   t.match(steps.at(-1), { kind: 'service.switched', isMain: true, causes: [{ rule: 'switchover' }] });
-  const podCreatedStep = createStep(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
-  const replacementReport = firstReport([createStep(0, 'supervisor', 'command.given', kill), podCreatedStep], dbService({ backends }));
+  const podCreatedStep = createStep(25, 'controller-manager-0', 'pod.created', {
+    subject: 'pod/default/db-1',
+  });
+  const replacementReport = firstReport(
+    [createStep(0, 'supervisor', 'command.given', kill), podCreatedStep],
+    dbService({ backends }),
+  );
   t.match(replacementReport.noticed, /^Service db was down for 27\.0 s/);
   t.notOk(replacementReport.notes?.length, 'a pod that a rollout has created is not a switchover');
 });
@@ -143,14 +174,20 @@ t.test('the API is down until its endpoint reaches a ready apiserver', async (t)
     createStep(12, name, 'api.served', { subject: `api/${name}/writes` }),
     createStep(20, name, 'component.ready'),
   ]);
-  t.match(firstReport(records), { recoveredMs: atSecond(20), effect: { failure: /so no apiserver was left\.$/ } });
+  t.match(firstReport(records), {
+    recoveredMs: atSecond(20),
+    effect: { failure: /so no apiserver was left\.$/ },
+  });
   const { statesOf } = firstReport(records, [], { apiConnections: createTraffic(0, 33, { failed: 5 }) });
   t.strictSame(statesOf('api'), ['down 0', 'up 33']);
 });
 
 t.test('after a pause, the API is down until an apiserver responds to new connections', async (t) => {
   const hungHandshakes = [10, 11].map((until, index) =>
-    createStep(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: atSecond(until) }),
+    createStep(0.1, 'endpoint-0', 'api.hung', {
+      subject: `api/apiserver-${index}/handshakes`,
+      untilMs: atSecond(until),
+    }),
   );
   const pauses = [...pauseSteps('apiserver-0'), ...pauseSteps('apiserver-1')];
   t.strictSame(firstReport(pauses).statesOf('api'), ['down 0', 'up 8']);
@@ -158,7 +195,11 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
   t.strictSame(statesOf('api'), ['down 0', 'up 10']);
   t.notMatch(noticed, 'slowest');
   t.strictSame(firstReport([...pauseSteps('apiserver-0'), ...hungHandshakes]).statesOf('api'), ['up 0']);
-  t.strictSame(incidentReports(hungHandshakes), [], 'clients that send incomplete handshakes cause no incident');
+  t.strictSame(
+    incidentReports(hungHandshakes),
+    [],
+    'clients that send incomplete handshakes cause no incident',
+  );
 });
 
 t.test('the impact is unknown if history-0 was down, paused, out of disk or lost records', async (t) => {
@@ -168,7 +209,9 @@ t.test('the impact is unknown if history-0 was down, paused, out of disk or lost
     firstReport(pauseSteps('history-0')),
     firstReport(crash, [], { recordingSinceMs: atSecond(50) }),
     firstReport(crash, [], { notStoringSinceMs: atSecond(-1) }),
-    firstReport(crash, [], { gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: atSecond(50) }] }),
+    firstReport(crash, [], {
+      gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: atSecond(50) }],
+    }),
   ]) {
     t.match(noticed, /^The impact on API clients is unknown\. Not fully observed: /);
     t.equal(statesOf('api')?.[0], 'not-observed 0');
@@ -187,10 +230,13 @@ t.test('the report of a broken workload names its Service that never had a pod',
 });
 
 t.test('a second API stall is reported separately from the first recovery', async (t) => {
-  t.match(firstReport([...faultSteps({ targets: ['etcd-raft-0'] }), ...apiStall(0, 1), ...apiStall(10, 14)]), {
-    noticed: 'API writes stalled for 1.0 s, and later for another 4.0 s.',
-    outcome: 'recovered after 1.0 s, with a later relapse',
-  });
+  t.match(
+    firstReport([...faultSteps({ targets: ['etcd-raft-0'] }), ...apiStall(0, 1), ...apiStall(10, 14)]),
+    {
+      noticed: 'API writes stalled for 1.0 s, and later for another 4.0 s.',
+      outcome: 'recovered after 1.0 s, with a later relapse',
+    },
+  );
 });
 
 t.test('a timeline that is too long drops successful periods but keeps every outage', async (t) => {
@@ -198,7 +244,8 @@ t.test('a timeline that is too long drops successful periods but keeps every out
     createTraffic(4 * index, 4 * index + 1, index % 2 === 0 ? { failed: 1 } : {}),
   ).flat();
   const intervals =
-    firstReport(faultSteps({}).slice(0, 1), dbService({ connections })).effect?.timelines?.[1]?.intervals ?? [];
+    firstReport(faultSteps({}).slice(0, 1), dbService({ connections })).effect?.timelines?.[1]?.intervals ??
+    [];
   const stateAt = ({ fromMs }: ConnectionCount) =>
     intervals.findLast((interval) => interval.fromMs <= fromMs)?.state;
   t.ok(intervals.length <= 20);
@@ -219,7 +266,10 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
     observations: createTraffic(0, 30, { method: 'sockets', failed: 1 }),
   };
   const impactWithPods = (...pods: string[]) =>
-    firstReport(faultSteps({ pods: primaryBackend.pods }), dbService({ ...samples, backends: [{ ...primaryBackend, pods }] })).noticed;
+    firstReport(
+      faultSteps({ pods: primaryBackend.pods }),
+      dbService({ ...samples, backends: [{ ...primaryBackend, pods }] }),
+    ).noticed;
   t.match(impactWithPods('default/db-0'), /^Service db was down/);
   t.match(impactWithPods('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
@@ -227,21 +277,38 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
 t.test('an outage that only a readiness probe has noticed gets a lower and an upper bound', async (t) => {
   const subject = 'service/default/db';
   const records = [
-    createStep(0, 'node-1', 'pod.notReady', { subject: 'pod/default/db-0', probePassedMs: atSecond(-6), endsHere: true }),
+    createStep(0, 'node-1', 'pod.notReady', {
+      subject: 'pod/default/db-0',
+      probePassedMs: atSecond(-6),
+      endsHere: true,
+    }),
     createStep(0.1, 'history-0', 'app.failing', { subject }),
     createStep(19.1, 'history-0', 'app.recovered', { subject }),
   ];
   const service = dbService({
-    endpoints: [-100, 0.1, 19.1].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 })),
-    backends: [primaryBackend, { timeMs: atSecond(0.1), pods: [], nodes: [] }, { ...primaryBackend, timeMs: atSecond(19.1) }],
+    endpoints: [-100, 0.1, 19.1].map((second, index) => ({
+      timeMs: atSecond(second),
+      ready: (index + 1) % 2,
+    })),
+    backends: [
+      primaryBackend,
+      { timeMs: atSecond(0.1), pods: [], nodes: [] },
+      { ...primaryBackend, timeMs: atSecond(19.1) },
+    ],
     connections: createTraffic(-20, 0),
   });
   const { noticed, effect } = firstReport(records, service);
   t.match(noticed, /^Service db was down for 19\.0 s.* up to 25\.1 s, counted from its last successful/);
   t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: atSecond(-6), toMs: atSecond(0.1) }]);
-  const earlierIncident = firstReport([createStep(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
+  const earlierIncident = firstReport(
+    [createStep(-15, 'etcd-raft-0', 'component.ended'), ...records],
+    service,
+  );
   t.strictSame(earlierIncident.statesOf(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
-  t.match(earlierIncident.noticed, 'Service db had no ready pod for 19.0 s (not attributed to this incident).');
+  t.match(
+    earlierIncident.noticed,
+    'Service db had no ready pod for 19.0 s (not attributed to this incident).',
+  );
 });
 
 t.test('a Service that waits for a missing scheduler belongs to the incident of the scheduler', async (t) => {
@@ -254,7 +321,10 @@ t.test('a Service that waits for a missing scheduler belongs to the incident of 
     createStep(6, 'history-0', 'app.failing', { subject, waitsFor: 'scheduler' }),
     createStep(21, 'history-0', 'app.recovered', { subject }),
   ];
-  const endpoints = [-100, 6, 21].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 }));
+  const endpoints = [-100, 6, 21].map((second, index) => ({
+    timeMs: atSecond(second),
+    ready: (index + 1) % 2,
+  }));
   t.equal(incidentReports(records, dbService({ endpoints })).length, 1);
   t.match(firstReport(records, dbService({ endpoints })).noticed, 'Service db was down for 15.0 s');
 });
@@ -268,5 +338,8 @@ t.test('an endpoint that was replaced does not explain a later outage', async (t
     createStep(20, 'history-0', 'app.failing', { subject: 'service/default/db' }),
   ];
   t.equal(incidentReports(loss).length, 1);
-  t.equal(incidentReports([...loss, createStep(5, 'controller-manager-0', 'endpoint.added', endpoint)]).length, 2);
+  t.equal(
+    incidentReports([...loss, createStep(5, 'controller-manager-0', 'endpoint.added', endpoint)]).length,
+    2,
+  );
 });

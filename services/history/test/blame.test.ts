@@ -17,7 +17,7 @@ function createChange(revision: number, args: string, readyReplicas?: number): C
     kind: webDeployment.kind,
     metadata: webDeployment,
     spec: { args },
-    status: { readyReplicas: readyReplicas, updatedReplicas: 1 },
+    status: { readyReplicas, updatedReplicas: 1 },
   };
   return {
     ...webDeployment,
@@ -51,8 +51,16 @@ t.test('an edit is blamed only if no pod was ready since, and no revision is mis
     [],
     'the Deployment was ready after the edit',
   );
-  t.strictSame(await findBlamedFields(...earlierChanges, createChange(5, 'c')), [], 'the state before the last edit is lost');
-  t.strictSame(await findBlamedFields(...earlierChanges, createChange(5, 'c', 0)), [], 'the last edit is lost');
+  t.strictSame(
+    await findBlamedFields(...earlierChanges, createChange(5, 'c')),
+    [],
+    'the state before the last edit is lost',
+  );
+  t.strictSame(
+    await findBlamedFields(...earlierChanges, createChange(5, 'c', 0)),
+    [],
+    'the last edit is lost',
+  );
 });
 
 t.test('values that may contain a password are redacted entirely', async (t) => {
@@ -64,5 +72,9 @@ t.test('values that may contain a password are redacted entirely', async (t) => 
     'password = x',
     'SECRET_KEY=x',
   ])
-    t.strictSame(await findBlamedFields(createChange(1, 'a'), createChange(2, text)), ['spec.args: (not kept) -> (not kept)'], text);
+    t.strictSame(
+      await findBlamedFields(createChange(1, 'a'), createChange(2, text)),
+      ['spec.args: (not kept) -> (not kept)'],
+      text,
+    );
 });

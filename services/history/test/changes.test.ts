@@ -44,7 +44,10 @@ function historyTest(
 type Fixture = Awaited<ReturnType<typeof startFixture>> & { readonly t: Test };
 
 async function startFixture(history: ReturnType<typeof createSimulatedHistory>) {
-  const [apiserverA, apiserverB] = [await history.startSource('apiserver-0'), await history.startSource('apiserver-1')];
+  const [apiserverA, apiserverB] = [
+    await history.startSource('apiserver-0'),
+    await history.startSource('apiserver-1'),
+  ];
   let { running } = await history.startHistory();
   const { timers, clock } = history.simulation.world('test');
   const recordChange = (
@@ -73,7 +76,8 @@ async function startFixture(history: ReturnType<typeof createSimulatedHistory>) 
 
 historyTest("a scheduler's decision is found by its pod's uid, also after a restart", async (fixture) => {
   const { t, apiserverA, waitForCollection, queryHistory } = fixture;
-  for (const uid of ['1', '2']) apiserverA.journal.add('decisions', JSON.stringify({ uid, decision: { node: uid } }));
+  for (const uid of ['1', '2'])
+    apiserverA.journal.add('decisions', JSON.stringify({ uid, decision: { node: uid } }));
   await waitForCollection();
   await fixture.restart();
   t.strictSame(await queryHistory('decision', { uid: '2' }), { decision: { node: '2' } });
@@ -136,7 +140,10 @@ historyTest(
       { revision: 3, previous: 1, heartbeats: 2 },
       { revision: 5, previous: 4, heartbeats: 1 },
     ]);
-    t.has(await queryHistory('object', { ...webPod, revision: 3 }), { change: { revision: 1 }, modRevision: 3 });
+    t.has(await queryHistory('object', { ...webPod, revision: 3 }), {
+      change: { revision: 1 },
+      modRevision: 3,
+    });
     t.strictSame(revisionsOf((await queryHistory<ChangeList>('changes')).changes), [1]);
   },
 );
@@ -177,35 +184,41 @@ historyTest('changes are filtered, paged by time and followed, also if they arri
   await t.rejects(queryHistory('changes', { limit: 2_001 }), { code: 'invalidArgument' });
 });
 
-historyTest('an answer with large objects is cut', async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
-  for (let revision = 1; revision <= 6; revision += 1) {
-    recordChange(apiserverA, revision, { object: { text: 'x'.repeat(2 ** 20) } });
-    await waitForCollection();
-  }
-  const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', webPod);
-  t.strictSame([revisionsOf(records), hasOlder], [[4, 5, 6], true]);
-});
+historyTest(
+  'an answer with large objects is cut',
+  async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
+    for (let revision = 1; revision <= 6; revision += 1) {
+      recordChange(apiserverA, revision, { object: { text: 'x'.repeat(2 ** 20) } });
+      await waitForCollection();
+    }
+    const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', webPod);
+    t.strictSame([revisionsOf(records), hasOlder], [[4, 5, 6], true]);
+  },
+);
 
-historyTest('Events are found after they have expired', async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
-  const createEventChange = (name: string, podUid: string, count: number) => ({
-    resource: 'events',
-    name,
-    uid: name,
-    object: { involvedObject: { kind: 'Pod', name: 'web', uid: podUid }, count },
-  });
-  recordChange(apiserverA, 1, createEventChange('pulled', 'first', 1));
-  await waitForCollection();
-  recordChange(apiserverA, 2, createEventChange('pulled', 'first', 2));
-  await waitForCollection();
-  recordChange(apiserverA, 3, createEventChange('started', 'second', 7));
-  recordChange(apiserverA, 4, { ...createEventChange('pulled', 'first', 2), type: 'deleted' });
-  await waitForCollection();
-  const queryEventCounts = async (query: object) =>
-    (await queryHistory<EventList>('events', query)).events.map(({ event }) => event.count);
-  t.strictSame(await queryEventCounts({ uid: 'first' }), [2]);
-  t.strictSame(await queryEventCounts({ kind: 'Pod', name: 'web' }), [2, 7]);
-  t.strictSame(await queryEventCounts({ namespace: 'other' }), []);
-});
+historyTest(
+  'Events are found after they have expired',
+  async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
+    const createEventChange = (name: string, podUid: string, count: number) => ({
+      resource: 'events',
+      name,
+      uid: name,
+      object: { involvedObject: { kind: 'Pod', name: 'web', uid: podUid }, count },
+    });
+    recordChange(apiserverA, 1, createEventChange('pulled', 'first', 1));
+    await waitForCollection();
+    recordChange(apiserverA, 2, createEventChange('pulled', 'first', 2));
+    await waitForCollection();
+    recordChange(apiserverA, 3, createEventChange('started', 'second', 7));
+    recordChange(apiserverA, 4, { ...createEventChange('pulled', 'first', 2), type: 'deleted' });
+    await waitForCollection();
+    const queryEventCounts = async (query: object) =>
+      (await queryHistory<EventList>('events', query)).events.map(({ event }) => event.count);
+    t.strictSame(await queryEventCounts({ uid: 'first' }), [2]);
+    t.strictSame(await queryEventCounts({ kind: 'Pod', name: 'web' }), [2, 7]);
+    t.strictSame(await queryEventCounts({ namespace: 'other' }), []);
+  },
+);
 
 historyTest(
   'routine traces do not push out the others',
@@ -233,7 +246,10 @@ historyTest(
     t.has(traces[0], { traceId, spans: 2, components: ['apiserver-1', 'apiserver-0'] });
     t.equal((await queryHistory<SpanList>('spans', { traceIds: [traceId] })).spans.length, 2);
     const listWithRoutine = await queryHistory<TraceList>('traces', { routine: true });
-    t.ok(listWithRoutine.traces.length > 1 && !listWithRoutine.hasOlder, 'only the latest routine traces are left');
+    t.ok(
+      listWithRoutine.traces.length > 1 && !listWithRoutine.hasOlder,
+      'only the latest routine traces are left',
+    );
     await t.rejects(queryHistory('traces', {}, tlsOf('ada')), { code: 'permissionDenied' });
     await t.rejects(queryHistory('spans', { traceIds: [traceId] }, tlsOf('ada')), {
       code: 'permissionDenied',

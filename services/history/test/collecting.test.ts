@@ -53,7 +53,16 @@ async function setUp() {
 const numbersUpTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
 
 await t.test('each line is stored once, across a partition and a restart of history-0', async (t) => {
-  const { advanceSeconds, writeLogLines, readStoredLineNumbers, setPartitioned, history, run, restartHistory, queryHistory } = await setUp();
+  const {
+    advanceSeconds,
+    writeLogLines,
+    readStoredLineNumbers,
+    setPartitioned,
+    history,
+    run,
+    restartHistory,
+    queryHistory,
+  } = await setUp();
   writeLogLines(500);
   await advanceSeconds(1);
   setPartitioned(true);
@@ -71,7 +80,8 @@ await t.test('each line is stored once, across a partition and a restart of hist
 });
 
 await t.test('log lines that overflow a journal are counted as a gap, and no steps are lost', async (t) => {
-  const { advanceSeconds, writeLogLines, readStoredLineNumbers, setPartitioned, source, queryHistory } = await setUp();
+  const { advanceSeconds, writeLogLines, readStoredLineNumbers, setPartitioned, source, queryHistory } =
+    await setUp();
   setPartitioned(true);
   await advanceSeconds(10);
   source.tracer.recordStep({ kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' });
@@ -87,7 +97,8 @@ await t.test('log lines that overflow a journal are counted as a gap, and no ste
 });
 
 await t.test('a full disk is reported; incidents are still served, and storing resumes', async (t) => {
-  const { simulation, advanceSeconds, writeLogLines, readStoredLineNumbers, history, queryHistory } = await setUp();
+  const { simulation, advanceSeconds, writeLogLines, readStoredLineNumbers, history, queryHistory } =
+    await setUp();
   history.faults.disk = { full: true };
   writeLogLines(100);
   simulation.crash('dns-0');
@@ -107,7 +118,8 @@ await t.test('a full disk is reported; incidents are still served, and storing r
 });
 
 await t.test('an incident stays readable under the same ID after its steps have expired', async (t) => {
-  const { simulation, advanceSeconds, source, history, run, restartHistory, startSource, queryHistory } = await setUp();
+  const { simulation, advanceSeconds, source, history, run, restartHistory, startSource, queryHistory } =
+    await setUp();
   simulation.crash('dns-0');
   await advanceSeconds(15);
   const incidentBefore = await queryHistory<Incident>('incident', { id: 1 });
@@ -127,7 +139,12 @@ await t.test('an incident stays readable under the same ID after its steps have 
   t.ok((stepsPart?.oldestMs ?? 0) > incidentBefore.startMs, 'its steps are gone');
   const incidentAfter = await queryHistory<Incident>('incident', { id: 1 });
   // The duration of its outage kept growing until the steps expired.
-  t.strictSame(incidentAfter, { ...incidentBefore, state: 'unknown', effect: incidentAfter.effect, freshness: incidentAfter.freshness });
+  t.strictSame(incidentAfter, {
+    ...incidentBefore,
+    state: 'unknown',
+    effect: incidentAfter.effect,
+    freshness: incidentAfter.freshness,
+  });
   t.strictSame(incidentAfter.effect?.timelines, incidentBefore.effect?.timelines);
   await t.rejects(queryHistory('incident', { id: 2 }), {
     code: 'notFound',
@@ -151,9 +168,10 @@ await t.test('an incident stays readable under the same ID after its steps have 
 
 for (const isClusterStop of [true, false])
   await t.test(
-    `a component that stops together with history-0 is ${isClusterStop ? 'no incident if all stop' : "an incident if others keep running"}`,
+    `a component that stops together with history-0 is ${isClusterStop ? 'no incident if all stop' : 'an incident if others keep running'}`,
     async (t) => {
-      const { simulation, advanceSeconds, source, history, run, restartHistory, startSource, queryHistory } = await setUp();
+      const { simulation, advanceSeconds, source, history, run, restartHistory, startSource, queryHistory } =
+        await setUp();
       source.tracer.recordStep({
         kind: 'component.stopping',
         subject: 'component/scheduler-0',
@@ -216,9 +234,16 @@ await t.test('incidents are for operators, and only the dashboard may impersonat
   await t.rejects(queryHistory('incidents', {}, tlsOf('system:node:node-1', 'system:nodes')), {
     code: 'permissionDenied',
   });
-  await t.rejects(queryHistory('incidents', impersonate(operatorsGroup), tlsOf('ann')), { code: 'permissionDenied' });
-  await t.rejects(queryHistory('incidents', impersonate('developers'), dashboard), { message: /you are ann/ });
-  t.strictSame((await queryHistory<IncidentList>('incidents', impersonate(operatorsGroup), dashboard)).incidents, []);
+  await t.rejects(queryHistory('incidents', impersonate(operatorsGroup), tlsOf('ann')), {
+    code: 'permissionDenied',
+  });
+  await t.rejects(queryHistory('incidents', impersonate('developers'), dashboard), {
+    message: /you are ann/,
+  });
+  t.strictSame(
+    (await queryHistory<IncidentList>('incidents', impersonate(operatorsGroup), dashboard)).incidents,
+    [],
+  );
   await t.rejects(queryHistory('incidents', { sinceMs: 'yesterday' }), { code: 'invalidArgument' });
 });
 

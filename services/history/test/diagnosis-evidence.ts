@@ -6,7 +6,10 @@ import { lookUpKind, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { refOf } from '../src/diagnosis/findings.js';
 
 /** Returns a fake `Evidence` for diagnosis tests, as if the cluster contained only these objects. */
-export function createFakeEvidence(objects: readonly KubeObject[], overrides: Partial<Evidence> = {}): Evidence {
+export function createFakeEvidence(
+  objects: readonly KubeObject[],
+  overrides: Partial<Evidence> = {},
+): Evidence {
   return {
     ...noRecordedEvidence,
     nowMs: 0,

@@ -34,7 +34,10 @@ async function findRootCauses(
   objects: readonly KubeObject[],
   overrides: Partial<Evidence> = {},
 ): Promise<string> {
-  const findings = await diagnose(createFakeEvidence(objects, { nowMs, ...overrides }), { ...metadata, kind });
+  const findings = await diagnose(createFakeEvidence(objects, { nowMs, ...overrides }), {
+    ...metadata,
+    kind,
+  });
   return findings
     .map(({ state, links }) => `${state}: ${links.at(-1)?.kind} ${links.at(-1)?.text}`)
     .join('\n');
@@ -51,7 +54,9 @@ function listeningAt(address: string, port: number, overrides: object = {}): Par
     addresses: ['10.0.0.1'],
     flows: [],
   };
-  return { sockets: async () => [{ ...sample, listening: [{ protocol: 'TCP', address, port }], ...overrides }] };
+  return {
+    sockets: async () => [{ ...sample, listening: [{ protocol: 'TCP', address, port }], ...overrides }],
+  };
 }
 
 t.test('a Service is broken if its pod does not listen on the port, unless traffic succeeds', async (t) => {
@@ -64,25 +69,34 @@ t.test('a Service is broken if its pod does not listen on the port, unless traff
     ['another port', {}, otherPort, /^broken: Pod does not listen on port 80\/TCP; it listens on 0.0.0.0:81/],
     ['a redirected port', {}, { ...otherPort, traffic: async () => ({ succeededMs: nowMs }) }, worksPattern],
     ['an unused second port', { ports: [{ port: 80 }, { port: 81 }] }, otherPort, worksPattern],
-    ["port 80, remapped to 61080 without root", {}, listeningAt('::', 61_080), worksPattern],
+    ['port 80, remapped to 61080 without root', {}, listeningAt('::', 61_080), worksPattern],
     ['a sample from before readiness', {}, listeningAt('::', 81, { timeMs: 500 }), worksPattern],
-    ["an unused port of a headless Service", { clusterIP: 'None' }, otherPort, worksPattern],
+    ['an unused port of a headless Service', { clusterIP: 'None' }, otherPort, worksPattern],
     ['a truncated sample', {}, listeningAt('::', 81, { isTruncated: true }), worksPattern],
     ['the sample of an earlier pod', {}, listeningAt('::', 81, { uid: '0' }), worksPattern],
     [
-      "a UDP port when UDP sockets are not sampled",
+      'a UDP port when UDP sockets are not sampled',
       { ports: [{ port: 53, protocol: 'UDP' }] },
       listeningAt('::', 81, { lacksUdp: true }),
       worksPattern,
     ],
   ] as const) {
-    t.match(await findRootCauses('Service', [createService(spec), ...backendObjects], evidence), expected, title);
+    t.match(
+      await findRootCauses('Service', [createService(spec), ...backendObjects], evidence),
+      expected,
+      title,
+    );
   }
 });
 
 t.test('a pod eviction is reported as the cause of a Service without endpoints', async (t) => {
-  const pod = createObject('Pod', { status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' } });
-  t.equal(await findRootCauses('Service', [createService(), pod]), 'broken: Pod was evicted: The disk is full');
+  const pod = createObject('Pod', {
+    status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' },
+  });
+  t.equal(
+    await findRootCauses('Service', [createService(), pod]),
+    'broken: Pod was evicted: The disk is full',
+  );
 });
 
 t.test('an autoscaler is reported as the cause of zero replicas unless scaling is disabled', async (t) => {
@@ -94,7 +108,10 @@ t.test('an autoscaler is reported as the cause of zero replicas unless scaling i
         status: { conditions: [{ type: 'ScalingActive', status, reason, message: 'no metrics' }] },
       }),
     ]);
-  t.match(await diagnoseWithCondition('True', 'ValidMetricFound'), /^off: HorizontalPodAutoscaler has minReplicas 0/);
+  t.match(
+    await diagnoseWithCondition('True', 'ValidMetricFound'),
+    /^off: HorizontalPodAutoscaler has minReplicas 0/,
+  );
   t.match(
     await diagnoseWithCondition('False', 'FailedGetExternalMetric'),
     /^broken: HorizontalPodAutoscaler .*no metrics/,

@@ -12,7 +12,9 @@ const componentNames = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
 
 async function setUp() {
   const compose = { container: 'first' };
-  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(componentNames, { compose });
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(componentNames, {
+    compose,
+  });
   const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
@@ -31,11 +33,27 @@ async function setUp() {
     await advanceSeconds(5);
     return (await run(queryHistory<IncidentList>('incidents'))).incidents;
   };
-  return { simulation, compose, run, advanceSeconds, start: startComponent, history, fromMs, restartAndListIncidents, queryHistory };
+  return {
+    simulation,
+    compose,
+    run,
+    advanceSeconds,
+    start: startComponent,
+    history,
+    fromMs,
+    restartAndListIncidents,
+    queryHistory,
+  };
 }
 
 await t.test('history-0 determines when it went down, and what else stopped meanwhile', async (t) => {
-  const { simulation, advanceSeconds, start: startComponent, fromMs, restartAndListIncidents } = await setUp();
+  const {
+    simulation,
+    advanceSeconds,
+    start: startComponent,
+    fromMs,
+    restartAndListIncidents,
+  } = await setUp();
   simulation.crash('history-0');
   await advanceSeconds(10);
   simulation.crash('dns-1');
@@ -53,7 +71,16 @@ await t.test('history-0 determines when it went down, and what else stopped mean
 
 for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
   await t.test(`${stopCause} is ${stopCause === 'down' ? 'no' : 'one'} incident`, async (t) => {
-    const { simulation, compose, run, advanceSeconds, start: startComponent, history, restartAndListIncidents, queryHistory } = await setUp();
+    const {
+      simulation,
+      compose,
+      run,
+      advanceSeconds,
+      start: startComponent,
+      history,
+      restartAndListIncidents,
+      queryHistory,
+    } = await setUp();
     if (stopCause === 'a kill of everything') simulation.crash('history-0');
     else await run(history.running.stop());
     for (const name of componentNames) simulation.crash(name);

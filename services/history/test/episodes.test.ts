@@ -4,7 +4,7 @@
 import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { resolveLastIncident } from '../src/incidents/last-incident.js';
-import { atSecond, incidentReports, createStep, causedByFailureOf } from './evidence.js';
+import { atSecond, causedByFailureOf, createStep, incidentReports } from './evidence.js';
 
 /** Returns the steps of a 3 s CPU shortage on etcd-raft-0, during which a follower loses its leader. */
 function overloadSteps(second: number, cpuLimit?: number): StepRecord[] {
@@ -35,7 +35,10 @@ t.test('a container CPU limit is a failure, and not part of an overload episode'
     ['overload'],
     'a CPU limit that many components share counts as an overload',
   );
-  const unrelatedThrottling = createStep(0, 'dns-0', 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 0.01 });
+  const unrelatedThrottling = createStep(0, 'dns-0', 'machine.overloaded', {
+    untilMs: atSecond(3),
+    cpuLimit: 0.01,
+  });
   t.strictSame(originsOf([unrelatedThrottling, ...overloadSteps(0).slice(1)]), ['unknown']);
 });
 
@@ -53,16 +56,23 @@ t.test('a failure during a CPU overload becomes a separate incident', async (t) 
       targets: ['scheduler-0'],
       causes: [failureCauseOf('scheduler-0')],
     }),
-    createStep(5, 'node-1', 'container.crashed', { subject: 'pod/default/web', ...causedByFailureOf('scheduler-0') }),
+    createStep(5, 'node-1', 'container.crashed', {
+      subject: 'pod/default/web',
+      ...causedByFailureOf('scheduler-0'),
+    }),
   ]) {
     t.strictSame(originsOf([...starvedScheduler, fault]).sort(), ['failure', 'overload'], fault.kind);
   }
 });
 
 t.test('lastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
-  const fault = [createStep(0, 'apiserver-0', 'component.ended'), createStep(5, 'apiserver-0', 'component.ready')];
+  const fault = [
+    createStep(0, 'apiserver-0', 'component.ended'),
+    createStep(5, 'apiserver-0', 'component.ready'),
+  ];
   const lastIncidentOrigin = (laterSteps: StepRecord[]) =>
-    resolveLastIncident(incidentReports([...fault, ...laterSteps]).map((report, id) => ({ id, ...report })))?.origin;
+    resolveLastIncident(incidentReports([...fault, ...laterSteps]).map((report, id) => ({ id, ...report })))
+      ?.origin;
   t.equal(lastIncidentOrigin(overloadSteps(20)), 'failure');
   t.equal(lastIncidentOrigin(overloadSteps(20).slice(1)), 'failure');
   t.equal(lastIncidentOrigin(overloadSteps(100)), 'overload');
@@ -105,14 +115,22 @@ t.test('a dead node is an ongoing incident until its pods are replaced', async (
 t.test('a late stop belongs to the power-off that caused it', async (t) => {
   const fault = { subject: 'fault/f1', targets: ['node-2'], includesPods: true };
   t.equal(
-    incidentReports([createStep(0, 'chaos-0', 'fault.injected', fault), createStep(14, 'node-2', 'component.stopping')]).length,
+    incidentReports([
+      createStep(0, 'chaos-0', 'fault.injected', fault),
+      createStep(14, 'node-2', 'component.stopping'),
+    ]).length,
     1,
   );
 });
 
 t.test('duplicate crash reports are recognized by their container, not by their text', async (t) => {
   const crashStep = (container: string, text: string) =>
-    createStep(0, 'node-1', 'container.crashed', { subject: 'pod/default/web', group: 'web', container, text });
+    createStep(0, 'node-1', 'container.crashed', {
+      subject: 'pod/default/web',
+      group: 'web',
+      container,
+      text,
+    });
   t.equal(incidentReports([crashStep('app', 'one wording'), crashStep('app', 'another')])[0]?.stepCount, 1);
   t.equal(incidentReports([crashStep('app', 'same'), crashStep('sidecar', 'same')])[0]?.stepCount, 2);
 });

@@ -45,7 +45,10 @@ export function createStep(
 /** Returns the steps of apiservers whose writes stall between two times. */
 export function apiStall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
   return servers.flatMap((server) => [
-    createStep(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: atSecond(from - 1) }),
+    createStep(from, server, 'api.stalled', {
+      subject: `api/${server}/writes`,
+      earliestMs: atSecond(from - 1),
+    }),
     createStep(to, server, 'api.served', { subject: `api/${server}/writes` }),
   ]);
 }

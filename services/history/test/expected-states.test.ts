@@ -7,7 +7,7 @@ import type { Finding, Traffic } from '../src/diagnosis/contract.js';
 import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
 import { isProblem } from '../src/diagnosis/findings.js';
 import { withStrandedClients } from '../src/diagnosis/stranded-clients.js';
-import { type OutageContext, detectOutage } from '../src/services/outage-rules.js';
+import { detectOutage, type OutageContext } from '../src/services/outage-rules.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
 
 const nowMs = 600_000;
@@ -26,7 +26,11 @@ const service = createObject('Service', { spec: { selector: labels, ports: [] } 
 const statefulSet = createWorkload('StatefulSet', { replicas: 2 });
 
 /** Returns a pod whose only container has run since the pod was created, but is not ready. */
-function createUnreadyPod(name: string, ageSeconds: number, overrides: { container?: object; status?: object } = {}) {
+function createUnreadyPod(
+  name: string,
+  ageSeconds: number,
+  overrides: { container?: object; status?: object } = {},
+) {
   const state = { running: { startedAt: secondsAgo(ageSeconds) } };
   return createObject('Pod', {
     metadata: {
@@ -76,7 +80,10 @@ t.test('a state that the spec asks for is explained, but is not a problem', asyn
 
 t.test('a starting workload is not a problem until a pod restarts or stays unready too long', async (t) => {
   const container = { startupProbe: {} };
-  const [startup, readiness] = [createProbeEvent('Startup probe failed'), createProbeEvent('Readiness probe failed')];
+  const [startup, readiness] = [
+    createProbeEvent('Startup probe failed'),
+    createProbeEvent('Readiness probe failed'),
+  ];
   for (const [title, objects, expected] of [
     ['a new container', [createUnreadyPod('a', 5)], false],
     ['a failing readiness probe at first', [createUnreadyPod('a', 20), readiness], false],
@@ -119,7 +126,9 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     return detectOutage(finding, { ...context, ...overrides })?.sinceMs === endpointsLostAtMs;
   };
   const steadyTraffic = (lostMs: number) => ({ succeededMs: lostMs });
-  const refusedTraffic = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });
+  const refusedTraffic = (lostMs: number) => ({
+    failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs },
+  });
   const failingTraffic = (lostMs: number) => ({ ...steadyTraffic(lostMs), ...refusedTraffic(lostMs) });
   t.ok(isReported(stuckFinding, 3, failingTraffic));
   t.notOk(isReported(startingFinding, 8, failingTraffic), 'a normal replacement');
@@ -136,7 +145,10 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     isReported(startingFinding, 30, refusedTraffic),
     'the Service has had no successful connection since the cluster started',
   );
-  t.notOk(isReported(startingFinding, 30, failingTraffic, { followsFault: true }), 'the fault has its own incident');
+  t.notOk(
+    isReported(startingFinding, 30, failingTraffic, { followsFault: true }),
+    'the fault has its own incident',
+  );
   t.notOk(
     isReported(stuckFinding, 30, () => ({})),
     'no clients',
@@ -155,13 +167,24 @@ t.test('after history-0 restarts, an old change is not blamed for failing connec
     fields: [],
   } as const;
   const traffic = { failures: { count: 9, denied: 0, fromMs: nowMs - 5_000, toMs: nowMs } };
-  const context = { target, nowMs, suspectedSinceMs: nowMs, endpointsLostAtMs: undefined, traffic, isRollingOut: false };
+  const context = {
+    target,
+    nowMs,
+    suspectedSinceMs: nowMs,
+    endpointsLostAtMs: undefined,
+    traffic,
+    isRollingOut: false,
+  };
   const blamedChangeCount = (trafficSinceMs: number, isInferred: boolean) =>
     detectOutage(
       { state: 'broken', links: [], changes: [{ ...change, isInferred }] },
       { ...context, trafficSinceMs },
     )?.finding.changes.length;
   t.equal(blamedChangeCount(nowMs - 10_000, true), 0);
-  t.equal(blamedChangeCount(nowMs - 10_000, false), 1, 'an old change is still blamed if it is the proven cause');
+  t.equal(
+    blamedChangeCount(nowMs - 10_000, false),
+    1,
+    'an old change is still blamed if it is the proven cause',
+  );
   t.equal(blamedChangeCount(0, true), 1);
 });

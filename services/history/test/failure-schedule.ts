@@ -6,7 +6,7 @@ import { createSimulation } from '@kubelab/world';
 import { pointsIn } from '../src/incidents/availability/readiness.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
 import { covers } from '../src/incidents/model/spans.js';
-import { atSecond, components, apiStall, createStep, causedByFailureOf } from './evidence.js';
+import { apiStall, atSecond, causedByFailureOf, components, createStep } from './evidence.js';
 
 /** Returns the trace steps of a failure that begins at the given second. */
 type Failure = (second: number) => StepRecord[];
@@ -33,7 +33,8 @@ export const lastingFailures: Readonly<Record<string, Failure>> = {
     createStep(second, 'etcd-raft-0', 'component.ended'),
     ...apiStall(second, second + 2),
   ],
-  'a dead node': (second) => ['node-1', 'kube-proxy-1'].map((name) => createStep(second, name, 'component.ended')),
+  'a dead node': (second) =>
+    ['node-1', 'kube-proxy-1'].map((name) => createStep(second, name, 'component.ended')),
   'an active fault': (second) => [
     createStep(second, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: ['etcd-raft-0'] }),
   ],
@@ -125,13 +126,15 @@ function clusterEvidenceFrom(fullEvidence: Omit<Evidence, 'records' | 'nowMs'>):
     const period = { fromMs: sinceMs, toMs: untilMs };
     const samplesIn = (samples: readonly ConnectionCount[] = []) =>
       samples.filter(({ toMs }) => covers(period, toMs));
-    const services = fullEvidence.services.map(({ service, endpoints, backends = [], connections, observations }) => ({
-      service,
-      endpoints: pointsIn(endpoints, period),
-      backends: pointsIn(backends, period),
-      connections: samplesIn(connections),
-      observations: samplesIn(observations),
-    }));
+    const services = fullEvidence.services.map(
+      ({ service, endpoints, backends = [], connections, observations }) => ({
+        service,
+        endpoints: pointsIn(endpoints, period),
+        backends: pointsIn(backends, period),
+        connections: samplesIn(connections),
+        observations: samplesIn(observations),
+      }),
+    );
     return {
       ...fullEvidence,
       services: services.filter(({ endpoints }) => endpoints.length > 0),

@@ -5,7 +5,7 @@ import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import { summaryOf } from '@kubelab/history/incident-summary';
 import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, incidentReports, apiStall, createStep } from './evidence.js';
+import { apiStall, atSecond, components, createStep, incidentReports } from './evidence.js';
 import { createTraffic } from './traffic.js';
 
 /** Returns a Service with one ready pod, NAME-N, on node-N for each N in `nodes`. */
@@ -41,7 +41,9 @@ const outageSteps = (name: string, seconds: number) => [
   createStep(seconds - 1, name, 'component.started'),
   createStep(seconds, name, 'component.ready'),
 ];
-const failingTraffic = (from: number, to: number) => ({ connections: createTraffic(from, to, { failed: 1 }) });
+const failingTraffic = (from: number, to: number) => ({
+  connections: createTraffic(from, to, { failed: 1 }),
+});
 const wholeNode1 = { targets: ['node-1'], includesPods: true };
 
 t.test('the impact has one line for each Service, worst first, and the caveats come last', async (t) => {
@@ -70,7 +72,10 @@ t.test('the impact has one line for each Service, worst first, and the caveats c
 });
 
 t.test('no endpoint counts as ready while the whole cluster is down', async (t) => {
-  const crash = createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
+  const crash = createStep(0, 'the cluster', 'cluster.ended', {
+    subject: 'cluster/all',
+    untilMs: atSecond(99),
+  });
   const { impact } = firstReport(
     [crash, ...components.flatMap((name) => outageSteps(name, 100))],
     [createService('web', [], { endpoints: [{ timeMs: atSecond(-100), ready: 2 }] })],
@@ -79,7 +84,9 @@ t.test('no endpoint counts as ready while the whole cluster is down', async (t) 
 });
 
 t.test('the number of lines is bounded', async (t) => {
-  const manyServices = Array.from({ length: 25 }, (_, index) => createService(`s${index}`, [1], failingTraffic(0, 25 - index)));
+  const manyServices = Array.from({ length: 25 }, (_, index) =>
+    createService(`s${index}`, [1], failingTraffic(0, 25 - index)),
+  );
   t.match(firstReport(faultSteps({}), manyServices).impact, {
     length: 12,
     10: 'Also down: Service s10, Service s11 and 13 others.',
@@ -112,9 +119,15 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
   };
   t.match(firstReport(kill, services), expected);
   t.match(firstReport(kill, services, { isCompose: false, hasNodeNetworks: true }), expected);
-  t.match(firstReport([createStep(0, 'kube-proxy-1', 'component.stalled', { untilMs: atSecond(25) })], services), expected);
+  t.match(
+    firstReport([createStep(0, 'kube-proxy-1', 'component.stalled', { untilMs: atSecond(25) })], services),
+    expected,
+  );
   t.equal(firstReport(kill.slice(0, 1), services).state, 'ongoing');
-  const partition = [...faultSteps({ targets: ['kube-proxy-1'] }), createStep(1, 'kube-proxy-1', 'component.silent')];
+  const partition = [
+    ...faultSteps({ targets: ['kube-proxy-1'] }),
+    createStep(1, 'kube-proxy-1', 'component.silent'),
+  ];
   for (const [reason, incidents] of Object.entries({
     'another kube-proxy takes over': incidentReports(kill, services, { isCompose: false }),
     'the kernel forwards': incidentReports(kill, services, { isProxyInKernel: true }),
@@ -132,19 +145,30 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
   ];
   const podReadySteps = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
   const webService = (overrides?: Partial<ServiceAvailability>) => [createService('web', [1], overrides)];
-  t.equal(firstReport(restart, webService(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
+  t.equal(
+    firstReport(restart, webService(), { nowMs: atSecond(60) }).state,
+    'ongoing',
+    'a ready kubelet is not enough',
+  );
   t.equal(firstReport(podReadySteps, webService()).recoveredMs, atSecond(70));
-  t.equal(firstReport(podReadySteps, webService(failingTraffic(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
+  t.equal(
+    firstReport(podReadySteps, webService(failingTraffic(51, 80))).recoveredMs,
+    atSecond(80),
+    'the pod listens later',
+  );
   t.equal(
     firstReport(podReadySteps, webService({ connections: createTraffic(60, 80) })).recoveredMs,
     atSecond(60),
     'the pod listens earlier',
   );
   const withLoadBalancer = { components: [...components, 'load-balancer-0'] };
-  t.match(firstReport([...podReadySteps, ...outageSteps('load-balancer-0', 76)], webService(), withLoadBalancer), {
-    recoveredMs: atSecond(76),
-    impact: ['Published Services were unreachable for 1 min 16 s.', 'Service web was down for 1 min 10 s'],
-  });
+  t.match(
+    firstReport([...podReadySteps, ...outageSteps('load-balancer-0', 76)], webService(), withLoadBalancer),
+    {
+      recoveredMs: atSecond(76),
+      impact: ['Published Services were unreachable for 1 min 16 s.', 'Service web was down for 1 min 10 s'],
+    },
+  );
 });
 
 t.test('failures of a partitioned client do not count as an outage of the Services it calls', async (t) => {
@@ -202,28 +226,42 @@ t.test('a component that returns long after the recovery is mentioned', async (t
 
 t.test('a pending operation is not counted as failed', async (t) => {
   const observations = createTraffic(0, 5, { method: 'client', failed: 1, stalled: 1 });
-  t.match(firstReport(faultSteps({}), [createService('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
+  t.match(firstReport(faultSteps({}), [createService('db', [1], { observations })]).impact, [
+    '5.0 s: the client stalled.',
+  ]);
 });
 
 t.test('an incident that overlaps a cluster crash does not say that endpoints stayed ready', async (t) => {
   const services = [createService('idle', [2]), createService('remote', [2], failingTraffic(0, 10))];
   const readyLinesWithCrashAt = (second: number) => {
-    const crash = createStep(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
-    return firstReport([...faultSteps(wholeNode1), crash], services).impact.filter((line) => line.includes('stayed ready'));
+    const crash = createStep(second, 'the cluster', 'cluster.ended', {
+      subject: 'cluster/all',
+      untilMs: atSecond(99),
+    });
+    return firstReport([...faultSteps(wholeNode1), crash], services).impact.filter((line) =>
+      line.includes('stayed ready'),
+    );
   };
   t.strictSame(readyLinesWithCrashAt(20), []);
   t.equal(readyLinesWithCrashAt(60).length, 2, 'a later crash changes nothing');
 });
 
 const commandStep = (second: number, action: string, name: string, overrides: Partial<StepRecord> = {}) =>
-  createStep(second, 'supervisor', 'command.given', { subject: `command/${action}`, targets: [name], ...overrides });
+  createStep(second, 'supervisor', 'command.given', {
+    subject: `command/${action}`,
+    targets: [name],
+    ...overrides,
+  });
 const stopSteps = (second: number, name: string) => [
   commandStep(second, 'stop', name),
   createStep(second + 0.1, name, 'component.ended', { causes: [failureCauseOf(name)] }),
 ];
 
 t.test('a command with several targets is one incident', async (t) => {
-  const stopBothApiservers = (gap: number) => [...stopSteps(0, 'apiserver-0'), ...stopSteps(gap, 'apiserver-1')];
+  const stopBothApiservers = (gap: number) => [
+    ...stopSteps(0, 'apiserver-0'),
+    ...stopSteps(gap, 'apiserver-1'),
+  ];
   t.match(firstReport(stopBothApiservers(0.01)), {
     title: 'apiserver-0 and apiserver-1 were stopped',
     state: 'ongoing',
@@ -235,10 +273,16 @@ t.test('a command with several targets is one incident', async (t) => {
 t.test('a fault that freezes the pods of a stopped kubelet does not pause the kubelet', async (t) => {
   const freeze = [
     createStep(10, 'chaos-0', 'fault.injected', { subject: 'fault/f2', ...wholeNode1, sendsSignals: true }),
-    commandStep(10.1, 'pause', 'node-1', { ...wholeNode1, causes: [{ kind: 'fault.injected', subject: 'fault/f2' }] }),
+    commandStep(10.1, 'pause', 'node-1', {
+      ...wholeNode1,
+      causes: [{ kind: 'fault.injected', subject: 'fault/f2' }],
+    }),
   ];
   const openConditionsAfter = (...records: StepRecord[]) =>
     incidentReports([...stopSteps(0, 'node-1'), ...records, ...freeze]).at(-1)?.open;
   t.strictSame(openConditionsAfter(), ['fault f2 is active']);
-  t.strictSame(openConditionsAfter(createStep(9, 'node-1', 'component.started')), ['fault f2 is active', 'node-1 is paused']);
+  t.strictSame(openConditionsAfter(createStep(9, 'node-1', 'component.started')), [
+    'fault f2 is active',
+    'node-1 is paused',
+  ]);
 });

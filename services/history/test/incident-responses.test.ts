@@ -6,7 +6,10 @@ import { createRunner, createSimulatedHistory } from './simulated.js';
 
 async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
   const options = { dataDirectory: '/data', limits: { bytesMax, ageMaxMs } };
-  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(['scheduler-0'], options);
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(
+    ['scheduler-0'],
+    options,
+  );
   const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
@@ -49,7 +52,12 @@ await t.test('incident IDs stay valid across a merge, a history-0 restart and a 
   await advanceSeconds(120);
   t.equal((await listIncidents()).incidents.length, 2);
   const fault = { subject: 'fault/f1', text: 'kills pods' } as const;
-  tracer.recordStep({ kind: 'fault.injected', ...fault, pods: ['default/web', 'default/db'], timeMs: timeMs - 1 });
+  tracer.recordStep({
+    kind: 'fault.injected',
+    ...fault,
+    pods: ['default/web', 'default/db'],
+    timeMs: timeMs - 1,
+  });
   await advanceSeconds(11);
   t.strictSame(
     (await listIncidents()).incidents.map(({ id }) => id),
@@ -151,13 +159,16 @@ await t.test('an evicted incident does not return under a new ID', async (t) => 
     tracer.recordStep({ kind: 'fault.injected', ...fault });
     tracer.recordStep({ kind: 'fault.healed', ...fault });
   }
-  const listFaultIncidents = async () => (await listIncidents()).incidents.filter(({ title }) => /^\d+$/.test(title));
+  const listFaultIncidents = async () =>
+    (await listIncidents()).incidents.filter(({ title }) => /^\d+$/.test(title));
   await advanceSeconds(30);
   const incidentsBefore = await listFaultIncidents();
   t.ok(incidentsBefore.length > 0 && incidentsBefore.length < 39, 'some were evicted');
   await crashAndRestart();
   t.strictSame(
-    [...incidentsBefore, ...(await listFaultIncidents())].filter(({ id, title }) => `${id}` !== title).map(({ id }) => id),
+    [...incidentsBefore, ...(await listFaultIncidents())]
+      .filter(({ id, title }) => `${id}` !== title)
+      .map(({ id }) => id),
     [],
   );
 });

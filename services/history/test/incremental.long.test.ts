@@ -46,7 +46,8 @@ function createReplay({ arrivals, clusterEvidence }: Schedule) {
     },
     incidents: () => incidents.map(({ incident }) => incident),
     incrementalReports: () => jsonOf(incidents),
-    fullRebuildReports: () => jsonOf(explain({ ...clusterEvidence({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
+    fullRebuildReports: () =>
+      jsonOf(explain({ ...clusterEvidence({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
     pauseCount: () => pauseCount,
   };
 }
@@ -66,7 +67,11 @@ for (const [index, [name, lastingFailure]] of Object.entries(lastingFailures).en
 
     const restartedReplay = createReplay(schedule);
     await restartedReplay.updateAt(2_030);
-    t.strictSame(restartedReplay.incrementalReports(), restartedReplay.fullRebuildReports(), 'a backlog gives the same reports');
+    t.strictSame(
+      restartedReplay.incrementalReports(),
+      restartedReplay.fullRebuildReports(),
+      'a backlog gives the same reports',
+    );
     t.ok(restartedReplay.pauseCount() > 0, 'queries can run while the backlog is processed');
   });
 
@@ -75,7 +80,12 @@ for (const [index, [name, lastingFailure]] of Object.entries(lastingFailures).en
       const replay = createReplay(randomSchedule(lastingFailure, { seed, count: 25, lateShare: 0.05 }));
       for (let second = 20; second <= 800; second += 20) {
         await replay.updateAt(second);
-        if (second % 200 === 0) t.strictSame(replay.incrementalReports(), replay.fullRebuildReports(), `seed ${seed}, second ${second}`);
+        if (second % 200 === 0)
+          t.strictSame(
+            replay.incrementalReports(),
+            replay.fullRebuildReports(),
+            `seed ${seed}, second ${second}`,
+          );
       }
     }
   });

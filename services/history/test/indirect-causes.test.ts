@@ -3,19 +3,22 @@ import t from 'tap';
 import type { Evidence, Finding } from '../src/diagnosis/contract.js';
 import { diagnoseLostClients, diagnoseNameLookup } from '../src/diagnosis/denied-dns.js';
 import { diagnose } from '../src/diagnosis/diagnose.js';
+import { formatFieldChanges } from '../src/diagnosis/formatting.js';
 import { diagnosePod } from '../src/diagnosis/pod.js';
 import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { diagnoseService } from '../src/diagnosis/service.js';
-import { formatFieldChanges } from '../src/diagnosis/formatting.js';
 import { detectOutage } from '../src/services/outage-rules.js';
-import { editsOf, createFakeEvidence, createEditQuery } from './diagnosis-evidence.js';
+import { createEditQuery, createFakeEvidence, editsOf } from './diagnosis-evidence.js';
 
 const changedAtMs = 100_000;
 const nowMs = 140_000;
 const metadata = { namespace: 'shop', name: 'web', uid: '1' };
 const port = { port: 80, targetPort: 8_080 };
 const service: Service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [port] } };
-const failingTraffic = { succeededMs: changedAtMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
+const failingTraffic = {
+  succeededMs: changedAtMs,
+  failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs },
+};
 
 const toTimestamp = (timeMs: number) => new Date(timeMs).toISOString();
 const changedFieldsOf = (finding: Finding | undefined) => finding?.changes.flatMap(formatFieldChanges);
@@ -58,7 +61,12 @@ function deniedDnsEvidence(options: { createdMs: number; queryMs: number; succee
     metadata,
     spec: { podSelector: {}, policyTypes: ['Egress'] },
   };
-  const objects = [createReadyPod(options.createdMs), policy, dns, createSlice(dns, [{ port: 53, protocol: 'UDP' }])];
+  const objects = [
+    createReadyPod(options.createdMs),
+    policy,
+    dns,
+    createSlice(dns, [{ port: 53, protocol: 'UDP' }]),
+  ];
   return createFakeEvidence(objects, {
     nowMs,
     edits: createEditQuery(editsOf([changedAtMs, policy])),
@@ -77,7 +85,14 @@ function deniedDnsEvidence(options: { createdMs: number; queryMs: number; succee
 
 async function findPodOutages(evidence: Evidence): Promise<{ title: string; sinceMs: number }[]> {
   const target = { ...metadata, kind: 'Pod' } as const;
-  const options = { target, nowMs, suspectedSinceMs: nowMs, endpointsLostAtMs: undefined, traffic: {}, isRollingOut: false };
+  const options = {
+    target,
+    nowMs,
+    suspectedSinceMs: nowMs,
+    endpointsLostAtMs: undefined,
+    traffic: {},
+    isRollingOut: false,
+  };
   return (await diagnose(evidence, target))
     .flatMap((finding) => detectOutage(finding, options) ?? [])
     .map(({ title, sinceMs }) => ({ title, sinceMs }));
@@ -111,7 +126,9 @@ t.test("denied DNS queries explain a Service's lost traffic only if the two coin
  * Diagnoses the Service given the [time, PORT value] history of a ConfigMap. The pod starts just after
  * `changedAtMs`, and listens on port 9090.
  */
-function diagnoseConfigMapPorts(...ports: readonly (readonly [number, string])[]): Promise<Finding | undefined> {
+function diagnoseConfigMapPorts(
+  ...ports: readonly (readonly [number, string])[]
+): Promise<Finding | undefined> {
   const configMapVersions = ports.map(([timeMs, PORT]): [number, ConfigMap] => [
     timeMs,
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { PORT } },
@@ -153,7 +170,11 @@ t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) =>
 
 t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is not', async (t) => {
   const sliceWithPort = (number: number) => createSlice(service, [{ name: 'http', port: number }]);
-  const edits = editsOf([0, sliceWithPort(8_080)], [changedAtMs, sliceWithPort(8_008)], [nowMs, sliceWithPort(8_080)]);
+  const edits = editsOf(
+    [0, sliceWithPort(8_080)],
+    [changedAtMs, sliceWithPort(8_008)],
+    [nowMs, sliceWithPort(8_080)],
+  );
   const evidence = createFakeEvidence([sliceWithPort(8_080)], {
     nowMs,
     edits: createEditQuery(edits),
@@ -189,9 +210,18 @@ t.test('a running init container is named, even if it is reported as ready', asy
 
 t.test('a pod without DNS cannot reach a Service, unless it connects by address', async (t) => {
   const stateOf = async (queryMs: number, succeededMs: number) =>
-    (await diagnoseNameLookup(deniedDnsEvidence({ createdMs: 0, queryMs, succeededMs }), createReadyPod(0), 'shop/db'))
-      ?.state;
+    (
+      await diagnoseNameLookup(
+        deniedDnsEvidence({ createdMs: 0, queryMs, succeededMs }),
+        createReadyPod(0),
+        'shop/db',
+      )
+    )?.state;
   t.equal(await stateOf(nowMs, nowMs), 'broken', 'only other clients are served');
-  t.equal(await stateOf(0, changedAtMs), 'broken', 'no connection has succeeded since the policy was created');
+  t.equal(
+    await stateOf(0, changedAtMs),
+    'broken',
+    'no connection has succeeded since the policy was created',
+  );
   t.equal(await stateOf(0, nowMs), 'doubtful');
 });

@@ -3,7 +3,15 @@
 
 import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, etcdMembers, incidentReports, apiStall, createStep, causedByFailureOf } from './evidence.js';
+import {
+  apiStall,
+  atSecond,
+  causedByFailureOf,
+  components,
+  createStep,
+  etcdMembers,
+  incidentReports,
+} from './evidence.js';
 
 /** The etcd leader exits at second 0, and API writes resume at second 6. */
 const failoverSteps = [
@@ -14,7 +22,10 @@ const failoverSteps = [
 ];
 
 t.test('an election long after a kill is a separate incident with an unknown cause', async (t) => {
-  const laterElection = [createStep(59, 'etcd-raft-1', 'raft.steppedDown', causedByFailureOf(...etcdMembers)), ...apiStall(58, 62)];
+  const laterElection = [
+    createStep(59, 'etcd-raft-1', 'raft.steppedDown', causedByFailureOf(...etcdMembers)),
+    ...apiStall(58, 62),
+  ];
   t.match(incidentReports([...failoverSteps, ...laterElection]), [
     {
       recoveredMs: atSecond(6),
@@ -59,12 +70,19 @@ t.test('symptoms on a machine that is short of CPU time form one CPU shortage in
 });
 
 t.test('a machine failure is one incident, however its components were detected as down', async (t) => {
-  const silentSteps = [createStep(0, 'node-1', 'component.silent'), createStep(1, 'kube-proxy-1', 'component.silent')];
+  const silentSteps = [
+    createStep(0, 'node-1', 'component.silent'),
+    createStep(1, 'kube-proxy-1', 'component.silent'),
+  ];
   t.match(incidentReports(silentSteps), [
     { title: /^machine-1 stopped responding/, effect: { failure: /the reason is unknown/ } },
   ]);
   for (const records of [
-    [...silentSteps, createStep(60, 'node-1', 'component.ended'), createStep(61, 'kube-proxy-1', 'component.ended')],
+    [
+      ...silentSteps,
+      createStep(60, 'node-1', 'component.ended'),
+      createStep(61, 'kube-proxy-1', 'component.ended'),
+    ],
     [createStep(0, 'kube-proxy-1', 'component.ended'), createStep(1, 'node-1', 'component.silent')],
   ]) {
     const incidents = incidentReports(records);
@@ -79,7 +97,10 @@ t.test('a machine failure is one incident, however its components were detected 
 });
 
 t.test('a machine that was removed afterwards keeps its incident', async (t) => {
-  const records = [createStep(0, 'node-7', 'component.ended'), createStep(0, 'kube-proxy-7', 'component.ended')];
+  const records = [
+    createStep(0, 'node-7', 'component.ended'),
+    createStep(0, 'kube-proxy-7', 'component.ended'),
+  ];
   t.match(incidentReports(records), [{ title: /^machine-7 went down/ }]);
 });
 
@@ -98,21 +119,33 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
     endpoints: [{ timeMs: atSecond(-100), ready: 0 }],
     connections: [connectionCount],
   };
-  const records = [createStep(0, 'node-2', 'component.silent'), createStep(86, 'node-2', 'component.answering')];
-  t.match(incidentReports(records, [{ service: 'default/web', endpoints, connections: [connectionCount] }, brokenService]), [
-    {
-      recoveredMs: atSecond(2),
-      effect: {
-        noticed: 'Service web was degraded for 1.0 s: at least 9 connections failed while 4 succeeded.',
+  const records = [
+    createStep(0, 'node-2', 'component.silent'),
+    createStep(86, 'node-2', 'component.answering'),
+  ];
+  t.match(
+    incidentReports(records, [
+      { service: 'default/web', endpoints, connections: [connectionCount] },
+      brokenService,
+    ]),
+    [
+      {
+        recoveredMs: atSecond(2),
+        effect: {
+          noticed: 'Service web was degraded for 1.0 s: at least 9 connections failed while 4 succeeded.',
+        },
       },
-    },
-  ]);
+    ],
+  );
 });
 
 t.test('the API is down without its endpoint, but not without one of its apiservers', async (t) => {
   const impactText = (...records: StepRecord[]) => incidentReports(records)[0]?.effect?.noticed;
   t.match(
-    impactText(createStep(0, 'endpoint-0', 'component.ended'), createStep(2, 'endpoint-0', 'component.ready')),
+    impactText(
+      createStep(0, 'endpoint-0', 'component.ended'),
+      createStep(2, 'endpoint-0', 'component.ready'),
+    ),
     /^API reads and writes stalled for 2\.0 s/,
   );
   t.match(
@@ -213,7 +246,10 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
     ];
     const connections = [{ fromMs: atSecond(0.1), toMs: atSecond(0.1), succeeded: 0, failed: 1 }];
     return incidentReports(
-      [createStep(0, 'history-0', 'app.failing', fields), createStep(seconds, 'history-0', 'app.recovered', fields)],
+      [
+        createStep(0, 'history-0', 'app.failing', fields),
+        createStep(seconds, 'history-0', 'app.recovered', fields),
+      ],
       isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
     )[0]?.effect?.noticed;
   };
@@ -260,10 +296,16 @@ t.test('a scheduling failure is ignored for a bound pod, but counts if the pod w
     incidentReports([
       createStep(0, 'node-1', 'component.ended'),
       ...(['node.lost', 'node.tainted'] as const).map((kind) =>
-        createStep(0.5, 'controller-manager-0', kind, { subject: 'node/node-1', ...causedByFailureOf('node-1') }),
+        createStep(0.5, 'controller-manager-0', kind, {
+          subject: 'node/node-1',
+          ...causedByFailureOf('node-1'),
+        }),
       ),
       ...kinds.map((kind, index) =>
-        createStep(index + 1, 'scheduler-0', kind, { subject: 'pod/default/web-0', ...causedByFailureOf('node-1') }),
+        createStep(index + 1, 'scheduler-0', kind, {
+          subject: 'pod/default/web-0',
+          ...causedByFailureOf('node-1'),
+        }),
       ),
     ])[0]?.open.join();
   t.equal(openProblems('pod.bound', 'pod.ready', 'pod.unschedulable'), 'node-1 is down');
@@ -301,7 +343,9 @@ t.test('a split vote is named, and inferred links name their rules', async (t) =
       ...campaigns,
       createStep(4, 'etcd-raft-1', 'raft.elected', { subject: `term/${term}` }),
     ])[0];
-  t.strictSame(incidentWithWinnerIn(3)?.notes, ['Split vote in term 2: etcd-raft-1 and etcd-raft-2 voted for themselves.']);
+  t.strictSame(incidentWithWinnerIn(3)?.notes, [
+    'Split vote in term 2: etcd-raft-1 and etcd-raft-2 voted for themselves.',
+  ]);
   t.strictSame(incidentWithWinnerIn(2)?.notes, []);
   t.match(incidentWithWinnerIn(3)?.steps.at(-1)?.causes, [{ inferred: true, rule: 'pending-election' }]);
 });
@@ -317,8 +361,12 @@ t.test('a topology change affects no earlier incident', async (t) => {
     incidentReports(records, [], { components: currentComponents })[0];
   const addedComponents = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
   const allComponents = [...components, ...addedComponents];
-  const stepForEachAdded = (seconds: number, kind: StepKind) => addedComponents.map((name) => createStep(seconds, name, kind));
-  const scaleUpSteps = [...stepForEachAdded(100, 'component.added'), ...stepForEachAdded(102, 'component.ready')];
+  const stepForEachAdded = (seconds: number, kind: StepKind) =>
+    addedComponents.map((name) => createStep(seconds, name, kind));
+  const scaleUpSteps = [
+    ...stepForEachAdded(100, 'component.added'),
+    ...stepForEachAdded(102, 'component.ready'),
+  ];
   const smallClusterIncident = firstIncident(failureSteps(0), components);
   t.match(smallClusterIncident?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
   t.strictSame(firstIncident([...failureSteps(0), ...scaleUpSteps], allComponents), smallClusterIncident);
@@ -329,7 +377,13 @@ t.test('a topology change affects no earlier incident', async (t) => {
   );
   const largeClusterIncident = firstIncident(failureSteps(120), allComponents);
   t.notMatch(largeClusterIncident?.effect?.failure, /quorum/);
-  t.strictSame(firstIncident([...scaleUpSteps, ...failureSteps(120), ...stepForEachAdded(180, 'component.removed')], components), largeClusterIncident);
+  t.strictSame(
+    firstIncident(
+      [...scaleUpSteps, ...failureSteps(120), ...stepForEachAdded(180, 'component.removed')],
+      components,
+    ),
+    largeClusterIncident,
+  );
 });
 
 t.test('a single write between two failures ends the first outage', async (t) => {
@@ -352,7 +406,10 @@ t.test('a failure just after writes have resumed has its own incident', async (t
       secondFailure,
       ...apiStall(0.375, 6).map((record) => ({ ...record, earliestMs: atSecond(0.2) })),
     ]).map(({ recoveredMs }) => recoveredMs);
-  t.strictSame(recoveryTimesWith(createStep(0.3, 'etcd-raft-1', 'component.ended')), [atSecond(0.125), atSecond(6)]);
+  t.strictSame(recoveryTimesWith(createStep(0.3, 'etcd-raft-1', 'component.ended')), [
+    atSecond(0.125),
+    atSecond(6),
+  ]);
   const range = { earliestMs: atSecond(-0.6), latestMs: atSecond(0.4), untilMs: atSecond(6) };
   t.strictSame(
     recoveryTimesWith(createStep(-0.1, 'etcd-raft-1', 'component.stalled', range)),
@@ -370,7 +427,10 @@ t.test('an election that has just succeeded does not explain the next outage', a
     createStep(2.9, 'etcd-raft-2', 'component.ended'),
     ...apiStall(3, 6),
   ]);
-  t.match(incidents, [{ recoveredMs: atSecond(2) }, { effect: { noticed: /^API writes stalled for 3\.1 s/ } }]);
+  t.match(incidents, [
+    { recoveredMs: atSecond(2) },
+    { effect: { noticed: /^API writes stalled for 3\.1 s/ } },
+  ]);
 });
 
 t.test('an isolated node is an ongoing incident until it is declared lost or healed', async (t) => {

@@ -23,7 +23,10 @@ function fakeApiserver(listedPods: readonly KubeObject[], requestedPaths: unknow
         requestedPaths.push(path);
         const offset = Number(valueAt(head, 'query', 'continue') ?? 0);
         const remainingPods = path === '/api/v1/pods' ? listedPods.slice(offset) : [];
-        const metadata = { resourceVersion: '10', continue: remainingPods.length > 1 ? `${offset + 1}` : undefined };
+        const metadata = {
+          resourceVersion: '10',
+          continue: remainingPods.length > 1 ? `${offset + 1}` : undefined,
+        };
         const page = { apiVersion: 'v1', metadata, items: remainingPods.slice(0, 1) };
         return { head: { code: 200 }, payload: Buffer.from(JSON.stringify(page)) };
       },
@@ -37,8 +40,15 @@ t.test('the last known objects combine the last list with the changes recorded a
   const { clock, timers } = history.simulation.world('test');
   const containers = [{ name: 'db', env: [{ name: 'PASSWORD', value: 'Zebra4' }] }];
   const requestedPaths: unknown[] = [];
-  const listedPods = [createPod('old', 'shop', { containers }), createPod('edited'), createPod('deleted'), createPod('far', 'other')];
-  const { journal } = await run(history.startSource('apiserver-0', [fakeApiserver(listedPods, requestedPaths)]));
+  const listedPods = [
+    createPod('old', 'shop', { containers }),
+    createPod('edited'),
+    createPod('deleted'),
+    createPod('far', 'other'),
+  ];
+  const { journal } = await run(
+    history.startSource('apiserver-0', [fakeApiserver(listedPods, requestedPaths)]),
+  );
   const { running } = await run(history.startHistory());
   await run(timers.sleep(10_000));
   requestedPaths.length = 0;
@@ -56,7 +66,9 @@ t.test('the last known objects combine the last list with the changes recorded a
     journal.add('changes', JSON.stringify({ ...change, object: createPod(name) }));
   }
   await run(timers.sleep(1_000));
-  await t.rejects(run(history.queryHistory('objects', podResource, tlsOf('ann'))), { code: 'permissionDenied' });
+  await t.rejects(run(history.queryHistory('objects', podResource, tlsOf('ann'))), {
+    code: 'permissionDenied',
+  });
   const killedAtMs = clock.nowMs();
   history.simulation.crash('apiserver-0');
   await run(timers.sleep(60_000));
@@ -69,7 +81,10 @@ t.test('the last known objects combine the last list with the changes recorded a
   t.strictSame(versionsOf(lastKnownPods), ['edited 13', 'new 14', 'old 5']);
   t.equal(lastKnownPods.isComplete, true);
   t.notMatch(JSON.stringify(lastKnownPods), 'Zebra4', 'snapshots have no credentials');
-  t.ok(Math.abs(killedAtMs - (lastKnownPods.asOfMs ?? 0)) < 3_000, 'the age counts from the loss of the apiserver');
+  t.ok(
+    Math.abs(killedAtMs - (lastKnownPods.asOfMs ?? 0)) < 3_000,
+    'the age counts from the loss of the apiserver',
+  );
   await t.rejects(run(history.queryHistory('objects', podResource, tlsOf('ann'))), { code: 'unavailable' });
 
   await run(running.stop());

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { readExportSettings, type OtlpPost, createOtlpClient, silentTelemetry } from '@kubelab/telemetry';
+import { createOtlpClient, type OtlpPost, readExportSettings, silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
@@ -41,7 +41,8 @@ t.test('the OTEL_* environment variables configure the log receiver', (t) => {
     { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'loki:3100' },
     { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://user:password@loki' },
   ];
-  for (const otel of unusableEnvs) t.equal(settingsFor({ ...logsEnv, ...otel }), undefined, JSON.stringify(otel));
+  for (const otel of unusableEnvs)
+    t.equal(settingsFor({ ...logsEnv, ...otel }), undefined, JSON.stringify(otel));
   t.end();
 });
 
@@ -149,7 +150,13 @@ t.test('the client sends its headers, and knows which failures to retry', async 
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${listeningPort(server)}/v1/logs`;
   const headers = { variable: 'HEADERS', value: 'key=a%20b' };
-  const post = createOtlpClient({ url, headers, contentType: 'application/x-protobuf', deadlineMs: 60_000, log });
+  const post = createOtlpClient({
+    url,
+    headers,
+    contentType: 'application/x-protobuf',
+    deadlineMs: 60_000,
+    log,
+  });
   t.match(await post('x'), { isRetryable: true, retryAfterMs: 7_000 });
   t.match(await post('x'), { isRetryable: false });
   t.strictSame(await post('x'), { body: Buffer.from('application/x-protobuf a b x') });

@@ -2,14 +2,18 @@ import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
 import type { LogGap } from '../src/logs/search.js';
 import { parseSelection } from '../src/logs/selection.js';
-import { createPodOrigin, fakeReader, runUntilDone, createSimulatedStore, textsOf } from './log-store.js';
+import { createPodOrigin, createSimulatedStore, fakeReader, runUntilDone, textsOf } from './log-store.js';
 import { createSimulatedHistory, tlsOf } from './simulated.js';
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
-const numberedLines = (count: number, text: string) => Array.from({ length: count }, (_, at) => `${text} ${at}`);
+const numberedLines = (count: number, text: string) =>
+  Array.from({ length: count }, (_, at) => `${text} ${at}`);
 
 t.test('component logs keep their original timestamps, and only operators can read them', async (t) => {
-  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(['scheduler-0', 'node-1']);
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory([
+    'scheduler-0',
+    'node-1',
+  ]);
   const scheduler = await runUntilDone(simulation, startSource('scheduler-0'));
   const node = await runUntilDone(simulation, startSource('node-1'));
   const { clock, timers } = simulation.world('test');
@@ -33,8 +37,13 @@ t.test('component logs keep their original timestamps, and only operators can re
 t.test('each field of a filter selects lines', async (t) => {
   const { writeLines, queryHistory, startMs } = await createSimulatedStore();
   const owners = ['replicaset/web-1', 'deployment/web'];
-  await writeLines(createPodOrigin('web-1-a', { owners, labels: { app: 'web' } }), 1, ['a', `trace_id=${traceId}`]);
-  await writeLines(createPodOrigin('web-1-a', { owners, container: 'proxy', labels: { app: 'old' } }), 2, ['b']);
+  await writeLines(createPodOrigin('web-1-a', { owners, labels: { app: 'web' } }), 1, [
+    'a',
+    `trace_id=${traceId}`,
+  ]);
+  await writeLines(createPodOrigin('web-1-a', { owners, container: 'proxy', labels: { app: 'old' } }), 2, [
+    'b',
+  ]);
   await writeLines(createPodOrigin('db', { namespace: 'data' }), 3, ['c', `no trace ${traceId}`], 'node-2');
   const cases: [LogQuery, string[]][] = [
     [{ namespace: 'data', grep: '^c' }, ['c']],
@@ -58,7 +67,11 @@ t.test("a search for a pod does not decode other pods' blocks, even if they ment
   const { writeLines, store, run } = await createSimulatedStore();
   for (const pod of ['web-1', 'web', 'db']) await writeLines(createPodOrigin(pod), 1, ['calls "web"']);
   const { signal } = new AbortController();
-  const { maySelect } = await parseSelection({ fields: { pod: 'web' }, reader: fakeReader(() => true), signal });
+  const { maySelect } = await parseSelection({
+    fields: { pod: 'web' },
+    reader: fakeReader(() => true),
+    signal,
+  });
   const reads = store.parts.flatMap(({ log }) =>
     log.segments().map((segment) => log.read(segment, 0, maySelect)),
   );
@@ -96,7 +109,8 @@ t.test('paging backward returns all lines in time order, including lines that ar
   const batches = numberedLines(40, 'batch').map((batch) => numberedLines(30, `${padding} ${batch}`));
   // Every two batches share a timestamp, and the pod exceeds each rate limit in turn, so its lines spread
   // over all parts of the store.
-  for (const [index, texts] of batches.entries()) await writeLines(createPodOrigin('loud'), 10 + (index >> 1), texts);
+  for (const [index, texts] of batches.entries())
+    await writeLines(createPodOrigin('loud'), 10 + (index >> 1), texts);
   await writeLines(createPodOrigin('partitioned'), 5, ['late']);
   const readLines: string[] = [];
   let before: string | undefined;
@@ -144,7 +158,8 @@ t.test('a response is limited to 4 MiB of JSON', async (t) => {
 
 t.test('the histogram counts all matching lines, whatever the limit is', async (t) => {
   const { writeLines, queryHistory, startMs } = await createSimulatedStore();
-  for (const atMs of [0, 100, 199, 200, 400, 401]) await writeLines(createPodOrigin('a'), atMs, ['hit', 'miss', 'hit']);
+  for (const atMs of [0, 100, 199, 200, 400, 401])
+    await writeLines(createPodOrigin('a'), atMs, ['hit', 'miss', 'hit']);
   const response = await queryHistory({
     grep: 'hit',
     limit: 1,
@@ -158,7 +173,11 @@ t.test('the histogram counts all matching lines, whatever the limit is', async (
 t.test('lines, histogram and gaps have only the pods whose logs the reader may get', async (t) => {
   const { writeLines, queryHistory, gaps, run, startMs } = await createSimulatedStore();
   const { position } = await queryHistory();
-  const origins = [createPodOrigin('mine'), createPodOrigin('theirs'), createPodOrigin('any', { namespace: 'team' })];
+  const origins = [
+    createPodOrigin('mine'),
+    createPodOrigin('theirs'),
+    createPodOrigin('any', { namespace: 'team' }),
+  ];
   for (const origin of origins) {
     await writeLines(origin, 1, [origin.pod]);
     const gapFields = { source: origin.pod, lane: 'logs', count: 7, timeMs: startMs };

@@ -36,7 +36,16 @@ export function fakeReader(allows: (permission: Permission) => boolean, isOperat
 
 export function createPodOrigin(pod: string, overrides: Partial<ContainerOrigin> = {}): ContainerOrigin {
   const uid = `uid-${pod}`;
-  return { namespace: 'default', pod, uid, container: 'main', owners: [], labels: {}, restarts: 0, ...overrides };
+  return {
+    namespace: 'default',
+    pod,
+    uid,
+    container: 'main',
+    owners: [],
+    labels: {},
+    restarts: 0,
+    ...overrides,
+  };
 }
 
 export const textsOf = ({ lines }: LogResponse) => lines.map(({ text }) => text);
@@ -66,7 +75,11 @@ export async function createSimulatedStore(bytesMax = 16 * 2 ** 20) {
     reader = fakeReader(() => true, true),
   ) =>
     run(
-      searchLogs({ world, gaps }, store, { fields: { ...query }, reader, signal: new AbortController().signal }),
+      searchLogs({ world, gaps }, store, {
+        fields: { ...query },
+        reader,
+        signal: new AbortController().signal,
+      }),
     );
   return { simulation, world, telemetry, folder, gaps, store, startMs, run, writeLines, queryHistory };
 }

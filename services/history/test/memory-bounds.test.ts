@@ -62,7 +62,10 @@ t.test('log budgets are tracked for the 4,096 pods that logged most recently', a
 for (const state of ['resolved', 'ongoing'] as const) {
   t.test(`the archive keeps the latest 1,000 ${state} incidents`, async (t) => {
     const world = createRealWorld({ host: 'test' });
-    const archive = await IncidentArchive.open(world, t.testdir(), { bytesMax: 2 ** 30, ageMaxMs: 3_600_000 });
+    const archive = await IncidentArchive.open(world, t.testdir(), {
+      bytesMax: 2 ** 30,
+      ageMaxMs: 3_600_000,
+    });
     const firstMs = world.clock.nowMs() - 60_000;
     const details = {
       title: 'node-1 went down',

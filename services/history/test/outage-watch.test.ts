@@ -8,7 +8,7 @@ import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { EndpointSeries } from '../src/services/endpoint-series.js';
 import { OutageWatch } from '../src/services/outage-watch.js';
 import { RecentTraffic } from '../src/services/traffic.js';
-import { editsOf, createFakeEvidence, createEditQuery } from './diagnosis-evidence.js';
+import { createEditQuery, createFakeEvidence, editsOf } from './diagnosis-evidence.js';
 
 const webService = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
 const noEvidence = createFakeEvidence([]);
@@ -51,7 +51,12 @@ t.test('the watch backs off if the API stays slow, but not after one failover', 
 });
 
 function serviceWithTargetPort(targetPort: number): Service {
-  return { apiVersion: 'v1', kind: 'Service', metadata: webService, spec: { ports: [{ port: 80, targetPort }] } };
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: webService,
+    spec: { ports: [{ port: 80, targetPort }] },
+  };
 }
 
 /**
@@ -98,7 +103,11 @@ async function findBlamedEdits(oldPort: number, delayMs: number) {
 t.test('a wrong targetPort edit is blamed even if kube-proxy applies it late', async (t) => {
   t.strictSame(await findBlamedEdits(8_080, 100), [{ port: '81', isInferred: false }]);
   t.strictSame(await findBlamedEdits(8_080, 5_000), [{ port: '81', isInferred: true }]);
-  t.strictSame(await findBlamedEdits(8_080, 120_000), [], 'connections worked for two minutes after the edit');
+  t.strictSame(
+    await findBlamedEdits(8_080, 120_000),
+    [],
+    'connections worked for two minutes after the edit',
+  );
   t.strictSame(await findBlamedEdits(82, 5_000), [], 'the old port was not declared either');
 });
 
@@ -115,8 +124,13 @@ async function countImmediateReports({
   const telemetry = silentTelemetry(world, 'history', 'history-0');
   const lostAtMs = telemetry.tracer.nowMs() - lostForMs;
   const serviceWithoutSelector = serviceWithTargetPort(8_080);
-  const serviceWithSelector = { ...serviceWithoutSelector, spec: { ...serviceWithoutSelector.spec, selector: { app: 'web' } } };
-  const edits = createEditQuery(editsOf([lostAtMs - 60_000, serviceWithSelector], [lostAtMs, serviceWithoutSelector]));
+  const serviceWithSelector = {
+    ...serviceWithoutSelector,
+    spec: { ...serviceWithoutSelector.spec, selector: { app: 'web' } },
+  };
+  const edits = createEditQuery(
+    editsOf([lostAtMs - 60_000, serviceWithSelector], [lostAtMs, serviceWithoutSelector]),
+  );
   const endpoints = new EndpointSeries(() => undefined);
   endpoints.load({ service: 'shop/web', timeMs: lostAtMs - 60_000, ready: 1 });
   endpoints.load({ service: 'shop/web', timeMs: lostAtMs, ready: 0 });
@@ -127,7 +141,8 @@ async function countImmediateReports({
     stopping: new AbortController().signal,
     endpoints,
     traffic: new RecentTraffic(),
-    collectEvidence: () => createFakeEvidence([serviceWithoutSelector], { nowMs: telemetry.tracer.nowMs(), edits }),
+    collectEvidence: () =>
+      createFakeEvidence([serviceWithoutSelector], { nowMs: telemetry.tracer.nowMs(), edits }),
     store: () => outageCount++,
   });
   watch.scheduleCheck(webService, lostAtMs).dueAtMs -= lateMs;
@@ -137,6 +152,14 @@ async function countImmediateReports({
 
 t.test('a watch that has fallen behind reports a long outage without a second examination', async (t) => {
   t.equal(await countImmediateReports({ lateMs: 20_000, lostForMs: 20_000 }), 1);
-  t.equal(await countImmediateReports({ lateMs: 20_000, lostForMs: 2_000 }), 0, 'the Service may be flapping');
-  t.equal(await countImmediateReports({ lateMs: 0, lostForMs: 20_000 }), 0, 'the next examination comes soon');
+  t.equal(
+    await countImmediateReports({ lateMs: 20_000, lostForMs: 2_000 }),
+    0,
+    'the Service may be flapping',
+  );
+  t.equal(
+    await countImmediateReports({ lateMs: 0, lostForMs: 20_000 }),
+    0,
+    'the next examination comes soon',
+  );
 });

@@ -3,8 +3,8 @@ import type { ChangeRecord } from '@kubelab/history/changes';
 import t from 'tap';
 import type { Finding } from '../src/diagnosis/contract.js';
 import { toEdits } from '../src/diagnosis/edits.js';
-import { diagnosePolicies } from '../src/diagnosis/policies.js';
 import { formatFieldChanges } from '../src/diagnosis/formatting.js';
+import { diagnosePolicies } from '../src/diagnosis/policies.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
 
 type Labels = Record<string, string>;
@@ -45,7 +45,10 @@ const policy: NetworkPolicy = {
 };
 
 /** The namespace's labels change at 120 s, and the client is denied from then on. */
-function diagnoseRelabeling(labelVersions: [Labels, Labels], succeededMs: number): Promise<Finding | undefined> {
+function diagnoseRelabeling(
+  labelVersions: [Labels, Labels],
+  succeededMs: number,
+): Promise<Finding | undefined> {
   const records = labelVersions.map(
     (labels, previous): ChangeRecord => ({
       kind: 'Namespace',
@@ -66,19 +69,22 @@ function diagnoseRelabeling(labelVersions: [Labels, Labels], succeededMs: number
       object: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
     }),
   );
-  const evidence = createFakeEvidence([createNamespace(labelVersions[1]), webPod, clientPod, service, policy], {
-    nowMs,
-    edits: async ({ kind }) => (kind === 'Namespace' ? toEdits(records, nowMs) : []),
-    failedConnections: async () => [
-      {
-        clientPod: 'shop/client',
-        service: 'shop/web',
-        timeMs: nowMs,
-        reason: 'denied',
-        backend: { name: 'web', result: 'denied' },
-      },
-    ],
-  });
+  const evidence = createFakeEvidence(
+    [createNamespace(labelVersions[1]), webPod, clientPod, service, policy],
+    {
+      nowMs,
+      edits: async ({ kind }) => (kind === 'Namespace' ? toEdits(records, nowMs) : []),
+      failedConnections: async () => [
+        {
+          clientPod: 'shop/client',
+          service: 'shop/web',
+          timeMs: nowMs,
+          reason: 'denied',
+          backend: { name: 'web', result: 'denied' },
+        },
+      ],
+    },
+  );
   const failures = { count: 80, denied: 80, fromMs: 120_500, toMs: nowMs };
   return diagnosePolicies(evidence, service, [webPod], { succeededMs, failures });
 }

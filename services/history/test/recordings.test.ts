@@ -59,6 +59,10 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.
     const partialIncidents = [0.4, 0.6, 0.8, 1].flatMap((share) =>
       buildIncidents({ ...evidence, records: records.slice(0, share * records.length) }),
     );
-    t.strictSame(partialIncidents.flatMap(violatedInvariants), [], 'the invariants also hold while records are missing');
+    t.strictSame(
+      partialIncidents.flatMap(violatedInvariants),
+      [],
+      'the invariants also hold while records are missing',
+    );
   });
 }

@@ -23,7 +23,8 @@ const createObject = (kind: string, fieldCases: object): KubeObject => ({
 const createPod = (container: object, spec: object = {}) =>
   createObject('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });
 const podWithEnv = (name: string, text = secretValue) => createPod({ env: [{ name, value: text }] });
-const configMapWith = (key: string, text = secretValue) => createObject('ConfigMap', { data: { [key]: text } });
+const configMapWith = (key: string, text = secretValue) =>
+  createObject('ConfigMap', { data: { [key]: text } });
 const resourceOf = ({ kind }: KubeObject) => ({ group: '', resource: `${kind.toLowerCase()}s` });
 
 const destinations = {
@@ -106,13 +107,21 @@ function createEvidence(objects: readonly KubeObject[], readsSecrets: boolean) {
 
 /** A reason, a message, and the part of it that must survive. */
 const messageCases = [
-  ['RunContainerError', `exec: "server ${secretValue}": executable file not found in $PATH`, 'file not found'],
+  [
+    'RunContainerError',
+    `exec: "server ${secretValue}": executable file not found in $PATH`,
+    'file not found',
+  ],
   ['RunContainerError', 'exec: "servr": executable file not found in $PATH', 'servr'],
   ['Failed', `Error: exec: ${JSON.stringify(longSecretValue)}: permission denied`, 'permission denied'],
   ['CreateContainerConfigError', `subPath "../${secretValue}" of volume "a" leaves the volume`, 'not kept'],
   ['CreateContainerConfigError', "couldn't find key password in Secret shop/web", 'key password in Secret'],
   ['PostStartHookError', `command 'login' exited with 1: ${btoa(secretValue)}`, 'exited with 1'],
-  ['Unhealthy', `Readiness probe failed: wrong ${encodeURIComponent(longSecretValue)}`, 'Readiness probe failed: '],
+  [
+    'Unhealthy',
+    `Readiness probe failed: wrong ${encodeURIComponent(longSecretValue)}`,
+    'Readiness probe failed: ',
+  ],
   ['Unhealthy', `Liveness probe failed: ${longSecretValue.slice(-15, -2)}`, 'Liveness probe failed: '],
   ['Unhealthy', 'Startup probe failed: HTTP probe failed with statuscode: 500', 'statuscode: 500'],
   ['FailedMount', `cannot mount smb://u:${secretValue}@files/a`, '@files/a'],

@@ -18,7 +18,12 @@ async function setUp() {
   const startScheduler = async (line: string) => {
     const { tracer, log } = await run(startSource('scheduler-0'));
     const subject = 'component/scheduler-0';
-    tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes: [failureCauseOf('scheduler-0')] });
+    tracer.recordStep({
+      kind: 'component.started',
+      subject,
+      text: 'starts',
+      causes: [failureCauseOf('scheduler-0')],
+    });
     tracer.recordStep({ kind: 'component.ready', subject, text: 'is ready' });
     log.info({}, line);
   };
@@ -75,7 +80,10 @@ await t.test("a removal leaves no open incident, and the component's name can be
   );
   fixture.crashScheduler();
   await advanceSeconds(5);
-  t.strictSame(await listIncidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 went down: ongoing']);
+  t.strictSame(await listIncidents(), [
+    'scheduler-0 was removed: resolved',
+    'scheduler-0 went down: ongoing',
+  ]);
   const { steps } = await queryHistory<Incident>('incident', { id: 1 });
   t.strictSame(
     steps.map(({ kind }) => kind),
@@ -94,7 +102,8 @@ await t.test('the incident of a failed component ends when it leaves the cluster
 });
 
 await t.test("a failed component's incident ends if it is removed while history-0 is down", async (t) => {
-  const { components, advanceSeconds, listIncidents, crashScheduler, stopHistory, startHistory } = await setUp();
+  const { components, advanceSeconds, listIncidents, crashScheduler, stopHistory, startHistory } =
+    await setUp();
   crashScheduler();
   await advanceSeconds(120);
   await stopHistory();
@@ -108,7 +117,8 @@ for (const isHistoryRunning of [true, false])
   await t.test(
     `an instance that is added ${isHistoryRunning ? 'later' : 'while history-0 is down'} does not count as running earlier`,
     async (t) => {
-      const { components, advanceSeconds, queryHistory, crashScheduler, stopHistory, startHistory } = await setUp();
+      const { components, advanceSeconds, queryHistory, crashScheduler, stopHistory, startHistory } =
+        await setUp();
       crashScheduler();
       await advanceSeconds(30);
       if (!isHistoryRunning) await stopHistory();

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { createFinding } from '../src/diagnosis/findings.js';
-import { type OutageContext, detectOutage } from '../src/services/outage-rules.js';
+import { detectOutage, type OutageContext } from '../src/services/outage-rules.js';
 
 const target = { kind: 'Service', namespace: 'default', name: 'web' } as const;
 

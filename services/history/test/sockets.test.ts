@@ -13,7 +13,8 @@ const primaryPodIp = '10.244.1.2';
 /** Sets the endpoints of two Services: db, which has a cluster IP, and the headless Service peers. */
 function setEndpoints(directory: ServiceDirectory, addresses: string[], timeMs: number): ServiceDirectory {
   const ports = [{ name: 'sql', port: 5432 }];
-  const addObject = <T extends KubeObject>(object: T) => directory.update({ object, timeMs, isDeleted: false });
+  const addObject = <T extends KubeObject>(object: T) =>
+    directory.update({ object, timeMs, isDeleted: false });
   for (const [name, ip] of Object.entries({ db: clusterIp, peers: 'None' })) {
     const metadata = { namespace: 'shop', name, labels: { 'kubernetes.io/service-name': name } };
     addObject({ apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIPs: [ip], ports } });
@@ -30,7 +31,9 @@ function setEndpoints(directory: ServiceDirectory, addresses: string[], timeMs: 
 
 function createSample(flow: Partial<SocketFlow>, timeMs = 10_000) {
   const idleCounters = { connections: 1, stalled: 0, sentBytes: 0, receivedBytes: 0, retransmits: 0 };
-  const flows: SocketFlow[] = [{ direction: 'out', peerAddress: clusterIp, port: 5432, ...idleCounters, ...flow }];
+  const flows: SocketFlow[] = [
+    { direction: 'out', peerAddress: clusterIp, port: 5432, ...idleCounters, ...flow },
+  ];
   return {
     node: 'node-2',
     timeMs,

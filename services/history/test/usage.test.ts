@@ -1,4 +1,4 @@
-import { type Measurement, buildSample, type UsageQuery, type UsageResponse } from '@kubelab/history/usage';
+import { buildSample, type Measurement, type UsageQuery, type UsageResponse } from '@kubelab/history/usage';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
@@ -11,7 +11,10 @@ import { createSimulatedHistory, tlsOf } from './simulated.js';
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 
-async function runUntilDone<T>(simulation: ReturnType<typeof createSimulation>, work: Promise<T>): Promise<T> {
+async function runUntilDone<T>(
+  simulation: ReturnType<typeof createSimulation>,
+  work: Promise<T>,
+): Promise<T> {
   let isDone = false;
   const done = () => {
     isDone = true;
@@ -95,7 +98,11 @@ const nonNullValues = (curve: readonly (number | null)[] = []) => curve.filter((
 t.test('queries filter and sum pods, and return null for times without samples', async (t) => {
   const { addSample, queryHistory } = await openRecorder();
   for (const atMs of [0, 10_000, 40_000]) {
-    await addSample(atMs, [podMeasurement('web-1', { cpu: 1 }), podMeasurement('db', { cpu: 4 }), podMeasurement('other', { cpu: 8 }, 'lab')]);
+    await addSample(atMs, [
+      podMeasurement('web-1', { cpu: 1 }),
+      podMeasurement('db', { cpu: 4 }),
+      podMeasurement('other', { cpu: 8 }, 'lab'),
+    ]);
     await addSample(atMs, [podMeasurement('web-2', { cpu: 2 })], 'node-2');
   }
   const curveWithGap = (value: number) => [value, value, null, null, value];
@@ -104,13 +111,19 @@ t.test('queries filter and sum pods, and return null for times without samples',
     'web-1': curveWithGap(1),
     'web-2': curveWithGap(2),
   });
-  t.strictSame(curvesOf(await queryHistory({ by: 'namespace' })), { lab: curveWithGap(8), shop: curveWithGap(7) });
+  t.strictSame(curvesOf(await queryHistory({ by: 'namespace' })), {
+    lab: curveWithGap(8),
+    shop: curveWithGap(7),
+  });
   t.strictSame(curvesOf(await queryHistory({ by: 'workload', namespace: 'shop' })), {
     'Deployment/web': curveWithGap(3),
     'Pod/db': curveWithGap(4),
   });
   const topResponse = await queryHistory({ limit: 2 });
-  t.strictSame([curvesOf(topResponse), topResponse.isLimited], [{ other: curveWithGap(8), db: curveWithGap(4) }, true]);
+  t.strictSame(
+    [curvesOf(topResponse), topResponse.isLimited],
+    [{ other: curveWithGap(8), db: curveWithGap(4) }, true],
+  );
 });
 
 t.test('downsampling counts each sample once, even with late samples and a restart', async (t) => {
@@ -137,7 +150,11 @@ t.test('downsampling counts each sample once, even with late samples and a resta
   t.strictSame(await checkAndReadCpu(6 * hourMs, minuteMs), [...Array(10).fill(3), ...Array(15).fill(2)]);
   t.strictSame(await checkAndReadCpu(24 * hourMs, 10 * minuteMs), [3, 2, 2]);
   await addSample(31 * minuteMs, []);
-  t.strictSame(await checkAndReadCpu(24 * hourMs, 10 * minuteMs), [3, 2, 2], 'the summaries give the same values');
+  t.strictSame(
+    await checkAndReadCpu(24 * hourMs, 10 * minuteMs),
+    [3, 2, 2],
+    'the summaries give the same values',
+  );
   await checkAndReadCpu(168 * hourMs, 20 * minuteMs);
   t.ok((await queryHistory({ sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER })).points <= 720);
 });
@@ -162,9 +179,13 @@ t.test('with 200 pods, the default size keeps samples for a day and summaries fo
       podNames.map((name) => podMeasurement(name, { restarts: 0, pods: 1, ...values() })),
     );
   // The samples cover a sixth of an hour. Extrapolate how many hours each part can hold.
-  const capacityHours = Object.fromEntries(partStatuses().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]));
+  const capacityHours = Object.fromEntries(
+    partStatuses().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]),
+  );
   t.ok(
-    Number(capacityHours.usage) > 24 && Number(capacityHours['usage-1m']) > 96 && Number(capacityHours['usage-10m']) > 168,
+    Number(capacityHours.usage) > 24 &&
+      Number(capacityHours['usage-1m']) > 96 &&
+      Number(capacityHours['usage-10m']) > 168,
     JSON.stringify(capacityHours),
   );
 });
@@ -184,7 +205,13 @@ t.test('queries need the permissions of metrics.k8s.io, and invalid ones are ref
     { ...pods, resource: 'nodes', verb: 'list', namespace: undefined },
     'the resource usage of components',
   ]);
-  for (const invalidQuery of [{ scope: 'x' }, { limit: 51 }, { limit: 0 }, { top: 'constructor' }, { untilMs: 1 }])
+  for (const invalidQuery of [
+    { scope: 'x' },
+    { limit: 51 },
+    { limit: 0 },
+    { top: 'constructor' },
+    { untilMs: 1 },
+  ])
     await t.rejects(queryHistory(invalidQuery), { code: 'invalidArgument' }, JSON.stringify(invalidQuery));
 });
 

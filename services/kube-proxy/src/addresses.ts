@@ -28,13 +28,21 @@ export class LocalAddresses {
    * Returns the desired addresses that the interface does not have, because it was not found or `ip` failed.
    * `addressesInUse` are not removed, so that open connections survive the deletion of their Service.
    */
-  async sync(desiredAddresses: ReadonlySet<string>, addressesInUse: readonly string[] = []): Promise<ReadonlySet<string>> {
-    this.#syncQueue = this.#syncQueue.then(() => this.#reconcile(desiredAddresses, new Set([...desiredAddresses, ...addressesInUse])));
+  async sync(
+    desiredAddresses: ReadonlySet<string>,
+    addressesInUse: readonly string[] = [],
+  ): Promise<ReadonlySet<string>> {
+    this.#syncQueue = this.#syncQueue.then(() =>
+      this.#reconcile(desiredAddresses, new Set([...desiredAddresses, ...addressesInUse])),
+    );
     await this.#syncQueue;
     return new Set([...desiredAddresses].filter((address) => !this.#assignedAddresses.has(address)));
   }
 
-  async #reconcile(desiredAddresses: ReadonlySet<string>, retainedAddresses: ReadonlySet<string>): Promise<void> {
+  async #reconcile(
+    desiredAddresses: ReadonlySet<string>,
+    retainedAddresses: ReadonlySet<string>,
+  ): Promise<void> {
     if (desiredAddresses.size === 0 && this.#assignedAddresses.size === 0) return;
     this.#deviceName ??= await this.#findDevice();
     const device = this.#deviceName;
@@ -43,7 +51,8 @@ export class LocalAddresses {
       if (!this.#assignedAddresses.has(address) && (await this.#changeAddress('replace', address, device)))
         this.#assignedAddresses.add(address);
     for (const address of [...this.#assignedAddresses])
-      if (!retainedAddresses.has(address) && (await this.#changeAddress('del', address, device))) this.#assignedAddresses.delete(address);
+      if (!retainedAddresses.has(address) && (await this.#changeAddress('del', address, device)))
+        this.#assignedAddresses.delete(address);
   }
 
   /**

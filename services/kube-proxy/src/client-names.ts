@@ -61,7 +61,8 @@ export class ClientNames {
     const socketPair = { client: parseSocket(hopStart.source), service: parseSocket(hopStart.destination) };
     const source = socketPair.client.address;
     if (loadBalancerIps.includes(source)) return { isRelayed: true };
-    if (![socketPair.service.address, '127.0.0.1', '::1'].includes(source)) return this.#identifyByAddress(source, hopStart);
+    if (![socketPair.service.address, '127.0.0.1', '::1'].includes(source))
+      return this.#identifyByAddress(source, hopStart);
     // Searches are rate-limited, so connections that enter the cluster from outside are skipped.
     const isExternalEntry =
       socketPair.service.address === '127.0.0.1' || hopStart.service.startsWith(`${systemServices.ingress}:`);

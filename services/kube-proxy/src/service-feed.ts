@@ -20,8 +20,9 @@ interface FeedOptions {
 }
 
 /**
- * Watches the Services and EndpointSlices from which kube-proxy computes its rules. If an `EndpointSyncLimiter` is
- * active, changes are deliberately delayed to imitate the propagation delay in Kubernetes.
+ * Watches the Services and EndpointSlices from which kube-proxy computes its rules. If an
+ * `EndpointSyncLimiter` is active, changes are deliberately delayed to imitate the propagation delay in
+ * Kubernetes.
  */
 export class ServiceFeed {
   readonly services: Informer<Service>;
@@ -60,7 +61,8 @@ export class ServiceFeed {
       deleted,
     });
     this.slices.addHandlers({
-      changed: (slice, oldSlice, trace) => this.#handleChange(() => this.#recordSlice(slice, oldSlice, trace)),
+      changed: (slice, oldSlice, trace) =>
+        this.#handleChange(() => this.#recordSlice(slice, oldSlice, trace)),
       deleted,
     });
     for (const informer of [this.services, this.slices]) {
@@ -91,18 +93,27 @@ export class ServiceFeed {
       this.#options.onChange();
       return;
     }
-    if (traceChange !== undefined && this.#pendingTraces.length < tracedChangesMax) this.#pendingTraces.push(traceChange);
+    if (traceChange !== undefined && this.#pendingTraces.length < tracedChangesMax)
+      this.#pendingTraces.push(traceChange);
     this.#pacer.requestSync();
   }
 
-  #recordSlice(slice: EndpointSlice, oldSlice: EndpointSlice | undefined, trace: Traceparent | undefined): void {
+  #recordSlice(
+    slice: EndpointSlice,
+    oldSlice: EndpointSlice | undefined,
+    trace: Traceparent | undefined,
+  ): void {
     const { spans } = this.#options;
     const { namespace, labels } = slice.metadata;
     const service = labels?.[serviceNameLabel] ?? '';
     spans.recordServiceChange(`${namespace}/${service}`, trace);
     // The initial list does not count as a change.
     if (!this.slices.synced) return;
-    for (const change of endpointChanges({ namespace, service }, oldSlice?.endpoints ?? [], slice.endpoints ?? []))
+    for (const change of endpointChanges(
+      { namespace, service },
+      oldSlice?.endpoints ?? [],
+      slice.endpoints ?? [],
+    ))
       spans.recordEndpointChange(change, trace);
   }
 }

@@ -17,8 +17,8 @@ import { hasPodNetworks, NodePolicies } from './policy/node-policies.js';
 import { DataPlane, type DataPlaneOptions, type ServicePlane } from './proxy/data-plane.js';
 import { ProxySpans } from './proxy-spans.js';
 import { healthChecks } from './rules/health-checks.js';
-import { hasHints, hasLocalTrafficPolicy, externalIpFilter, topologyOf } from './rules/topology.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from './rules/rules.js';
+import { externalIpFilter, hasHints, hasLocalTrafficPolicy, topologyOf } from './rules/topology.js';
 import { ServiceFeed } from './service-feed.js';
 
 /** Changes within this time are applied together. */
@@ -81,8 +81,19 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     linksChanged: (): void => dataPlane.linksChanged?.(),
   };
   const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, createPodInformer, watch });
-  const clientIdentifier = createClientNames(world, config, { nodes, followPods: createPodInformer, ownPodAt: (ip) => pods.podAt(ip) });
-  const dataPlane = openDataPlane(world, config, { clientIdentifier, spans, policies, faults, services, events });
+  const clientIdentifier = createClientNames(world, config, {
+    nodes,
+    followPods: createPodInformer,
+    ownPodAt: (ip) => pods.podAt(ip),
+  });
+  const dataPlane = openDataPlane(world, config, {
+    clientIdentifier,
+    spans,
+    policies,
+    faults,
+    services,
+    events,
+  });
   const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
   const addresses = new LocalAddresses({ world, log, device });
   let syncTimer: Timer | undefined;
@@ -103,12 +114,24 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
-    const unassignedAddresses = await addresses.sync(addressesToAssign(serviceListeners, serviceState, config), dataPlane.hostsInUse?.());
+    const unassignedAddresses = await addresses.sync(
+      addressesToAssign(serviceListeners, serviceState, config),
+      dataPlane.hostsInUse?.(),
+    );
     if (isStopped) return;
     const hostPorts = pods.listeners();
-    const listeners = [...hostPorts, ...serviceListeners.filter(({ host }) => !unassignedAddresses.has(host))];
-    const applyKernelRules = nftablesServices && (() => nftablesServices.apply({ ...serviceState, ...otherNodeFields }, { node, hostPorts }));
-    dataPlane.apply(nftablesServices?.userspaceListeners(listeners) ?? listeners, healthChecks(serviceState), applyKernelRules);
+    const listeners = [
+      ...hostPorts,
+      ...serviceListeners.filter(({ host }) => !unassignedAddresses.has(host)),
+    ];
+    const applyKernelRules =
+      nftablesServices &&
+      (() => nftablesServices.apply({ ...serviceState, ...otherNodeFields }, { node, hostPorts }));
+    dataPlane.apply(
+      nftablesServices?.userspaceListeners(listeners) ?? listeners,
+      healthChecks(serviceState),
+      applyKernelRules,
+    );
     // The retry has its own timer, so that it does not delay other changes.
     retryTimer?.cancel();
     if (unassignedAddresses.size > 0) retryTimer = world.timers.setTimeout(scheduleSync, addressRetryMs);
@@ -118,7 +141,12 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   };
   const watchOptions = { world, log, client, nodeName: config.nodeName, onChange: scheduleSync };
   const allNodes = new ClusterNodes(watchOptions);
-  const nftablesServices = createKernelRules(config, { world, telemetry, watch, listNodes: () => allNodes.list() });
+  const nftablesServices = createKernelRules(config, {
+    world,
+    telemetry,
+    watch,
+    listNodes: () => allNodes.list(),
+  });
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
   const rpcServices = [config.debug, faults.service()];
   const server = await serveWire(context, { address: config.listen, tls, services: rpcServices });
@@ -201,8 +229,12 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
 /** Calls `changed` when the node's zone or pod CIDRs differ from before, but not for each heartbeat. */
 function onTopologyChange(nodes: Informer<Node>, onChange: () => void): void {
   const topologyKey = (node: Node | undefined) =>
-    JSON.stringify(node === undefined ? [] : [topologyOf(node).zone, node.spec?.podCIDR, node.spec?.podCIDRs]);
-  nodes.addHandlers({ changed: (node, oldNode) => void (topologyKey(node) !== topologyKey(oldNode) && onChange()) });
+    JSON.stringify(
+      node === undefined ? [] : [topologyOf(node).zone, node.spec?.podCIDR, node.spec?.podCIDRs],
+    );
+  nodes.addHandlers({
+    changed: (node, oldNode) => void (topologyKey(node) !== topologyKey(oldNode) && onChange()),
+  });
 }
 
 /** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */

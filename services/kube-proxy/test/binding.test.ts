@@ -61,7 +61,8 @@ t.test(
     const deniedPorts = new DeniedPorts({
       log,
       recordEvent: ({ metadata: { name } }, { message }) => events.push(`${name}: ${message}`),
-      findService: (key) => (key === 'default/web' ? { apiVersion: 'v1', kind: 'Service', metadata } : undefined),
+      findService: (key) =>
+        key === 'default/web' ? { apiVersion: 'v1', kind: 'Service', metadata } : undefined,
     });
     const listen = async () => {
       throw Object.assign(new Error('not permitted'), { code: 'EACCES' });

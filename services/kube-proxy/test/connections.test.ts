@@ -59,7 +59,10 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
   ];
   const balancer = new TcpProxy({
     ...balancerDependencies,
-    health: { whenKnown: (callback) => callback(), withHealthyBackends: (spec) => ({ ...spec, preferred: { backends: [node] } }) },
+    health: {
+      whenKnown: (callback) => callback(),
+      withHealthyBackends: (spec) => ({ ...spec, preferred: { backends: [node] } }),
+    },
   });
   let isPermitted = true;
   const proxy = new TcpProxy({ ...proxyDependencies, permits: () => isPermitted });
@@ -221,7 +224,10 @@ t.test(
     const [socket] = await once(server, 'connection');
     t.equal(String(await once(socket, 'data')), 'hi');
     const owners = new SocketOwners(world.clock);
-    t.strictSame([await owners.findPodAddressAsync(socketPair), owners.findPodAddress(socketPair)], ['10.1.2.3', '10.1.2.3']);
+    t.strictSame(
+      [await owners.findPodAddressAsync(socketPair), owners.findPodAddress(socketPair)],
+      ['10.1.2.3', '10.1.2.3'],
+    );
   },
 );
 

@@ -101,7 +101,11 @@ function startProxy(t: Test, drainMs?: number): { proxy: TcpProxy; logLines: str
   return { proxy, logLines };
 }
 
-const createListener = (port: number, backends: readonly Backend[], affinityMs?: number): DesiredListener => ({
+const createListener = (
+  port: number,
+  backends: readonly Backend[],
+  affinityMs?: number,
+): DesiredListener => ({
   key: `${host}:${port}`,
   host,
   port,
@@ -182,7 +186,11 @@ t.test(
     t.equal(await backendNameAt(port), 'ECONNREFUSED');
     existingClient.socket.write('to the end\n');
     t.equal(await existingClient.readLine(), 'to the end');
-    t.match(await existingClient.readLine(), /^(end|ECONNRESET)$/, 'the connection is closed after the drain time');
+    t.match(
+      await existingClient.readLine(),
+      /^(end|ECONNRESET)$/,
+      'the connection is closed after the drain time',
+    );
   },
 );
 
@@ -217,7 +225,9 @@ t.test('connections that plain round robin would have sent to a dead backend cou
   });
   t.teardown(() => proxy.stop());
   const port = await findFreePort();
-  proxy.apply([createListener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await startBackend(t, 'a')])]);
+  proxy.apply([
+    createListener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await startBackend(t, 'a')]),
+  ]);
   await proxy.whenBindAttempted();
   for (let index = 0; index < 4; index += 1) await backendNameAt(port);
   t.strictSame(outcomes, ['retried', 'succeeded', 'retried', 'succeeded'], 'one of two endpoints is dead');

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { LiveValue, createLinks } from '@kubelab/wire';
+import { createLinks, LiveValue } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
@@ -59,7 +59,10 @@ t.test(
     const server = createServer({ allowHalfOpen: true }).listen(0, host);
     await once(server, 'listening');
     t.teardown(() => void server.close());
-    const { frontend, simulation, tracer } = await startTestEndpoint(t, { host, port: listeningPort(server) });
+    const { frontend, simulation, tracer } = await startTestEndpoint(t, {
+      host,
+      port: listeningPort(server),
+    });
     const recordedStalls: [string, number][] = [];
     tracer.recordStep = (step) => {
       if (step.kind === 'api.hung')
@@ -72,7 +75,11 @@ t.test(
       await once(backend, 'data');
       return { client, backend };
     };
-    const [abandonedConnection, waitingConnection, laterConnection] = [await openConnection(), await openConnection(), await openConnection()];
+    const [abandonedConnection, waitingConnection, laterConnection] = [
+      await openConnection(),
+      await openConnection(),
+      await openConnection(),
+    ];
     abandonedConnection.client.end();
     await once(abandonedConnection.backend, 'end');
     for (const [{ client, backend }, afterMs] of [

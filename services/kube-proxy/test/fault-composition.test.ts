@@ -62,7 +62,9 @@ function expectedEffects(activeFaults: readonly DesiredFault<PodNetworkFault>[])
     return { datagramsMs: [], streamMs: Number.POSITIVE_INFINITY, resets: false };
   const segments: readonly Omit<PodLinkFault, 'kind'>[] = faultsOnPath;
   const delayMs = segments.reduce((sum, segment) => sum + (segment.delayMs ?? 0), 0);
-  const transmitMs = segments.map(({ bandwidthBytesPerSecond: rate }) => (rate ? (packetBytes * 1_000) / rate : 0));
+  const transmitMs = segments.map(({ bandwidthBytesPerSecond: rate }) =>
+    rate ? (packetBytes * 1_000) / rate : 0,
+  );
   const firstArrivalMs = transmitMs.reduce((sum, ms) => sum + ms, delayMs);
   const gapMs = Math.max(0, ...transmitMs);
   return {
@@ -89,7 +91,8 @@ t.test(
           { from: appToDb.to, to: appToDb.from },
           { ...appToDb, to: podRef('other') },
         ]);
-        if (activeFaults.length > 1 + world.random.int(4)) activeFaults.splice(world.random.int(activeFaults.length), 1);
+        if (activeFaults.length > 1 + world.random.int(4))
+          activeFaults.splice(world.random.int(activeFaults.length), 1);
         else
           activeFaults.push({
             id: `f${step}`,
@@ -97,11 +100,14 @@ t.test(
           });
         await faults.set(activeFaults);
         const tcpLink = openLinkToDb(faults, 'TCP');
-        const streamMs = Math.round(tcpLink.delayMs('toBackend') + tcpLink.scheduleChunk('toBackend', packetBytes)());
+        const streamMs = Math.round(
+          tcpLink.delayMs('toBackend') + tcpLink.scheduleChunk('toBackend', packetBytes)(),
+        );
         const datagramsMs: number[] = [];
         const startMs = simulation.nowMs + 1_000;
         const recordArrival = (): void => void datagramsMs.push(Math.round(simulation.nowMs - startMs));
-        const send = (): void => void openLinkToDb(faults, 'UDP').forwardDatagram('toBackend', packetBytes, recordArrival);
+        const send = (): void =>
+          void openLinkToDb(faults, 'UDP').forwardDatagram('toBackend', packetBytes, recordArrival);
         simulation.schedule(1_000, send);
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });
@@ -120,7 +126,9 @@ t.test('after a fault is healed, queued data is delayed only by the remaining fa
   await faults.add('f2', { kind: 'podDelay', ...appToDb, delayMs: 50 });
   const startMs = simulation.nowMs;
   const arrivalsMs: number[] = [];
-  openLinkToDb(faults, 'UDP').forwardDatagram('toClient', packetBytes, () => arrivalsMs.push(simulation.nowMs - startMs));
+  openLinkToDb(faults, 'UDP').forwardDatagram('toClient', packetBytes, () =>
+    arrivalsMs.push(simulation.nowMs - startMs),
+  );
   const holdMs = openLinkToDb(faults, 'TCP').scheduleChunk('toBackend', packetBytes);
   t.equal(holdMs(), 100_000);
   await bandwidthFault.heal();

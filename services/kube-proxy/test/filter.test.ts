@@ -46,7 +46,10 @@ function buildRules(
 t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const initialPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)];
   const oldTable = buildRules([allowWebToDb], initialPods);
-  const newTable = buildRules([allowWebToDb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
+  const newTable = buildRules(
+    [allowWebToDb],
+    [...initialPods, createPod('db-1', 4), createPod('web-2', 105)],
+  );
   const [chain = ''] = [...oldTable.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...oldTable.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.strictSame(oldTable.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
@@ -93,13 +96,15 @@ t.test('connections to pods of other nodes are checked only with checksOtherNode
 });
 
 t.test('IPv6 packets between pods get the same rules', async (t) => {
-  const dualStackPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)].map((member): Pod => {
-    const podIP = member.status?.podIP ?? '';
-    return {
-      ...member,
-      status: { podIP, podIPs: [{ ip: podIP }, { ip: podIP.replace('10.244.1.', 'fd00::') }] },
-    };
-  });
+  const dualStackPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)].map(
+    (member): Pod => {
+      const podIP = member.status?.podIP ?? '';
+      return {
+        ...member,
+        status: { podIP, podIPs: [{ ip: podIP }, { ip: podIP.replace('10.244.1.', 'fd00::') }] },
+      };
+    },
+  );
   const ipBlockPolicy = createPolicy('blocks', {
     podSelector: webSelector,
     ingress: [
@@ -111,7 +116,11 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
   });
   const commandsFor = (podCidr: string) => {
     const input = {
-      index: new PolicyIndex({ policies: [allowWebToDb, ipBlockPolicy], pods: dualStackPods, namespaces: [] }),
+      index: new PolicyIndex({
+        policies: [allowWebToDb, ipBlockPolicy],
+        pods: dualStackPods,
+        namespaces: [],
+      }),
       nodes: ['10.244.1.1', 'fd00::1'],
       isLocal: ({ spec }: Pod) => spec?.nodeName === 'node-1',
     };

@@ -39,7 +39,7 @@ const chosenOctets = (endpoints: Endpoint[], options: { zone?: string; local?: b
 t.test('zone hints apply if all ready endpoints have them and one names this zone', async (t) => {
   const onePerZone = [createEndpoint('1', zoneHint('a')), createEndpoint('2', zoneHint('b'))];
   const cases: readonly (readonly [string, Endpoint[], { zone?: string; local?: boolean }, string[]])[] = [
-    ["a hint names the zone of this node", onePerZone, { zone: 'a' }, ['1']],
+    ['a hint names the zone of this node', onePerZone, { zone: 'a' }, ['1']],
     ['no zone is known', onePerZone, {}, ['1', '2']],
     ['no hint names this zone', onePerZone, { zone: 'c' }, ['1', '2']],
     ['one endpoint has no hint', [...onePerZone, createEndpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
@@ -70,7 +70,10 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
     [
       'the zone has only terminating endpoints',
       [
-        createEndpoint('1', { ...zoneHint('a'), conditions: { ready: false, serving: true, terminating: true } }),
+        createEndpoint('1', {
+          ...zoneHint('a'),
+          conditions: { ready: false, serving: true, terminating: true },
+        }),
         createEndpoint('2', zoneHint('b')),
       ],
       { zone: 'a' },
@@ -83,7 +86,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
 
 t.test('pods of hollow (simulated) nodes are not backends, because their IPs are unreachable', async (t) => {
   const hollowEndpoint = createEndpoint('2', { nodeName: 'hollow-0', addresses: ['10.128.0.2'] });
-  t.strictSame(chosenOctets([hollowEndpoint, createEndpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), [
-    '3',
-  ]);
+  t.strictSame(
+    chosenOctets([hollowEndpoint, createEndpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]),
+    ['3'],
+  );
 });

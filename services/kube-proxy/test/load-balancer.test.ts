@@ -8,7 +8,11 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { buildBalancerListeners, selectTargetNodes } from '../src/load-balancer/listeners.js';
 import { NodeHealth } from '../src/load-balancer/node-health.js';
-import { publishStatusOf, publishedAddress, publishedAnnotation } from '../src/load-balancer/published-annotation.js';
+import {
+  publishedAddress,
+  publishedAnnotation,
+  publishStatusOf,
+} from '../src/load-balancer/published-annotation.js';
 import { parsePublishedPorts } from '../src/load-balancer/published-ports.js';
 import { hostCidrs } from '../src/node-hosts.js';
 import { Balancer } from '../src/proxy/balancer.js';
@@ -59,7 +63,10 @@ t.test('a published NodePort forwards to the nodes that serve it, preferring nod
   t.equal(joinNames(listenerOf({ externalTrafficPolicy: 'Local' }, sliceWithPodsOn(2))?.backends), 'node-2');
   t.strictSame(listenerOf({}, sliceWithPodsOn())?.backends, [], 'no backends without pods');
   t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_100 }] }, sliceWithPodsOn(1)), undefined);
-  t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_081, protocol: 'UDP' }] }, sliceWithPodsOn(1)), undefined);
+  t.equal(
+    listenerOf({ ports: [{ port: 80, nodePort: 30_081, protocol: 'UDP' }] }, sliceWithPodsOn(1)),
+    undefined,
+  );
 });
 
 t.test('nodes that are excluded or created manually get no connections', async (t) => {
@@ -70,7 +77,10 @@ t.test('nodes that are excluded or created manually get no connections', async (
     status: { addresses: [{ type: 'InternalIP', address: '10.0.0.1' }] },
   });
   const exclusionLabels = { 'node.kubernetes.io/exclude-from-external-load-balancers': '' };
-  const targets = selectTargetNodes([node('node-1'), node('node-2', exclusionLabels), node('mine')], ['node-1', 'node-2']);
+  const targets = selectTargetNodes(
+    [node('node-1'), node('node-2', exclusionLabels), node('mine')],
+    ['node-1', 'node-2'],
+  );
   t.strictSame(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
 });
 
@@ -111,7 +121,9 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   const checks = new HealthChecks({ ...world, clock }, ({ name }) => ({
     check: () => {
       checkCount += 1;
-      return failureStates.get(name) === 'paused' ? new Promise(() => {}) : Promise.resolve(!failureStates.has(name));
+      return failureStates.get(name) === 'paused'
+        ? new Promise(() => {})
+        : Promise.resolve(!failureStates.has(name));
     },
     close: () => {},
   }));
@@ -121,13 +133,17 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   t.teardown(() => proxy.stop());
   const applyBackends = (to: readonly Backend[]) => {
     const preferred = { backends: backends.slice(0, 2) };
-    proxy.apply([{ ...frontend, key: 'front', service: 'web', backends: to, preferred, affinityMs: undefined }]);
+    proxy.apply([
+      { ...frontend, key: 'front', service: 'web', backends: to, preferred, affinityMs: undefined },
+    ]);
   };
   applyBackends(backends);
   await proxy.whenBindAttempted();
   const reachedNodes = async () => {
     nowMs += 60_000;
-    const responses = await Promise.all([1, 2, 3, 4].map(() => text(connect(frontend)).catch(() => 'refused')));
+    const responses = await Promise.all(
+      [1, 2, 3, 4].map(() => text(connect(frontend)).catch(() => 'refused')),
+    );
     return [...new Set(responses)].toSorted().join(' ');
   };
   t.equal(checkCount, 0, 'without connections there are no checks');

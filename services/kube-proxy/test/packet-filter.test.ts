@@ -72,7 +72,8 @@ function createFilter(policies: NetworkPolicy[], localNode: Node, exitCodes: num
   /** Applies the policies, and returns the commands since the last call. */
   const apply = async (expectedCount: number) => {
     filter.scheduleSync();
-    for (let turn = 0; turn < 1_000 && commands.length < expectedCount; turn += 1) await realWorld.timers.sleep(5);
+    for (let turn = 0; turn < 1_000 && commands.length < expectedCount; turn += 1)
+      await realWorld.timers.sleep(5);
     await realWorld.timers.sleep(60);
     return commands.splice(0);
   };

@@ -32,10 +32,15 @@ const allowOnlyWeb: NetworkPolicy = {
     ingress: [{ from: [{ podSelector: { matchLabels: { app: 'web' } } }] }],
   },
 };
-const pods = [createPod('web', '127.64.8.2'), createPod('other', '127.64.8.3'), createPod('db', '127.64.8.4')];
+const pods = [
+  createPod('web', '127.64.8.2'),
+  createPod('other', '127.64.8.3'),
+  createPod('db', '127.64.8.4'),
+];
 const policyIndex = new PolicyIndex({ policies: [allowOnlyWeb], pods, namespaces: [] });
 
-const isPermitted = (...args: Parameters<typeof evaluatePolicies>) => evaluatePolicies(...args)?.allowed ?? true;
+const isPermitted = (...args: Parameters<typeof evaluatePolicies>) =>
+  evaluatePolicies(...args)?.allowed ?? true;
 
 const clientCases: readonly (readonly [title: string, client: string, isPermitted: boolean])[] = [
   ['a pod that a rule allows', '127.64.8.2', true],

@@ -89,6 +89,7 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
   t.equal(await sendRequest(port), 'ECONNRESET');
   counter.flush();
   const lines = telemetry.journal.read('connections', 0, 10_000)?.lines ?? [];
-  const sumField = (field: string) => lines.reduce((total, line) => total + (JSON.parse(line)[field] ?? 0), 0);
+  const sumField = (field: string) =>
+    lines.reduce((total, line) => total + (JSON.parse(line)[field] ?? 0), 0);
   t.strictSame(['succeeded', 'failed', 'denied'].map(sumField), [4, 3, 1], 'each connection counts once');
 });

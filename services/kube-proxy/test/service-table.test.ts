@@ -2,7 +2,7 @@
 
 import { type EndpointSlice, parseCidr, type Service, type ServiceSpec } from '@kubelab/api';
 import t from 'tap';
-import { isInKernel, buildServiceTable } from '../src/nftables/service-table.js';
+import { buildServiceTable, isInKernel } from '../src/nftables/service-table.js';
 import type { NftTable } from '../src/nftables/table.js';
 import { diffTables } from '../src/nftables/table-change.js';
 import { findStaleFlows } from '../src/nftables/udp-flows.js';
@@ -16,7 +16,11 @@ const createService = (spec: Partial<ServiceSpec>, overrides: Partial<Service> =
   ...overrides,
 });
 /** `pods` maps each address to its node's name, or to '' for an address outside of the cluster. */
-const createSlice = (pods: Readonly<Record<string, string>>, port = 8080, protocol = 'TCP'): EndpointSlice => ({
+const createSlice = (
+  pods: Readonly<Record<string, string>>,
+  port = 8080,
+  protocol = 'TCP',
+): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { name: 'web-1', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
@@ -123,7 +127,9 @@ t.test(
       internalTrafficPolicy: 'Local',
       externalTrafficPolicy: 'Local',
     });
-    const ruleLines = formatServiceRules(buildTable([localPolicyService], [createSlice({ '10.244.2.2': 'node-2' })]));
+    const ruleLines = formatServiceRules(
+      buildTable([localPolicyService], [createSlice({ '10.244.2.2': 'node-2' })]),
+    );
     const [nodePortRule = ''] = ruleLines.filter((line) => line.startsWith('service-nodeports'));
     t.strictSame(
       ruleLines.filter((line) => line.startsWith('no-endpoint')),
@@ -192,7 +198,13 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
       nodePortHosts: [nodePortHost],
       insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
-    const input = { nodeName: 'node-1', nodeIp, localPodCidrs: [localPods], colocatedNodes: new Map(), listeners };
+    const input = {
+      nodeName: 'node-1',
+      nodeIp,
+      localPodCidrs: [localPods],
+      colocatedNodes: new Map(),
+      listeners,
+    };
     return diffTables('TABLE', undefined, buildServiceTable(input))
       .apply.replace(/-[0-9a-f]{16}\b/g, '')
       .replace(/\{ 0 : .*/g, '');

@@ -23,7 +23,10 @@ interface Result {
   readonly afterMs: number;
 }
 
-/** The result of each connection, keyed by its entry in `connectionPaths` and then by its entry in `clientKinds`. */
+/**
+ * The result of each connection, keyed by its entry in `connectionPaths` and then by its entry in
+ * `clientKinds`.
+ */
 export type SilenceReport = Record<string, Record<string, Result>>;
 
 /** How long the link stays down: longer than Node.js needs to send its ten keepalive probes. */

@@ -78,10 +78,17 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         pinsHandshakes,
       });
     const initialRules = diffTables('ip proxy', undefined, tableForBackend(deadBackend)).apply;
-    const ruleUpdate = diffTables('ip proxy', tableForBackend(deadBackend), tableForBackend(healthyBackend)).apply;
+    const ruleUpdate = diffTables(
+      'ip proxy',
+      tableForBackend(deadBackend),
+      tableForBackend(healthyBackend),
+    ).apply;
     const args = [...unshareFlags, 'bash', '-c', handshakeScript, 'bash', initialRules, ruleUpdate];
     const { stdout } = await promisify(execFile)('unshare', args, { env, timeout: 25_000 });
     return stdout.match(/10\.[\d.]+/g)?.sort();
   };
-  t.strictSame(await Promise.all([true, false].map(findSynDestinations)), [[deadBackend.host], [deadBackend.host, healthyBackend.host]]);
+  t.strictSame(await Promise.all([true, false].map(findSynDestinations)), [
+    [deadBackend.host],
+    [deadBackend.host, healthyBackend.host],
+  ]);
 });

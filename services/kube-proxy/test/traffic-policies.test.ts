@@ -87,14 +87,17 @@ t.test('each address of a Service is served by endpoints of its family', async (
 t.test('a node with both IP families serves NodePorts at addresses of both', async (t) => {
   const { tcp, internalIps } = nodeHosts({ network: 'loopback', nodeIp: '10.64.1.1', nodeIpv6: 'fd00:1::1' });
   const clusterIPs = ['10.96.0.9', 'fd00:96::9'];
-  t.strictSame(routesOf([createService({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: internalIps }), [
-    '10.96.0.9:80 1.1 1.2',
-    '[fd00:96::9]:80 fd00::1',
-    '10.64.1.1:30080 1.1 1.2',
-    '[fd00:1::1]:30080 fd00::1',
-    '127.0.0.1:30080 1.1 1.2',
-    '[::1]:30080 fd00::1',
-  ]);
+  t.strictSame(
+    routesOf([createService({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: internalIps }),
+    [
+      '10.96.0.9:80 1.1 1.2',
+      '[fd00:96::9]:80 fd00::1',
+      '10.64.1.1:30080 1.1 1.2',
+      '[fd00:1::1]:30080 fd00::1',
+      '127.0.0.1:30080 1.1 1.2',
+      '[::1]:30080 fd00::1',
+    ],
+  );
 });
 
 t.test('externalTrafficPolicy Local: external clients use only the endpoints on this node', async (t) => {
@@ -149,7 +152,8 @@ t.test('at an address that nodes share, the node of the client determines the en
     ],
   };
   const internalLocalService = createService({ internalTrafficPolicy: 'Local' });
-  const routesFor = (client: string) => routesOf([internalLocalService], onBothNodes, { ...sharedNetworkInput, client });
+  const routesFor = (client: string) =>
+    routesOf([internalLocalService], onBothNodes, { ...sharedNetworkInput, client });
   t.strictSame(routesFor('127.64.1.7'), ['10.96.0.9:80 1.1']);
   t.strictSame(routesFor('127.64.2.7'), ['10.96.0.9:80 1.2']);
   t.strictSame(routesFor('127.64.3.7'), ['10.96.0.9:80']);
@@ -163,10 +167,13 @@ t.test('at an address that nodes share, the node of the client determines the en
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
   const terminatingEndpoint = createEndpoint('1.1', 'node-1', { ready: false, terminating: true });
   const unreadyEndpoint = createEndpoint('1.3', 'node-1', { ready: false, serving: false });
-  t.strictSame(routesOf([createService(localPolicySpec)], [terminatingEndpoint, unreadyEndpoint, createEndpoint('1.2', 'node-2')]), [
-    '10.96.0.9:80 1.2',
-    '0.0.0.0:30080 1.1',
-  ]);
+  t.strictSame(
+    routesOf(
+      [createService(localPolicySpec)],
+      [terminatingEndpoint, unreadyEndpoint, createEndpoint('1.2', 'node-2')],
+    ),
+    ['10.96.0.9:80 1.2', '0.0.0.0:30080 1.1'],
+  );
   const [firstListener] = desiredListeners({
     services: [createService({})],
     slices: [createSlice([terminatingEndpoint, unreadyEndpoint, createEndpoint('1.2', 'node-2')])],
@@ -202,7 +209,10 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
   const expectedFields = { namespace: 'default', name: 'web', port: 31_000 };
   t.strictSame(healthChecksOn('node-1'), [{ ...expectedFields, localEndpoints: 1 }]);
   t.strictSame(healthChecksOn('node-3'), [{ ...expectedFields, localEndpoints: 0 }]);
-  t.strictSame(healthChecksOn('node-1', [createService({ ...localPolicySpec, externalTrafficPolicy: 'Cluster' })]), []);
+  t.strictSame(
+    healthChecksOn('node-1', [createService({ ...localPolicySpec, externalTrafficPolicy: 'Cluster' })]),
+    [],
+  );
 });
 
 t.test('a hostPort forwards to its pod from all node addresses, or only from its hostIP', async (t) => {

@@ -91,7 +91,16 @@ async function startProxy(t: Test, flowsMax?: number) {
   const setBackends = async (backends: readonly Backend[], overrides: Partial<DesiredListener> = {}) => {
     const key = `${host}:${port}/UDP`;
     proxy.apply([
-      { key, protocol: 'UDP', host, port, service: 'default/test', backends, affinityMs: undefined, ...overrides },
+      {
+        key,
+        protocol: 'UDP',
+        host,
+        port,
+        service: 'default/test',
+        backends,
+        affinityMs: undefined,
+        ...overrides,
+      },
     ]);
     await proxy.whenBindAttempted();
   };
@@ -107,7 +116,11 @@ t.test('each UDP client keeps its backend, and gets its own responses', async (t
   t.strictSame(await Promise.all([sendFromFirst('3'), sendFromSecond('4')]), ['a:3', 'b:4']);
   t.equal(proxy.flowCount(), 2);
   const largeDatagram = 'x'.repeat(60_000);
-  t.equal(await sendFromFirst(largeDatagram), `a:${largeDatagram}`, 'a datagram may be as long as UDP allows');
+  t.equal(
+    await sendFromFirst(largeDatagram),
+    `a:${largeDatagram}`,
+    'a datagram may be as long as UDP allows',
+  );
 });
 
 t.test('a datagram that an endpoint refuses is sent to another one', async (t) => {

@@ -124,7 +124,8 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
       `${containersDirectory}/${name}/container.json`,
     );
     // If the kubelet exited before it recorded the shim, use the record that the shim itself wrote.
-    const shim = containerRecord?.process ?? (await readRecordedProcess(world, `${containersDirectory}/${name}/shim`));
+    const shim =
+      containerRecord?.process ?? (await readRecordedProcess(world, `${containersDirectory}/${name}/shim`));
     if (shim === undefined) continue;
     if (await world.processes.signal(shim, 'SIGKILL', { group: true })) killedShims.push(shim);
   }

@@ -36,7 +36,11 @@ export function createImageService(images: ImageManager): WireService {
     stream: {
       'images.load': async (stream, { head }) => {
         const { path, isFolder, name } = propertiesOf(head);
-        const file = { path: requireString(path), isFolder: isFolder === true, read: createRemoteFileReader(stream) };
+        const file = {
+          path: requireString(path),
+          isFolder: isFolder === true,
+          read: createRemoteFileReader(stream),
+        };
         const imageName = typeof name === 'string' ? name : undefined;
         stream.send(await respond(async () => ({ names: await images.load(file, imageName) })));
       },
@@ -63,7 +67,8 @@ function createRemoteFileReader(stream: WireStream): ImageFile['read'] {
     stream.send({ head: { read: relativePath }, payload: noBytes });
     for (;;) {
       const nextMessage = await messages.next();
-      if (nextMessage.done === true) throw new WireError('canceled', 'the caller has not sent the whole file');
+      if (nextMessage.done === true)
+        throw new WireError('canceled', 'the caller has not sent the whole file');
       const { end, absent } = propertiesOf(nextMessage.value.head);
       if (absent === true)
         throw Object.assign(new Error(`there is no file ${relativePath}`), { code: 'ENOENT' });

@@ -8,8 +8,8 @@ export { prepareImagesProgramPath } from './prepare-images.js';
 export type { ContainerRuntime } from './runtime/cri.js';
 export { findOciRuntimes, ociRuntimeAdvice } from './runtime/namespace/host/oci-runtimes.js';
 export {
-  findProgram,
   findNamespaceRuntimeProblems,
+  findProgram,
   missingPrograms,
   neededPackages,
   neededPrograms,

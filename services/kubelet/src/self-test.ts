@@ -97,7 +97,11 @@ async function startContainer(runtime: ContainerRuntime): Promise<string> {
 }
 
 async function assertExecWorks(runtime: ContainerRuntime, containerId: string): Promise<void> {
-  const { exitCode, output, timedOut } = await runtime.ExecSync(containerId, ['echo', testName], execTimeoutMs);
+  const { exitCode, output, timedOut } = await runtime.ExecSync(
+    containerId,
+    ['echo', testName],
+    execTimeoutMs,
+  );
   if (timedOut)
     throw new RuntimeError(`a command in a container did not finish within ${execTimeoutMs / 1000} s`);
   if (exitCode !== 0 || !output.includes(testName))

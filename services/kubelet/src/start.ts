@@ -38,28 +38,28 @@ import type { NodeOverrides } from './node/node-flags.js';
 import { NodeRoutes, type NodeRoutesOptions } from './node/routes.js';
 import { NodeShutdown, type ShutdownPeriods } from './node/shutdown.js';
 import { Backoff } from './pod/containers/backoff.js';
-import { type ClusterDns, buildPodDns } from './pod/sources/dns.js';
+import { buildPodDns, type ClusterDns } from './pod/sources/dns.js';
 import { PodCertificates } from './pod/sources/pod-certificates.js';
 import { PodSyncLoop } from './pod/sync-loop.js';
 import { findNewestLogFiles } from './pod/volumes/node-logs.adapter.js';
 import type { ContainerRuntime } from './runtime/cri.js';
+import type { NodeIpv6Config } from './runtime/dual-stack.js';
 import type { RegistrySettings } from './runtime/namespace/image/images.js';
 import type { PodNetwork } from './runtime/namespace/network/pod-network.js';
 import { type OpenRuntime, openRuntime } from './runtime/open.js';
-import type { DnsServers } from './runtime/process/pod-dns.js';
 import type { NetworkMode } from './runtime/process/network.js';
+import type { DnsServers } from './runtime/process/pod-dns.js';
 import { readResolvConf } from './runtime/resolv-conf.js';
-import type { NodeIpv6Config } from './runtime/dual-stack.js';
 import { statsIntervalMs } from './stats/collector.js';
+import { formatResourceMetrics, prometheusResponse } from './stats/endpoints.js';
 import { KubeletMetrics } from './stats/kubelet-metrics.js';
-import { type NodeStats, createNodeStats } from './stats/node-stats.js';
-import { prometheusResponse, formatResourceMetrics } from './stats/endpoints.js';
+import { createNodeStats, type NodeStats } from './stats/node-stats.js';
 import { toUsageReport } from './stats/snapshot.js';
+import { httpEndpointHandler } from './streaming/http-endpoints.js';
 import { LogCatalogue } from './streaming/log-catalogue.js';
 import { createLogShipmentService } from './streaming/log-shipment.js';
 import { createLogHandler, type LogDependencies } from './streaming/logs.js';
 import { withRuntimeUids } from './streaming/mirror-uids.js';
-import { httpEndpointHandler } from './streaming/http-endpoints.js';
 import { createStreamingHandlers } from './streaming/service.js';
 import { createVarLogReader } from './streaming/var-log.js';
 
@@ -156,7 +156,12 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.traits?.capacity };
   const metrics = new KubeletMetrics();
   const logShipping = createLogShipping(world, config, faults.runtime, (key) => pods.pod(key));
-  const csi = new LazyVolumes({ ...config, ...commonOptions, events, enqueuePod: (key) => pods.enqueue(key) });
+  const csi = new LazyVolumes({
+    ...config,
+    ...commonOptions,
+    events,
+    enqueuePod: (key) => pods.enqueue(key),
+  });
   const pods: PodSyncLoop = new PodSyncLoop({
     ...commonOptions,
     tracer,
@@ -175,26 +180,54 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     onContainersStarted: (ids) => stats.onContainersStarted(ids),
     dnsOf: (pod) => resolvePodDns(world, config, pod),
   });
-  const waitingReasonOf: LogDependencies['waitingReasonOf'] = (uid, container) => pods.manager.waitingReasonOf(uid, container);
+  const waitingReasonOf: LogDependencies['waitingReasonOf'] = (uid, container) =>
+    pods.manager.waitingReasonOf(uid, container);
   const { dataDirectory, evictionHard: thresholds = parseThresholds(evictionHardDefault) } = config;
   const stats: NodeStats = createNodeStats(
     { world, runtime, machine, allocatable, pods: () => pods.pods() },
     config,
   );
-  const service = createKubeletService({ world, runtime: faults.runtime, waitingReasonOf, stats, metrics, pods });
-  const services = [service, config.debug, ...logShipping.services, ...createImageServices(world, config, machine)];
+  const service = createKubeletService({
+    world,
+    runtime: faults.runtime,
+    waitingReasonOf,
+    stats,
+    metrics,
+    pods,
+  });
+  const services = [
+    service,
+    config.debug,
+    ...logShipping.services,
+    ...createImageServices(world, config, machine),
+  ];
   services.push(nodeFaultService(faults), pods.createInspectionService());
   services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const kubeletPort = server.address.port;
   const nodeIpServer = await serveAtNodeIp(context, config, kubeletPort, service);
   const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, ipv6.podCidr];
-  const nodeOptions = { ...commonOptions, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
+  const nodeOptions = {
+    ...commonOptions,
+    podCidrs,
+    kubeletPort,
+    machine,
+    dataDirectory,
+    thresholds,
+    runtimeInfo,
+  };
   const heartbeat = new Heartbeat({ ...nodeOptions, capacity: allocatable, traits: config.traits });
   const networkReconcilers = createNetworkReconcilers(commonOptions, config, podNetwork);
   const shutdownPeriods = config.shutdown ?? noGracefulShutdown;
   const shutdown = createNodeShutdown({ world, log, runtime, pods, heartbeat, shutdownPeriods });
-  const housekeeping = new Housekeeping({ ...nodeOptions, runtime, pods, stats, metrics, imageGc: config.imageGc });
+  const housekeeping = new Housekeeping({
+    ...nodeOptions,
+    runtime,
+    pods,
+    stats,
+    metrics,
+    imageGc: config.imageGc,
+  });
   await csi.start();
   housekeeping.start();
   pods.start();
@@ -364,7 +397,10 @@ function createKubeletService(
     ...createStreamingHandlers(dependencies),
   };
   const readLog = createVarLogReader(dependencies.world, async () =>
-    findNewestLogFiles(await dependencies.runtime.ListPodSandbox(), await dependencies.runtime.ListContainers()),
+    findNewestLogFiles(
+      await dependencies.runtime.ListPodSandbox(),
+      await dependencies.runtime.ListContainers(),
+    ),
   );
   const pages = {
     '/metrics/resource': async () => prometheusResponse(formatResourceMetrics(await getSnapshot())),

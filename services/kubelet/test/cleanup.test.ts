@@ -26,7 +26,7 @@ t.test('a container is cleaned up even if the kubelet died before recording its 
   t.teardown(() => world.disk.remove(directory));
   for (const name of ['known', 'unknown', 'taken-up']) api.putPod(shellPod(name, 'exec sleep 60'));
   const isRunning = (name: string) => api.pod(name)?.status?.phase === 'Running';
-  await eventually("all three pods are running", () => ['known', 'unknown', 'taken-up'].every(isRunning));
+  await eventually('all three pods are running', () => ['known', 'unknown', 'taken-up'].every(isRunning));
   await kubelet.stop();
   /**
    * Simulates a kubelet that was killed after starting a container, but before saving its process to
@@ -69,7 +69,10 @@ t.test('pods stopped with their node always restart immediately; failing pods st
   api.putPod(shellPod('healthy', 'exec sleep 600'));
   const mainStatus = () => api.pod('healthy')?.status?.containerStatuses?.[0];
   for (const restartCount of [0, 1, 2, 3]) {
-    await eventually('it runs', () => mainStatus()?.restartCount === restartCount && mainStatus()?.state?.running);
+    await eventually(
+      'it runs',
+      () => mainStatus()?.restartCount === restartCount && mainStatus()?.state?.running,
+    );
     await kubelet.stop();
     await stopAllPods(world, { dataDirectory: `${directory}/node` });
     kubelet = await startKubelet(directory, api);
@@ -94,7 +97,10 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   const podStatus = () => api.pod(name)?.status;
   const listVolumeAfterRestarts = async (restartCount: number) => {
     const mainStatus = () => podStatus()?.containerStatuses?.[0];
-    await eventually('it runs', () => mainStatus()?.restartCount === restartCount && mainStatus()?.state?.running);
+    await eventually(
+      'it runs',
+      () => mainStatus()?.restartCount === restartCount && mainStatus()?.state?.running,
+    );
     return (await kubelet.runtime.ExecSync(`uid-${name}_main_${restartCount}`, ['ls'], 5_000)).output;
   };
   t.equal(await listVolumeAfterRestarts(0), 'filled\n');
@@ -118,7 +124,10 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   await kubelet.stop();
   api.remove('pods', `default/${name}`);
   kubelet = await startKubelet(newDirectory, api);
-  await eventually("the restarted kubelet removes the in-memory volume", () => !existsSync(`/dev/shm/kubelab-uid-${name}`));
+  await eventually(
+    'the restarted kubelet removes the in-memory volume',
+    () => !existsSync(`/dev/shm/kubelab-uid-${name}`),
+  );
 });
 
 t.test('a new pause process increments the attempt of its sandbox', async (t) => {
@@ -131,9 +140,18 @@ t.test('a new pause process increments the attempt of its sandbox', async (t) =>
     async (_id, file) => file,
   );
   const podIdentity = { id: 'u', uid: 'u', name: 'web', namespace: 'default', annotations: {} };
-  const sandbox = { ...podIdentity, hostNetwork: false, ip: '10.0.0.2', directory: dataDirectory, createdAtMs: 0 };
+  const sandbox = {
+    ...podIdentity,
+    hostNetwork: false,
+    ip: '10.0.0.2',
+    directory: dataDirectory,
+    createdAtMs: 0,
+  };
   const initialSandbox = await inventory.saveSandbox({ ...sandbox, pause: { pid: 7, startToken: 'a' } });
   const resavedSandbox = await inventory.saveSandbox(initialSandbox);
-  const restartedSandbox = await inventory.saveSandbox({ ...resavedSandbox, pause: { pid: 7, startToken: 'b' } });
+  const restartedSandbox = await inventory.saveSandbox({
+    ...resavedSandbox,
+    pause: { pid: 7, startToken: 'b' },
+  });
   t.strictSame([initialSandbox.attempt, resavedSandbox.attempt, restartedSandbox.attempt], [1, 1, 2]);
 });

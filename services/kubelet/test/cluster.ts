@@ -88,7 +88,11 @@ export async function startKubeletWithRuntime<R extends ContainerRuntime>(
     manifestDirectory: undefined,
     metrics,
     dnsOf: async (pod) =>
-      buildPodDns(pod, { servers: [], domain: 'cluster.local' }, await readResolvConf(world, '/etc/resolv.conf')),
+      buildPodDns(
+        pod,
+        { servers: [], domain: 'cluster.local' },
+        await readResolvConf(world, '/etc/resolv.conf'),
+      ),
   });
   loop.start();
   const stop = async () => {
@@ -115,14 +119,29 @@ export async function writeImageCatalogue(targetWorld: World, directory: string)
 }
 
 /** Returns the pod `default/NAME` with one container that runs a shell script. */
-export function shellPod(name: string, script: string, specOverrides: object = {}, containerOverrides: object = {}): Pod {
+export function shellPod(
+  name: string,
+  script: string,
+  specOverrides: object = {},
+  containerOverrides: object = {},
+): Pod {
   const metadata = { name, namespace: 'default', uid: `uid-${name}` };
-  const mainContainer = { name: 'main', image: 'busybox', command: ['sh', '-c', script], ...containerOverrides };
+  const mainContainer = {
+    name: 'main',
+    image: 'busybox',
+    command: ['sh', '-c', script],
+    ...containerOverrides,
+  };
   return {
     apiVersion: 'v1',
     kind: podKind.kind,
     metadata,
-    spec: { nodeName: 'node-1', containers: [mainContainer], terminationGracePeriodSeconds: 3, ...specOverrides },
+    spec: {
+      nodeName: 'node-1',
+      containers: [mainContainer],
+      terminationGracePeriodSeconds: 3,
+      ...specOverrides,
+    },
   };
 }
 

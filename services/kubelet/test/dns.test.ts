@@ -1,6 +1,6 @@
 import type { PodSpec } from '@kubelab/api';
 import t from 'tap';
-import { type ClusterDns, buildPodDns } from '../src/pod/sources/dns.js';
+import { buildPodDns, type ClusterDns } from '../src/pod/sources/dns.js';
 import { formatResolvConf } from '../src/runtime/resolv-conf.js';
 
 const hostResolvConf = '# a comment\nnameserver 10.0.0.1\nsearch old\nsearch lan\noptions ndots:1 rotate\n';
@@ -13,7 +13,9 @@ function renderResolvConf(
   hostConf = hostResolvConf,
 ): string {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', namespace: 'shop' } };
-  return formatResolvConf(buildPodDns({ ...pod, spec: { containers: [], ...spec } }, clusterDns, hostConf).dnsConfig);
+  return formatResolvConf(
+    buildPodDns({ ...pod, spec: { containers: [], ...spec } }, clusterDns, hostConf).dnsConfig,
+  );
 }
 
 const clusterConf = `nameserver 10.96.0.10\nsearch ${clusterSearches} lan\noptions ndots:5\n`;
@@ -26,7 +28,11 @@ t.test('dnsPolicy selects the DNS servers of a pod', async (t) => {
   t.equal(renderResolvConf({ dnsPolicy: 'ClusterFirstWithHostNet', hostNetwork: true }), clusterConf);
   t.equal(renderResolvConf({ dnsPolicy: 'Default' }), machineConf);
   t.equal(renderResolvConf({ dnsPolicy: 'None' }), '');
-  t.equal(renderResolvConf({}, { ...defaultClusterDns, servers: [] }), machineConf, 'without a DNS server in the cluster');
+  t.equal(
+    renderResolvConf({}, { ...defaultClusterDns, servers: [] }),
+    machineConf,
+    'without a DNS server in the cluster',
+  );
 });
 
 t.test('dnsConfig is added, and replaces options of the same name', async (t) => {
@@ -68,8 +74,17 @@ t.test('host search domains lose their trailing dots, and the root domain is dro
 t.test('loopback nameservers are omitted for a pod with its own network namespace', async (t) => {
   const dockerConf = 'nameserver 127.0.0.11\n';
   const isolatedClusterDns = { ...defaultClusterDns, isolatedPods: true };
-  t.equal(renderResolvConf({ dnsPolicy: 'Default' }, isolatedClusterDns, dockerConf), 'nameserver 10.96.0.10\n');
-  t.equal(renderResolvConf({ dnsPolicy: 'Default' }, isolatedClusterDns, `nameserver ::1\n${hostResolvConf}`), machineConf);
-  t.equal(renderResolvConf({ dnsPolicy: 'Default', hostNetwork: true }, isolatedClusterDns, dockerConf), dockerConf);
+  t.equal(
+    renderResolvConf({ dnsPolicy: 'Default' }, isolatedClusterDns, dockerConf),
+    'nameserver 10.96.0.10\n',
+  );
+  t.equal(
+    renderResolvConf({ dnsPolicy: 'Default' }, isolatedClusterDns, `nameserver ::1\n${hostResolvConf}`),
+    machineConf,
+  );
+  t.equal(
+    renderResolvConf({ dnsPolicy: 'Default', hostNetwork: true }, isolatedClusterDns, dockerConf),
+    dockerConf,
+  );
   t.equal(renderResolvConf({ dnsPolicy: 'Default' }, defaultClusterDns, dockerConf), dockerConf);
 });

@@ -4,9 +4,9 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import {
   type Candidate,
-  listCandidates,
   EvictionManager,
   evictionMessage,
+  listCandidates,
   parseThresholds,
   rankForMemory,
 } from '../src/node/eviction.js';
@@ -30,8 +30,16 @@ function createCandidate(
     status: { phase: 'Running' },
   };
   const container = { id: name, name: 'main', image: '', startedAtMs: 0, processes: 1 };
-  const containerUsage = { ...container, cpuNanoSeconds: 0, cpuNanoCores: 0, memoryBytes: usedMebibytes * mebibyte };
-  return { pod, usage: { namespace: 'default', name, uid: name, startedAtMs: 0, containers: [containerUsage] } };
+  const containerUsage = {
+    ...container,
+    cpuNanoSeconds: 0,
+    cpuNanoCores: 0,
+    memoryBytes: usedMebibytes * mebibyte,
+  };
+  return {
+    pod,
+    usage: { namespace: 'default', name, uid: name, startedAtMs: 0, containers: [containerUsage] },
+  };
 }
 
 t.test('thresholds are parsed, and invalid ones refused', async (t) => {
@@ -82,7 +90,8 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
     thresholds: parseThresholds('nodefs.available<1Mi,memory.available<100Mi'),
     readAvailableBytes: async (signal) =>
       signal === 'memory.available' ? (evictedNames.length < 2 ? 0 : 200 * mebibyte) : undefined,
-    getCandidates: async () => runningCandidates.filter(({ pod }) => !evictedNames.includes(pod.metadata.name)),
+    getCandidates: async () =>
+      runningCandidates.filter(({ pod }) => !evictedNames.includes(pod.metadata.name)),
     evict: (pod) => void evictedNames.push(pod.metadata.name),
   });
   manager.start();
@@ -105,5 +114,11 @@ t.test('terminated and terminating pods are not candidates', async (t) => {
     }),
     0,
   );
-  t.equal(countCandidates({ ...runningCandidate.pod, metadata: { ...runningCandidate.pod.metadata, uid: 'other' } }), 0);
+  t.equal(
+    countCandidates({
+      ...runningCandidate.pod,
+      metadata: { ...runningCandidate.pod.metadata, uid: 'other' },
+    }),
+    0,
+  );
 });

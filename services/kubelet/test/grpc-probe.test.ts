@@ -36,7 +36,8 @@ t.test('a gRPC probe calls the health service, and closes its connection', async
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
-  const probe = (service: string, timeoutMs = 10_000) => grpcProbe({ host: '127.0.0.1', port, service }, timeoutMs);
+  const probe = (service: string, timeoutMs = 10_000) =>
+    grpcProbe({ host: '127.0.0.1', port, service }, timeoutMs);
   t.strictSame(await probe(''), { ok: true, output: '' });
   t.strictSame(await probe('db'), { ok: false, output: 'service unhealthy (responded with "NOT_SERVING")' });
   t.match(await probe('unknown'), { ok: false, output: /"UNKNOWN"/ });

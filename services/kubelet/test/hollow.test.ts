@@ -26,7 +26,10 @@ interface HollowCluster {
   readonly warnings: readonly string[];
   setRules(data: Record<string, string>): void;
   pod(name: string): Pod | undefined;
-  addPod(name: string, options?: { annotations?: Record<string, string>; node?: number; spec?: object }): void;
+  addPod(
+    name: string,
+    options?: { annotations?: Record<string, string>; node?: number; spec?: object },
+  ): void;
   deletePod(name: string): void;
   /** Advances virtual time. */
   advanceTime(ms: number): Promise<void>;
@@ -154,7 +157,10 @@ t.test('nodes are registered, and their lease renewals are spread evenly over ti
   }
   const totalWrites = cluster.api.writes.length - writesBefore;
   t.ok(totalWrites >= 390 && totalWrites <= 410, `one lease each 10 s: ${totalWrites} in 20 s`);
-  t.ok(Math.max(...writesPerSecond) < 60, `no second has far more than the average of 20: ${writesPerSecond.join(' ')}`);
+  t.ok(
+    Math.max(...writesPerSecond) < 60,
+    `no second has far more than the average of 20: ${writesPerSecond.join(' ')}`,
+  );
   cluster.stop();
 });
 
@@ -270,7 +276,7 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
   cluster.addPod('bad', { spec: { restartPolicy: 'Never' }, annotations: failureAnnotations });
   cluster.addPod('twice', { annotations: { 'hollow.kubelab.dev/failures': '3' } });
   const initContainers = [{ name: 'setup', image: 'busybox' }];
-  cluster.addPod('initialized', { spec: { initContainers: initContainers } });
+  cluster.addPod('initialized', { spec: { initContainers } });
   await cluster.advanceTime(500);
   t.equal(cluster.pod('initialized')?.status?.phase, 'Pending');
   await cluster.advanceTime(3_500);
@@ -314,7 +320,9 @@ t.test('rules decide how new pods behave', async (t) => {
       - { match: { name: job }, runDuration: forever }`,
   });
   for (const name of ['slow', 'crashes', 'greedy', 'missing', 'other']) cluster.addPod(name);
-  cluster.addPod('job', { spec: { restartPolicy: 'Never', initContainers: [{ name: 'setup', image: 'web' }] } });
+  cluster.addPod('job', {
+    spec: { restartPolicy: 'Never', initContainers: [{ name: 'setup', image: 'web' }] },
+  });
   await cluster.advanceTime(6_000);
   t.match(mainStatus(cluster.pod('slow')), { started: true, ready: false });
   t.match(mainStatus(cluster.pod('crashes')), {
@@ -387,11 +395,19 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   restartedCluster.addPod('new');
   await restartedCluster.advanceTime(5_000);
   t.strictSame(restartedCluster.pod('web')?.status, statusBefore);
-  t.not(restartedCluster.pod('new')?.status?.podIP, statusBefore?.podIP, 'an IP that is in use is not assigned again');
+  t.not(
+    restartedCluster.pod('new')?.status?.podIP,
+    statusBefore?.podIP,
+    'an IP that is in use is not assigned again',
+  );
   await restartedCluster.advanceTime(35_000);
   t.equal(mainStatus(restartedCluster.pod('ends'))?.restartCount, 0);
   await restartedCluster.advanceTime(10_000);
-  t.equal(mainStatus(restartedCluster.pod('ends'))?.restartCount, 1, 'the 60 s count from the original start');
+  t.equal(
+    mainStatus(restartedCluster.pod('ends'))?.restartCount,
+    1,
+    'the 60 s count from the original start',
+  );
   restartedCluster.stop();
 });
 

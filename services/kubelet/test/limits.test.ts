@@ -3,12 +3,16 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { diskUse } from '../src/machine/disk-usage.adapter.js';
+import { findExceededLimit, LocalStorageManager, type LocalStorageUsage } from '../src/node/local-storage.js';
 import {
-  LocalStorageManager,
-  type LocalStorageUsage,
-  findExceededLimit,
-} from '../src/node/local-storage.js';
-import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet, world } from './cluster.js';
+  eventually,
+  freshDirectory,
+  mainContainerStatus,
+  PodApi,
+  shellPod,
+  startKubelet,
+  world,
+} from './cluster.js';
 
 const mebibyte = 2 ** 20;
 const zeroUsage: LocalStorageUsage = { bytesByVolume: new Map(), bytesByContainer: new Map(), totalBytes: 0 };
@@ -17,7 +21,12 @@ const withStorageLimit = (amount: string) => ({ resources: { limits: { 'ephemera
 t.test("each exceeded storage limit has Kubernetes' eviction message", async (t) => {
   const emptyDir = { volumes: [{ name: 'cache', emptyDir: { sizeLimit: '1Mi' } }] };
   const cases: readonly [string, Pod, Partial<LocalStorageUsage>, string | undefined][] = [
-    ["a volume exactly at its limit", shellPod('p', '', emptyDir), { bytesByVolume: new Map([['cache', mebibyte]]) }, undefined],
+    [
+      'a volume exactly at its limit',
+      shellPod('p', '', emptyDir),
+      { bytesByVolume: new Map([['cache', mebibyte]]) },
+      undefined,
+    ],
     [
       'a volume over its limit',
       shellPod('p', '', emptyDir),
@@ -25,13 +34,13 @@ t.test("each exceeded storage limit has Kubernetes' eviction message", async (t)
       'Usage of EmptyDir volume "cache" exceeds the limit "1Mi". ',
     ],
     [
-      "a pod over its total limit",
+      'a pod over its total limit',
       shellPod('p', '', {}, withStorageLimit('1Mi')),
       { totalBytes: 2 * mebibyte },
       'Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ',
     ],
     [
-      "a container over its limit",
+      'a container over its limit',
       shellPod('p', '', {}, withStorageLimit('1Mi')),
       { bytesByContainer: new Map([['main', 2 * mebibyte]]) },
       'Container main exceeded its local ephemeral storage limit "1Mi". ',
@@ -94,7 +103,12 @@ t.test('memory limits count the private memory of a container', async (t) => {
   // Like a server with preforked workers: each worker inherits the string, but the memory pages are shared.
   const forkWorkersScript = 'for one in 1 2 3 4 5 6 7 8 9; do (sleep 60; :) & done';
   api.putPod(
-    shellPod('forked', allocateScript(16).replace('echo', `${forkWorkersScript}; echo`), neverRestart, withMemoryLimit('100Mi')),
+    shellPod(
+      'forked',
+      allocateScript(16).replace('echo', `${forkWorkersScript}; echo`),
+      neverRestart,
+      withMemoryLimit('100Mi'),
+    ),
   );
   const runningStateGetter = (name: string) => () => mainContainerStatus(api.pod(name))?.state?.running;
   for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, runningStateGetter(name));
@@ -115,11 +129,20 @@ t.test('memory limits count the private memory of a container', async (t) => {
 
   const [modestContainer] = await kubelet.runtime.ListContainers('uid-modest');
   const cpuSettings = { cpuPeriod: 100_000, cpuQuota: 0, cpuShares: 2 };
-  await kubelet.runtime.UpdateContainerResources(modestContainer?.id ?? '', { ...cpuSettings, memoryLimitInBytes: mebibyte });
-  await kubelet.runtime.enforceMemoryLimits();
-  t.match(await eventually('killed at the new limit', () => mainContainerStatus(api.pod('modest'))?.state?.terminated), {
-    reason: 'OOMKilled',
+  await kubelet.runtime.UpdateContainerResources(modestContainer?.id ?? '', {
+    ...cpuSettings,
+    memoryLimitInBytes: mebibyte,
   });
+  await kubelet.runtime.enforceMemoryLimits();
+  t.match(
+    await eventually(
+      'killed at the new limit',
+      () => mainContainerStatus(api.pod('modest'))?.state?.terminated,
+    ),
+    {
+      reason: 'OOMKilled',
+    },
+  );
 
   // The memory of an exec command counts for its container.
   const [unlimitedContainer] = await kubelet.runtime.ListContainers('uid-free');
@@ -135,9 +158,15 @@ t.test('memory limits count the private memory of a container', async (t) => {
   t.teardown(() => command.close());
   await command.stdout[Symbol.asyncIterator]().next();
   await kubelet.runtime.enforceMemoryLimits();
-  t.match(await eventually('killed for the exec command', () => mainContainerStatus(api.pod('free'))?.state?.terminated), {
-    reason: 'OOMKilled',
-  });
+  t.match(
+    await eventually(
+      'killed for the exec command',
+      () => mainContainerStatus(api.pod('free'))?.state?.terminated,
+    ),
+    {
+      reason: 'OOMKilled',
+    },
+  );
 });
 
 t.test('the largest container is OOM-killed when a pod exceeds its pod-level memory limit', async (t) => {

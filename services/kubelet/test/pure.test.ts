@@ -59,7 +59,8 @@ t.test('isOwnWrite recognizes watch events that only echo a status write by the 
     { annotations: { b: '1' } },
     { deletionTimestamp: 'now' },
   ];
-  for (const change of missedChanges) t.equal(isOwnWrite(makePod(change), oldPod, '7'), false, JSON.stringify(change));
+  for (const change of missedChanges)
+    t.equal(isOwnWrite(makePod(change), oldPod, '7'), false, JSON.stringify(change));
 });
 
 t.test('a node reports the fields that Helm charts read', async (t) => {

@@ -23,10 +23,17 @@ t.test('a node routes to other nodes only, retries on failure, and restores a de
   };
   const { spawn, spawnInteractive, referenceOf, isAlive, signal } = world.processes;
   const processes = { spawn, spawnInteractive, referenceOf, isAlive, signal, run };
-  const nodeList = { metadata: { resourceVersion: '1' }, items: [makeNode('node-1', 1), makeNode('node-2', 2)] };
+  const nodeList = {
+    metadata: { resourceVersion: '1' },
+    items: [makeNode('node-1', 1), makeNode('node-2', 2)],
+  };
   const neverResolves = new Promise<never>(() => {});
   const client = new Client({
-    request: async () => ({ code: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(nodeList)) }),
+    request: async () => ({
+      code: 200,
+      headers: {},
+      body: new TextEncoder().encode(JSON.stringify(nodeList)),
+    }),
     stream: () => neverResolves,
     close: async () => undefined,
   });

@@ -49,7 +49,10 @@ t.test(
     t.equal(stopCalls.filter((line) => line.endsWith(' 20000')).length, 1);
     const lastStopFields = stopCalls.at(-1)?.split(' ') ?? [];
     t.equal(lastStopFields.at(-1), '10000', 'the critical pod gets its 10 s');
-    t.ok(Number(lastStopFields[0]) - timeOfCall('not ready') >= 5_000, 'the critical pod stops after the other pods');
+    t.ok(
+      Number(lastStopFields[0]) - timeOfCall('not ready') >= 5_000,
+      'the critical pod stops after the other pods',
+    );
     kubelet.stop();
   },
 );

@@ -52,7 +52,10 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   await once(peerServer, 'listening');
   const peerPort = Number(propertiesOf(peerServer.address()).port);
   const podProcess = spawn(process.execPath, ['-e', podScript, String(peerPort)]);
-  const [[portOutput], [socketFromPod]] = await Promise.all([once(podProcess.stdout, 'data'), once(peerServer, 'connection')]);
+  const [[portOutput], [socketFromPod]] = await Promise.all([
+    once(podProcess.stdout, 'data'),
+    once(peerServer, 'connection'),
+  ]);
   const port = Number(portOutput);
   const socketToPod = connect({ host: podIp, port, localAddress: peerIp });
   const world = createRealWorld({ host: 'node-1' });

@@ -2,9 +2,16 @@ import t from 'tap';
 import { readCgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { parseStat } from '../src/runtime/process/proc.adapter.js';
 import { processUsageOf } from '../src/runtime/process/stats.js';
-import { formatKubeletMetrics, formatResourceMetrics, buildStatsSummary } from '../src/stats/endpoints.js';
+import { buildStatsSummary, formatKubeletMetrics, formatResourceMetrics } from '../src/stats/endpoints.js';
 import { type StatsSnapshot, toUsageReport } from '../src/stats/snapshot.js';
-import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet } from './cluster.js';
+import {
+  eventually,
+  freshDirectory,
+  mainContainerStatus,
+  PodApi,
+  shellPod,
+  startKubelet,
+} from './cluster.js';
 
 t.test('the stat line in /proc is parsed, whatever the name of the command', async (t) => {
   const fields = ['S', 7, 42, 42, 0, -1, 0, 0, 0, 0, 0, 150, 50, 30, 20, 20, 0, 1, 0, 9, 1e6, 256, 1];
@@ -24,7 +31,13 @@ t.test('the usage of a container includes its process sessions and their descend
   });
   // 11 is the shim, 12 its command, 13 started its own session, 14 outlived its parent, and
   // 15 belongs to another container.
-  const processTable = [makeProcessRow(11, 1, 11), makeProcessRow(12, 11, 11), makeProcessRow(13, 12, 13), makeProcessRow(14, 1, 11), makeProcessRow(15, 1, 15)];
+  const processTable = [
+    makeProcessRow(11, 1, 11),
+    makeProcessRow(12, 11, 11),
+    makeProcessRow(13, 12, 13),
+    makeProcessRow(14, 1, 11),
+    makeProcessRow(15, 1, 15),
+  ];
   t.strictSame(processUsageOf(processTable, [11]), { cpuNanoSeconds: 11_110, rssBytes: 4, processes: 4 });
   t.strictSame(processUsageOf(processTable, [15]), { cpuNanoSeconds: 100_000, rssBytes: 1, processes: 1 });
   t.strictSame(processUsageOf(processTable, [99]), { cpuNanoSeconds: 0, rssBytes: 0, processes: 0 });
@@ -44,7 +57,14 @@ const snapshot: StatsSnapshot = {
       startedAtMs: 0,
       containers: [
         { ...webContainer, cpuNanoSeconds: 2e9, cpuNanoCores: 50, memoryBytes: 300 },
-        { ...webContainer, id: 'u_new_0', name: 'new', cpuNanoSeconds: 1e9, cpuNanoCores: undefined, memoryBytes: 7 },
+        {
+          ...webContainer,
+          id: 'u_new_0',
+          name: 'new',
+          cpuNanoSeconds: 1e9,
+          cpuNanoCores: undefined,
+          memoryBytes: 7,
+        },
       ],
     },
   ],
@@ -65,7 +85,10 @@ t.test('the summary and the metrics endpoints report the same snapshot', async (
   const labels = 'container="web",namespace="default",pod="web"';
   t.match(formatResourceMetrics(snapshot), `\ncontainer_cpu_usage_seconds_total{${labels}} 2\n`);
   t.match(formatResourceMetrics(snapshot), '\nnode_memory_working_set_bytes 1307\n');
-  t.match(formatResourceMetrics(snapshot), '\npod_cpu_usage_seconds_total{namespace="default",pod="web"} 3\n');
+  t.match(
+    formatResourceMetrics(snapshot),
+    '\npod_cpu_usage_seconds_total{namespace="default",pod="web"} 3\n',
+  );
   t.match(formatKubeletMetrics(snapshot), '\nkubelet_running_containers{container_state="running"} 2\n');
 });
 

@@ -1,7 +1,7 @@
 // Tests the kubelet's streaming handlers: exec, attach and port-forward.
 
 import { createServer } from 'node:net';
-import { parseChannelHeader, channels } from '@kubelab/api';
+import { channels, parseChannelHeader } from '@kubelab/api';
 import { type Message, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
 import t from 'tap';
 import { readLogTail } from '../src/log/reader.js';
@@ -112,7 +112,11 @@ t.test('exec runs in the container, with its environment', async (t) => {
   const env = [{ name: 'COLOUR', value: 'green' }];
   const overrides = { volumes: [{ name: 'data', emptyDir: {} }] };
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
-  const kubelet = await startWithPod(t, 'box', 'sleep 60', overrides, { env, volumeMounts, workingDir: '/data' });
+  const kubelet = await startWithPod(t, 'box', 'sleep 60', overrides, {
+    env,
+    volumeMounts,
+    workingDir: '/data',
+  });
 
   const failingExec = openStream(
     kubelet,
@@ -128,13 +132,21 @@ t.test('exec runs in the container, with its environment', async (t) => {
     details: { causes: [{ reason: 'ExitCode', message: '7' }] },
   });
 
-  const teeExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['tee', '/data/file'], { stdin: true }));
+  const teeExec = openStream(
+    kubelet,
+    'kubelet.exec',
+    execRequest('box', ['tee', '/data/file'], { stdin: true }),
+  );
   teeExec.caller.sendText(channels.stdin, 'one ');
   teeExec.caller.sendText(channels.stdin, 'two', true);
   await teeExec.handlerDone;
   t.equal(teeExec.caller.receivedText(channels.stdout), 'one two');
   t.match(teeExec.caller.receivedText(channels.error), /Success/);
-  const listingExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['sh', '-c', 'cat file && ls -A']));
+  const listingExec = openStream(
+    kubelet,
+    'kubelet.exec',
+    execRequest('box', ['sh', '-c', 'cat file && ls -A']),
+  );
   await listingExec.handlerDone;
   t.equal(
     listingExec.caller.receivedText(channels.stdout),
@@ -142,14 +154,21 @@ t.test('exec runs in the container, with its environment', async (t) => {
     'the same mount, the same working directory',
   );
 
-  const missingProgramExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['nothing-of-this-name']));
+  const missingProgramExec = openStream(
+    kubelet,
+    'kubelet.exec',
+    execRequest('box', ['nothing-of-this-name']),
+  );
   await missingProgramExec.handlerDone;
   t.match(missingProgramExec.caller.receivedText(channels.error), /executable file not found in \$PATH/);
   const unknownContainer = openStream(kubelet, 'kubelet.exec', {
     ...execRequest('box', ['true']),
     container: 'other',
   });
-  await t.rejects(unknownContainer.handlerDone, { code: 'notFound', message: 'container not found ("other")' });
+  await t.rejects(unknownContainer.handlerDone, {
+    code: 'notFound',
+    message: 'container not found ("other")',
+  });
 });
 
 t.test('exec with a TTY echoes input, applies resizes and sets TERM', async (t) => {
@@ -206,7 +225,7 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
   const api = new PodApi();
   const firstKubelet = await startKubelet(directory, api);
   api.putPod(shellPod('again', 'sleep 60'));
-  await eventually("the pod is running", () => api.pod('again')?.status?.phase === 'Running');
+  await eventually('the pod is running', () => api.pod('again')?.status?.phase === 'Running');
   const { caller } = openStream(
     firstKubelet,
     'kubelet.exec',
@@ -220,9 +239,14 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
   if (processRef === undefined) throw new Error('the command did not run');
-  for (let attempt = 0; attempt < 100 && (await world.processes.isAlive(processRef)); attempt += 1) await world.timers.sleep(20);
+  for (let attempt = 0; attempt < 100 && (await world.processes.isAlive(processRef)); attempt += 1)
+    await world.timers.sleep(20);
   t.notOk(await world.processes.isAlive(processRef));
-  t.match(await restartedKubelet.runtime.ListContainers(), [{ state: 'CONTAINER_RUNNING' }], 'the pod keeps running');
+  t.match(
+    await restartedKubelet.runtime.ListContainers(),
+    [{ state: 'CONTAINER_RUNNING' }],
+    'the pod keeps running',
+  );
 });
 
 t.test('a command returns although a background process keeps its output open', async (t) => {
@@ -295,7 +319,11 @@ t.test('a container with a TTY is stopped with SIGTERM, then SIGKILL', async (t)
   const processRef = await world.processes.referenceOf(Number.parseInt(await readLog(), 10));
   await kubelet.runtime.StopContainer(container?.id ?? '', 1_000);
   t.match(await readLog(), /^\d+\r\nasked\r\n$/);
-  for (let attempt = 0; attempt < 100 && processRef && (await world.processes.isAlive(processRef)); attempt += 1)
+  for (
+    let attempt = 0;
+    attempt < 100 && processRef && (await world.processes.isAlive(processRef));
+    attempt += 1
+  )
     await world.timers.sleep(20);
   t.notOk(processRef === undefined || (await world.processes.isAlive(processRef)));
 });
@@ -318,7 +346,10 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   await handlerDone;
   t.equal(caller.receivedText(undefined), 'you said hello; bye', 'the response arrives after a half-close');
   const closedPortForward = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port: 1 });
-  await t.rejects(closedPortForward.handlerDone, { code: 'failedPrecondition', message: /connection refused/ });
+  await t.rejects(closedPortForward.handlerDone, {
+    code: 'failedPrecondition',
+    message: /connection refused/,
+  });
 });
 
 t.test('tar commands get host paths, but store container paths in the archive', (t) => {
@@ -330,7 +361,13 @@ t.test('tar commands get host paths, but store container paths in the archive', 
     '/node/v.1/x/a',
     '--transform=flags=r;s|^/\\?node/v\\.1/x|data|',
   ]);
-  t.strictSame(toHostArgv(['tar', 'xf', '-', '-C', '/data'], mounts), ['tar', 'xf', '-', '-C', '/node/v.1/x']);
+  t.strictSame(toHostArgv(['tar', 'xf', '-', '-C', '/data'], mounts), [
+    'tar',
+    'xf',
+    '-',
+    '-C',
+    '/node/v.1/x',
+  ]);
   t.strictSame(toHostArgv(['echo', 'c', '/other'], mounts), ['echo', 'c', '/other']);
   t.end();
 });

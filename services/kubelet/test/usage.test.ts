@@ -10,7 +10,16 @@ import { StatsCollector } from '../src/stats/collector.js';
 import { formatMetricFamily } from '../src/stats/exposition.js';
 import { type Counters, computeRates, workloadOf } from '../src/stats/usage-rates.js';
 import { UsageSampler } from '../src/stats/usage-sampler.js';
-import { eventually, freshDirectory, log, mainContainerStatus, PodApi, shellPod, startKubelet, world } from './cluster.js';
+import {
+  eventually,
+  freshDirectory,
+  log,
+  mainContainerStatus,
+  PodApi,
+  shellPod,
+  startKubelet,
+  world,
+} from './cluster.js';
 
 interface ContainerSample {
   readonly pod: string;
@@ -46,7 +55,9 @@ function makeCounters(seconds: number, samples: readonly ContainerSample[]): Cou
     ...podRefOf(sample.pod),
     startedAtMs: 0,
     containers:
-      sample.cpuSeconds === undefined ? [] : [{ ...commonFields, ...usageOf(sample.cpuSeconds), id: idOf(sample), processes: 1 }],
+      sample.cpuSeconds === undefined
+        ? []
+        : [{ ...commonFields, ...usageOf(sample.cpuSeconds), id: idOf(sample), processes: 1 }],
   }));
   const machine = { cpus: 4, memoryBytes: 4_000, availableMemoryBytes: 0, freeDiskBytes: 0 };
   const kubelet = { ...usageOf(seconds / 10), startedAtMs: 5 };
@@ -60,7 +71,13 @@ function makeCounters(seconds: number, samples: readonly ContainerSample[]): Cou
         : [
             {
               podSandboxId: pod,
-              interfaces: [{ name: 'eth0', received: { bytes: receivedBytes, errors: 0 }, sent: { bytes: 0, errors: 0 } }],
+              interfaces: [
+                {
+                  name: 'eth0',
+                  received: { bytes: receivedBytes, errors: 0 },
+                  sent: { bytes: 0, errors: 0 },
+                },
+              ],
             },
           ],
     ),
@@ -152,7 +169,7 @@ t.test('a pod that terminates between two samples still gets a data point', asyn
   };
   const sampler = new UsageSampler({ ...dependencies, pods: () => [], allocatable: {} });
   api.putPod(shellPod('brief', 'exec sleep 60', { restartPolicy: 'Never' }));
-  await eventually("the container is running", () => mainContainerStatus(api.pod('brief'))?.state?.running);
+  await eventually('the container is running', () => mainContainerStatus(api.pod('brief'))?.state?.running);
   const containerIds = (await runtime.ListContainers()).map(({ id }) => id);
   await sampler.onContainersStarted(containerIds);
   for (const id of containerIds) await runtime.StopContainer(id, 0);
@@ -178,9 +195,14 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
     cacheBytes: 8_192,
   });
   t.strictSame([details.usageBytes, details.maxUsageBytes], [12_288, undefined]);
-  const ignoredInterfaceLines = ['    lo: 9 9 0 0 0 0 0 0 9 9 0 0 0 0 0 0', '  sit0: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0'];
+  const ignoredInterfaceLines = [
+    '    lo: 9 9 0 0 0 0 0 0 9 9 0 0 0 0 0 0',
+    '  sit0: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0',
+  ];
   t.strictSame(
-    parseInterfaces([...ignoredInterfaceLines, '  eth0:12345678  2 3 4 0 0 0 0   5 6 7 8 0 0 0 0', ''].join('\n')),
+    parseInterfaces(
+      [...ignoredInterfaceLines, '  eth0:12345678  2 3 4 0 0 0 0   5 6 7 8 0 0 0 0', ''].join('\n'),
+    ),
     [
       {
         name: 'eth0',
@@ -192,5 +214,8 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
 });
 
 t.test('Prometheus label values escape only quotes, backslashes and newlines', async (t) => {
-  t.equal(formatMetricFamily('m', 'gauge', '', [{ labels: { a: '"\\\n\t' }, value: 1 }])[2], 'm{a="\\"\\\\\\n\t"} 1');
+  t.equal(
+    formatMetricFamily('m', 'gauge', '', [{ labels: { a: '"\\\n\t' }, value: 1 }])[2],
+    'm{a="\\"\\\\\\n\t"} 1',
+  );
 });

@@ -38,7 +38,10 @@ function listFiles(folder: string): string[] {
 function writeSampleTree(folder: string): void {
   const deepDirectory = `${folder}/${'d'.repeat(120)}/${'e'.repeat(120)}`;
   fs.mkdirSync(deepDirectory, { recursive: true });
-  fs.writeFileSync(`${deepDirectory}/large`, Buffer.concat([Buffer.alloc(600_001, 7), Buffer.alloc(600_000)]));
+  fs.writeFileSync(
+    `${deepDirectory}/large`,
+    Buffer.concat([Buffer.alloc(600_001, 7), Buffer.alloc(600_000)]),
+  );
   fs.linkSync(`${deepDirectory}/large`, `${folder}/second name`);
   fs.writeFileSync(Buffer.from(`${folder}/no-utf8-\xff`, 'latin1'), '', { mode: 0o640 });
   fs.symlinkSync(`/etc/${'x'.repeat(150)}`, `${folder}/link`);
@@ -69,7 +72,9 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
   t.ok(fs.existsSync(`${root}/b/${volume}/second name`));
   t.strictSame(await backUpVolume(`${root}/unused`), { archive: Buffer.of(), gaps: [] });
-  t.match((await backUpVolume(`${root}/unused`, undefined, root)).gaps, [/outside the cluster's directories/]);
+  t.match((await backUpVolume(`${root}/unused`, undefined, root)).gaps, [
+    /outside the cluster's directories/,
+  ]);
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
 });
 
@@ -145,7 +150,10 @@ t.test('files that change during a backup are reported, and the rest can be rest
     fs.mkdirSync(`${volumeRoot}/d`, { recursive: true });
     fs.writeFileSync(file, Buffer.alloc(2_000_000, 1));
     // Sleep before the change, because file timestamps can be as coarse as 10 ms.
-    const { archive, gaps } = await backUpVolume(root, (chunks) => chunks === changeAfterChunk && sleep(25).then(change));
+    const { archive, gaps } = await backUpVolume(
+      root,
+      (chunks) => chunks === changeAfterChunk && sleep(25).then(change),
+    );
     t.match(gaps, [expectedWarning]);
     await foldersIn(root).stage(volume, Readable.from([archive]));
     await t.rejects(foldersIn(root).stage(volume, Readable.from([archive.subarray(0, 700)])));
@@ -181,7 +189,10 @@ t.test('no entry leaves its volume', async (t) => {
     makeTarEntry(`${volume}/f`, 'file'),
     makeTarEntry(`${volume}/out`, 'directory'),
   ];
-  await foldersIn(root).stage(volume, Readable.from([...duplicateEntries, makeTarEntry(`${volume}/out/new`, 'file')]));
+  await foldersIn(root).stage(
+    volume,
+    Readable.from([...duplicateEntries, makeTarEntry(`${volume}/out/new`, 'file')]),
+  );
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
   await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([rootEntry])), /names no volume/);
   t.strictSame(listFiles(`${root}/outside`), listingBefore);

@@ -73,9 +73,11 @@ export class ApiActions implements SchedulerActions {
       const status = conditionPatch(pod.status?.conditions, condition, this.#world.clock.nowMs());
       const patch = { metadata: { uid }, status };
       const hasDisruptionCondition = pod.status?.conditions?.some(
-        (existingCondition) => existingCondition.reason === condition.reason && existingCondition.status === 'True',
+        (existingCondition) =>
+          existingCondition.reason === condition.reason && existingCondition.status === 'True',
       );
-      if (!hasDisruptionCondition) await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
+      if (!hasDisruptionCondition)
+        await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
       await pods.delete({ namespace, name }, { preconditions: { uid } });
     } catch (error) {
       if (error instanceof ApiError && isNotFound(error)) return; // The pod has already been deleted.

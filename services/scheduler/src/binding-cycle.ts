@@ -21,7 +21,11 @@ export function runReservePlugins(profile: Profile, podInfo: PodInfo, node: Node
  * Runs the Permit plugins, the last step of the scheduling cycle. Returns a rejection, or the permits that
  * the binding must wait for.
  */
-export function runPermitPlugins(profile: Profile, podInfo: PodInfo, nodeName: string): Status | readonly PermitWait[] {
+export function runPermitPlugins(
+  profile: Profile,
+  podInfo: PodInfo,
+  nodeName: string,
+): Status | readonly PermitWait[] {
   const waits: PermitWait[] = [];
   for (const plugin of profile.plugins.permit) {
     const result = plugin.permit?.(podInfo, nodeName);

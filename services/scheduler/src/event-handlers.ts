@@ -138,7 +138,8 @@ class PodEventHandler {
     if (before !== undefined && before.status?.nominatedNodeName !== pod.status?.nominatedNodeName)
       // An assumed pod needs no nomination, because its resources already count on its node.
       nominator.set(info, cache.isAssumed(key) ? '' : (pod.status?.nominatedNodeName ?? ''));
-    if (before !== undefined && schedulingQueue.has(key)) schedulingQueue.update(info, targetPodEvents(before, pod));
+    if (before !== undefined && schedulingQueue.has(key))
+      schedulingQueue.update(info, targetPodEvents(before, pod));
     else if (!cache.isAssumed(key)) {
       nominator.set(info, pod.status?.nominatedNodeName ?? '');
       schedulingQueue.add(info);

@@ -123,7 +123,8 @@ export class EventWriter {
     for (const [key, series] of this.#openSeries) {
       const isFinished = nowMs - series.lastObservedAtMs > seriesIdleMs;
       if (isFinished) this.#openSeries.delete(key);
-      if (series.count > 2 && (isFinished || nowMs - series.writtenAtMs >= refreshIntervalMs)) this.#enqueue(series);
+      if (series.count > 2 && (isFinished || nowMs - series.writtenAtMs >= refreshIntervalMs))
+        this.#enqueue(series);
     }
   }
 
@@ -148,9 +149,11 @@ export class EventWriter {
       }
     };
     this.#isWriting = true;
-    while (this.#pendingWrites.size > 0) await Promise.all([...this.#pendingWrites].slice(0, concurrentWritesMax).map(tryWrite));
+    while (this.#pendingWrites.size > 0)
+      await Promise.all([...this.#pendingWrites].slice(0, concurrentWritesMax).map(tryWrite));
     this.#isWriting = false;
-    if (this.#droppedCount > 0) log.warn({ dropped: this.#droppedCount }, 'too many events at once; some were dropped');
+    if (this.#droppedCount > 0)
+      log.warn({ dropped: this.#droppedCount }, 'too many events at once; some were dropped');
     this.#droppedCount = 0;
   }
 

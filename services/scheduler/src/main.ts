@@ -24,7 +24,7 @@ void runComponent({
     const program = programConfigOf(flags);
     if (program !== undefined) {
       const { startProgram } = await import('./program.js');
-      return startProgram(world, commonConfig, { program, configPath: configPath });
+      return startProgram(world, commonConfig, { program, configPath });
     }
     const configuration = configPath === '' ? undefined : await readUserFile(world.disk, configPath);
     return startScheduler(world, {

@@ -51,7 +51,8 @@ export class PodTraces {
     try {
       return run(timedProfile(profile, now, times));
     } finally {
-      for (const [plugin, durationMs] of times) span.set(`scheduler.plugin.${plugin}_ms`, roundToMicroseconds(durationMs));
+      for (const [plugin, durationMs] of times)
+        span.set(`scheduler.plugin.${plugin}_ms`, roundToMicroseconds(durationMs));
       span.end();
     }
   }

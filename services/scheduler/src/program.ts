@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { ApiError, isObject, type Pod, parseFirstDocument, podKind } from '@kubelab/api';
-import { Client, connectApiserver, splitKey, createWatchableProcess } from '@kubelab/client';
+import { Client, connectApiserver, createWatchableProcess, splitKey } from '@kubelab/client';
 import {
   hostProgram,
   isKubernetesProgram,
@@ -20,7 +20,10 @@ import { leaseName, type SchedulerConfig } from './start.js';
 export async function startProgram(
   world: World,
   config: SchedulerConfig,
-  { program: configuredProgram, configPath }: { readonly program: ProgramConfig; readonly configPath: string },
+  {
+    program: configuredProgram,
+    configPath,
+  }: { readonly program: ProgramConfig; readonly configPath: string },
 ): Promise<RunningComponent> {
   const { telemetry, links, tls, name } = config;
   const context = { world, telemetry, links };

@@ -22,7 +22,10 @@ export class SchedulerMetrics {
   constructor(
     world: Pick<World, 'clock'>,
     metrics: Metrics,
-    readSizes: () => { readonly queue: QueueSizes | undefined; readonly cache: Readonly<Record<string, number>> },
+    readSizes: () => {
+      readonly queue: QueueSizes | undefined;
+      readonly cache: Readonly<Record<string, number>>;
+    },
   ) {
     this.#world = world;
     const labelNames = ['result', 'profile'];

@@ -3,7 +3,13 @@ import { type Client, podSubject } from '@kubelab/client';
 import type { Journal, Logger, Metrics, Step, StepCause, Subject, Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { ApiActions } from './actions.js';
-import { awaitPermits, bindPod, runPermitPlugins, runReservePlugins, runUnreservePlugins } from './binding-cycle.js';
+import {
+  awaitPermits,
+  bindPod,
+  runPermitPlugins,
+  runReservePlugins,
+  runUnreservePlugins,
+} from './binding-cycle.js';
 import { BindingSlots } from './binding-slots.js';
 import { SchedulerCache } from './cache/cache.js';
 import { Snapshot } from './cache/snapshot.js';
@@ -207,7 +213,8 @@ export class Scheduler {
     signal.addEventListener('abort', () => queue.close(), { once: true });
     for (const pod of this.#informers.pods.list()) {
       const info = createPodInfo(pod);
-      const needsScheduling = this.#profiles.has(pod.spec?.schedulerName ?? '') && (pod.spec?.nodeName ?? '') === '';
+      const needsScheduling =
+        this.#profiles.has(pod.spec?.schedulerName ?? '') && (pod.spec?.nodeName ?? '') === '';
       const isFinished = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
       if (!needsScheduling || isFinished || info.terminating) continue;
       this.#nominator.set(info, pod.status?.nominatedNodeName ?? '');
@@ -282,7 +289,8 @@ export class Scheduler {
     const { info } = queuedPod;
     const profile = this.#profiles.get(info.pod.spec?.schedulerName ?? '');
     const currentPod = this.#informers.pods.get(info.key);
-    const isObsolete = currentPod === undefined || !isStillPending(currentPod, info) || this.#cache.isAssumed(info.key);
+    const isObsolete =
+      currentPod === undefined || !isStillPending(currentPod, info) || this.#cache.isAssumed(info.key);
     if (profile === undefined || isObsolete) {
       queue.done(info);
       return undefined;
@@ -321,7 +329,8 @@ export class Scheduler {
     const { queue, queuedPod, profile, startedAtMs } = binding;
     const { info } = queuedPod;
     this.#cache.assume(info, node.name);
-    const rejectionOrWaits = runReservePlugins(profile, info, node) ?? runPermitPlugins(profile, info, node.name);
+    const rejectionOrWaits =
+      runReservePlugins(profile, info, node) ?? runPermitPlugins(profile, info, node.name);
     if ('code' in rejectionOrWaits) {
       this.#rollBack(queue, profile, info, node.name);
       this.#metrics?.recordAttempt(resultOf(rejectionOrWaits), profile.schedulerName, startedAtMs);
@@ -339,7 +348,9 @@ export class Scheduler {
     const span = this.#traces.startSpan('bind', info.key);
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
     const permitRejection =
-      waits.length === 0 ? undefined : await this.#bindingSlots.releaseDuring(() => awaitPermits(waits, sleep));
+      waits.length === 0
+        ? undefined
+        : await this.#bindingSlots.releaseDuring(() => awaitPermits(waits, sleep));
     await this.#statusWriter.dropAndWait(info.key);
     const shouldNominate =
       hasFeature(world, 'NominatedNodeNameForExpectation') &&
@@ -398,7 +409,10 @@ export class Scheduler {
     if (status.code === 'error')
       this.#requeueAndReport(queue, queuedPod, new Set(), { reason: 'SchedulerError', ...failure });
     else
-      this.#requeueAndReport(queue, queuedPod, new Set([status.plugin]), { reason: 'Unschedulable', ...failure });
+      this.#requeueAndReport(queue, queuedPod, new Set([status.plugin]), {
+        reason: 'Unschedulable',
+        ...failure,
+      });
   }
 
   #handleFailedCycle(
@@ -415,7 +429,11 @@ export class Scheduler {
     // If the cluster has no nodes, no plugin rejected the pod. Use the hints of these two plugins, so that
     // adding a node requeues the pod.
     const hintPlugins = plugins.size === 0 ? new Set(['NodeName', 'NodeUnschedulable']) : plugins;
-    this.#requeueAndReport(queue, queuedPod, hintPlugins, { reason: 'Unschedulable', message, nominatedNode });
+    this.#requeueAndReport(queue, queuedPod, hintPlugins, {
+      reason: 'Unschedulable',
+      message,
+      nominatedNode,
+    });
   }
 
   #requeueAndReport(
@@ -438,7 +456,11 @@ export class Scheduler {
     this.#statusWriter.reportFailure(pod, failure);
     if (queuedPod.attempts > 1) return;
     const text = `finds no node for pod ${key}: ${failure.message}`;
-    this.#dependencies.tracer?.recordStep({ kind: 'pod.unschedulable', ...subjectAndCauses(pod, false), text });
+    this.#dependencies.tracer?.recordStep({
+      kind: 'pod.unschedulable',
+      ...subjectAndCauses(pod, false),
+      text,
+    });
   }
 }
 

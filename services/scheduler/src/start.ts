@@ -1,4 +1,4 @@
-import { Client, connectCluster, LeaderElector, createWatchableProcess } from '@kubelab/client';
+import { Client, connectCluster, createWatchableProcess, LeaderElector } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';

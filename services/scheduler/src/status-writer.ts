@@ -34,11 +34,19 @@ export class StatusWriter {
     const message = truncateMessage(failure.message);
     const currentCondition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
     const desiredNomination = failure.nominatedNode ?? pod.status?.nominatedNodeName ?? '';
-    const isConditionUnchanged = currentCondition?.status === 'False' && currentCondition.reason === failure.reason && currentCondition.message === message;
+    const isConditionUnchanged =
+      currentCondition?.status === 'False' &&
+      currentCondition.reason === failure.reason &&
+      currentCondition.message === message;
     const hasPendingWrite = this.#pendingWrites.has(keyOf(pod)) || this.#inFlightWrites.has(keyOf(pod));
     // The cached pod may not show the nomination of a binding that has just failed.
     const clearsNomination = failure.reason === 'SchedulerError' && failure.nominatedNode === '';
-    if (isConditionUnchanged && !hasPendingWrite && !clearsNomination && desiredNomination === (pod.status?.nominatedNodeName ?? ''))
+    if (
+      isConditionUnchanged &&
+      !hasPendingWrite &&
+      !clearsNomination &&
+      desiredNomination === (pod.status?.nominatedNodeName ?? '')
+    )
       return;
     const nominatedNode = failure.nominatedNode ?? this.#pendingWrites.get(keyOf(pod))?.mark.nominatedNode;
     this.#pendingWrites.set(keyOf(pod), { pod, mark: { reason: failure.reason, message, nominatedNode } });
@@ -69,7 +77,9 @@ export class StatusWriter {
     for (let [next] = this.#pendingWrites; next !== undefined; [next] = this.#pendingWrites) {
       const [key, { pod, mark: failure }] = next;
       this.#pendingWrites.delete(key);
-      const write = Promise.resolve(this.#inFlightWrites.get(key)).then(() => this.#writeFailure(pod, failure));
+      const write = Promise.resolve(this.#inFlightWrites.get(key)).then(() =>
+        this.#writeFailure(pod, failure),
+      );
       this.#inFlightWrites.set(key, write);
       await write;
       if (this.#inFlightWrites.get(key) === write) this.#inFlightWrites.delete(key);

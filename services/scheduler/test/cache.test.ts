@@ -3,7 +3,7 @@ import { SchedulerCache } from '../src/cache/cache.js';
 import { DomainCounts, type DomainQuery } from '../src/cache/domain-counts.js';
 import { Snapshot } from '../src/cache/snapshot.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { node, makePod, withRequests, zoneLabel } from './support.js';
+import { makePod, node, withRequests, zoneLabel } from './support.js';
 
 const makePodInfo = (...args: Parameters<typeof makePod>) => createPodInfo(makePod(...args));
 
@@ -115,7 +115,12 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
     cache.putNode(node(name, { labels: { [zoneLabel]: zoneName }, ...overrides }));
   const countPodsByZone = () => {
     snapshot.update(cache);
-    return Object.fromEntries([...snapshot.countByDomain(podsByZoneQuery).values()].map(([value, { totalPods }]) => [value, totalPods]));
+    return Object.fromEntries(
+      [...snapshot.countByDomain(podsByZoneQuery).values()].map(([value, { totalPods }]) => [
+        value,
+        totalPods,
+      ]),
+    );
   };
   putNodeInZone('a1', 'a');
   putNodeInZone('b1', 'b');
@@ -166,7 +171,8 @@ t.test('DomainCounts finds the lowest pod count, optionally overriding one domai
     ['c', 'c', 2],
   ] as const) {
     cache.putNode(node(name, { labels: { [zoneLabel]: zoneName } }));
-    for (let index = 0; index < pods; index += 1) cache.putPod(makePodInfo(`${name}${index}`, { on: name }), name);
+    for (let index = 0; index < pods; index += 1)
+      cache.putPod(makePodInfo(`${name}${index}`, { on: name }), name);
     counts.updateNode(name, cache.node(name));
   }
   t.equal(counts.minPods(), 1);

@@ -90,7 +90,7 @@ const invalidConfigs: readonly (readonly [string, string, RegExp])[] = [
   ],
   ['a misspelt field', `${configHeader}profile: []`, /unknown field "profile"/],
   [
-    "an unknown nested field, reported with its line number",
+    'an unknown nested field, reported with its line number',
     `${configHeader}profiles:\n  - schedulerName: a\n  - schedulerName: b\n    plugin: {}`,
     /^line 6: config\.profiles\[1\]: unknown field "plugin"/,
   ],
@@ -100,7 +100,7 @@ const invalidConfigs: readonly (readonly [string, string, RegExp])[] = [
     `${configHeader}profiles: [{ plugins: { filter: { enabled: [{ name: Magic }] } } }]`,
     /profiles\[0\]\.plugins\.filter\.enabled\[0\]\.name: there is no plugin "Magic"/,
   ],
-  ["two profiles with the same name", `${configHeader}profiles: [{}, {}]`, /schedulerName must be unique/],
+  ['two profiles with the same name', `${configHeader}profiles: [{}, {}]`, /schedulerName must be unique/],
   ['a percentage above 100', `${configHeader}percentageOfNodesToScore: 101`, /whole number from 0 to 100/],
   [
     'an initial backoff above the maximum',
@@ -115,7 +115,7 @@ for (const [title, text, message] of invalidConfigs)
 
 const invalidProfiles: readonly (readonly [string, string, RegExp])[] = [
   [
-    "a plugin at an extension point that it does not implement",
+    'a plugin at an extension point that it does not implement',
     '{ plugins: { score: { enabled: [{ name: NodeName }] } } }',
     /NodeName does not extend score/,
   ],
@@ -127,13 +127,15 @@ const invalidProfiles: readonly (readonly [string, string, RegExp])[] = [
     /unknown field "strategy"/,
   ],
   [
-    "a scoring shape whose utilization values do not increase",
+    'a scoring shape whose utilization values do not increase',
     '{ pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: RequestedToCapacityRatio, requestedToCapacityRatio: { shape: [{ utilization: 5, score: 1 }, { utilization: 5, score: 2 }] } } } }] }',
     /increasing order/,
   ],
 ];
 for (const [title, text, message] of invalidProfiles)
-  t.test(`refused: ${title}`, async (t) => t.throws(() => parseProfile(text), { name: 'ConfigError', message }));
+  t.test(`refused: ${title}`, async (t) =>
+    t.throws(() => parseProfile(text), { name: 'ConfigError', message }),
+  );
 
 t.test('each plugin checks the names and ranges of its arguments', async (t) => {
   const constraint = '{ maxSkew: 1, topologyKey: k, whenUnsatisfiable: DoNotSchedule }';

@@ -38,7 +38,9 @@ function searchDevices(devices: DeviceClaim, ...slices: ResourceSlice[]) {
     typeof requests === 'string'
       ? requests
       : new DeviceSearch(requests, createPoolFinder(slices)(node('a')), new Set()).run();
-  return typeof result === 'string' ? result : result.map(({ offeredDevice }) => offeredDevice.device.name).join();
+  return typeof result === 'string'
+    ? result
+    : result.map(({ offeredDevice }) => offeredDevice.device.name).join();
 }
 
 t.test('the search backtracks if a later request needs a device that is already chosen', async (t) => {
@@ -54,7 +56,10 @@ t.test(
   async (t) => {
     const requests = [makeRequest('all', { allocationMode: 'All' })];
     t.equal(searchDevices({ requests }, makeSlice([1, 1, 1]), makeSlice([1, 1], 2)), '0,1');
-    t.throws(() => searchDevices({ requests }, makeSlice([1], 2, 2)), /resource pool d\/a is currently being updated/);
+    t.throws(
+      () => searchDevices({ requests }, makeSlice([1], 2, 2)),
+      /resource pool d\/a is currently being updated/,
+    );
   },
 );
 

@@ -6,12 +6,12 @@ import { HintTable } from '../src/queue/hint-table.js';
 import {
   createCluster,
   makeContainer,
+  makePod,
   type NodeOptions,
-  withAffinity,
   node,
   type PodOptions,
-  makePod,
   termForApp,
+  withAffinity,
   withAntiAffinity,
   withRequests,
   withZoneSpread,
@@ -56,7 +56,13 @@ const taintedNode = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 const withHostPort = (hostPort: number) => ({
   containers: [makeContainer({}, { ports: [{ containerPort: 1, hostPort }] })],
 });
-const allResources = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1Gi', 'a.io/gpu': '1', 'a.io/nic': '1' };
+const allResources = {
+  cpu: '1',
+  memory: '1Gi',
+  'ephemeral-storage': '1Gi',
+  'a.io/gpu': '1',
+  'a.io/nic': '1',
+};
 const withDisks = (...names: string[]) => ({
   volumes: names.map((name) => ({ name, gcePersistentDisk: { pdName: name } })),
 });
@@ -75,7 +81,13 @@ const cases: [
   helpful: ClusterEvent[],
   useless: ClusterEvent[],
 ][] = [
-  ['NodeName', "the node in spec.nodeName", { on: 'a' }, [nodeAdded({})], [{ kind: 'Node/Add', node: { after: node('b') } }]],
+  [
+    'NodeName',
+    'the node in spec.nodeName',
+    { on: 'a' },
+    [nodeAdded({})],
+    [{ kind: 'Node/Add', node: { after: node('b') } }],
+  ],
   [
     'NodeAffinity',
     'a node that begins to match',
@@ -88,7 +100,12 @@ const cases: [
     'a schedulable node or a toleration',
     {},
     [nodeAdded({}), taintsChanged(cordonedNode, {}), tolerationAdded()],
-    [nodeAdded(cordonedNode), taintsChanged(taintedNode, {}), taintsChanged(cordonedNode, cordonedNode), tolerationAdded('k')],
+    [
+      nodeAdded(cordonedNode),
+      taintsChanged(taintedNode, {}),
+      taintsChanged(cordonedNode, cordonedNode),
+      tolerationAdded('k'),
+    ],
   ],
   [
     'TaintToleration',
@@ -97,38 +114,51 @@ const cases: [
     [nodeAdded({}), taintsChanged(taintedNode, {})],
     [nodeAdded(taintedNode), taintsChanged({}, {})],
   ],
-  ['NodePorts', "its host port to become free", withHostPort(80), [podDeleted(withHostPort(80))], [podDeleted(withHostPort(81))]],
   [
-    'NodeResourcesFit',
-    "a node with enough of every requested resource",
-    { containers: [makeContainer(allResources)] },
-    [nodeAdded({ extraResources: allResources })],
-    ['pods', ...Object.keys(allResources)].map((name) => nodeAdded({ extraResources: { ...allResources, [name]: '0' } })),
+    'NodePorts',
+    'its host port to become free',
+    withHostPort(80),
+    [podDeleted(withHostPort(80))],
+    [podDeleted(withHostPort(81))],
   ],
   [
     'NodeResourcesFit',
-    "a resize that frees a requested resource",
+    'a node with enough of every requested resource',
+    { containers: [makeContainer(allResources)] },
+    [nodeAdded({ extraResources: allResources })],
+    ['pods', ...Object.keys(allResources)].map((name) =>
+      nodeAdded({ extraResources: { ...allResources, [name]: '0' } }),
+    ),
+  ],
+  [
+    'NodeResourcesFit',
+    'a resize that frees a requested resource',
     withRequests('1'),
     [podScaledDown(withRequests('1', '2Gi'))],
     [podScaledDown(withRequests('2', '1Gi'))],
   ],
   [
     'InterPodAffinity',
-    "a pod that matches its affinity",
+    'a pod that matches its affinity',
     withAffinity(termForApp('web')),
     [podAdded(webLabels), podLabelsChanged({}, webLabels), nodeLabelsChanged({}, inEastZone)],
     [podAdded({}), podLabelsChanged(webLabels, webLabels), nodeLabelsChanged({}, webLabels)],
   ],
   [
     'InterPodAffinity',
-    "the removal of a pod that matches its anti-affinity",
+    'the removal of a pod that matches its anti-affinity',
     withAntiAffinity(termForApp('web'), termForApp('db')),
     [podDeleted(webLabels), podLabelsChanged(webLabels, {})],
-    [podAdded(webLabels), podDeleted({}), podLabelsChanged(webLabels, webLabels), nodeLabelsChanged({}, webLabels)],
+    [
+      podAdded(webLabels),
+      podDeleted({}),
+      podLabelsChanged(webLabels, webLabels),
+      nodeLabelsChanged({}, webLabels),
+    ],
   ],
   [
     'InterPodAffinity',
-    "the deletion of a pod with conflicting anti-affinity",
+    'the deletion of a pod with conflicting anti-affinity',
     webLabels,
     [podDeleted(withAntiAffinity(termForApp('web'))), nodeLabelsChanged({}, inEastZone)],
     [
@@ -165,21 +195,21 @@ const cases: [
   ],
   [
     'VolumeRestrictions',
-    "one of its disks to be released",
+    'one of its disks to be released',
     withDisks('x', 'y'),
     [podDeleted(withDisks('y', 'z'))],
     [podDeleted(withDisks('z')), podDeleted(withPvcs('x'))],
   ],
   [
     'VolumeRestrictions',
-    "its PVC to be released or changed",
+    'its PVC to be released or changed',
     withPvcs('x'),
     [podDeleted(withPvcs('x', 'y')), pvcChanged('x')],
     [podDeleted({ namespace: 'other', ...withPvcs('x') }), pvcChanged('y')],
   ],
   [
     'DynamicResources',
-    "devices released by a failed binding",
+    'devices released by a failed binding',
     {},
     [podDeleted({ resourceClaims: [] })],
     [podDeleted({}), podDeleted({ resourceClaims: [], startTime: '2026-01-01T00:00:00Z' })],
@@ -189,6 +219,7 @@ const cases: [
 for (const [plugin, waitsFor, options, requeueingEvents, ignoredEvents] of cases)
   t.test(`${plugin}: a pod waits for ${waitsFor}`, async (t) => {
     const table = new HintTable(createCluster({ nodes: [] }).profile);
-    const requeues = (event: ClusterEvent) => table.shouldRequeue(plugin, createPodInfo(makePod('p', options)), event);
+    const requeues = (event: ClusterEvent) =>
+      table.shouldRequeue(plugin, createPodInfo(makePod('p', options)), event);
     t.strictSame([...requeueingEvents, ...ignoredEvents].filter(requeues), requeueingEvents);
   });

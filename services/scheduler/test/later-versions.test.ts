@@ -4,8 +4,8 @@ import { type DeviceToleration, declaredFeaturesOf, newestVersion } from '@kubel
 import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 import { nodeEvents } from '../src/queue/cluster-event.js';
-import { createCluster, listerOf, node, outcomeOf, makePod } from './support.js';
-import { makePvc, metadataFor, pinnedToNode, storageClasses, makePv } from './volume-objects.js';
+import { createCluster, listerOf, makePod, node, outcomeOf } from './support.js';
+import { makePv, makePvc, metadataFor, pinnedToNode, storageClasses } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
 const baseObject = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata: { name } });
@@ -17,7 +17,10 @@ t.test('a pod with a RestartAllContainers rule needs a node that declares the fe
   });
   const upgradedNode = node('b');
   Object.assign(upgradedNode.status ?? {}, declaredFeaturesOf({ kubernetesVersion: newestVersion }));
-  t.match(outcomeOf(createCluster({ nodes }).schedule(incomingPod)), "2 node(s) didn't match Pod's required features");
+  t.match(
+    outcomeOf(createCluster({ nodes }).schedule(incomingPod)),
+    "2 node(s) didn't match Pod's required features",
+  );
   t.equal(outcomeOf(createCluster({ nodes: [node('a'), upgradedNode] }).schedule(incomingPod)), 'b');
   t.has(nodeEvents(node('b'), upgradedNode), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
@@ -56,7 +59,10 @@ t.test('the node with the most storage is preferred, from 1.37 on', async (t) =>
   ]);
   const listers = { claims: listerOf([makePvc('data')]), volumes, storageClasses };
   t.equal(outcomeOf(createCluster({ nodes, listers }).schedule(podWithPvc)), 'a');
-  t.equal(outcomeOf(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc)), 'b');
+  t.equal(
+    outcomeOf(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc)),
+    'b',
+  );
 });
 
 t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver', async (t) => {

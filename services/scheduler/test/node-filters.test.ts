@@ -3,7 +3,7 @@
 
 import type { Node, Pod, Toleration } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, makeContainer, node, outcomeOf, makePod, withRequests } from './support.js';
+import { createCluster, makeContainer, makePod, node, outcomeOf, withRequests } from './support.js';
 
 interface FilterCase {
   readonly title: string;
@@ -57,7 +57,12 @@ kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: ${args} }] }]`;
 
 const resourceCases: readonly FilterCase[] = [
-  { title: 'exactly enough cpu', incomingPod: makePod('p', withRequests('4')), nodes: [node('a')], expected: 'a' },
+  {
+    title: 'exactly enough cpu',
+    incomingPod: makePod('p', withRequests('4')),
+    nodes: [node('a')],
+    expected: 'a',
+  },
   {
     title: 'one millicore too much',
     incomingPod: makePod('p', withRequests('4001m')),
@@ -65,7 +70,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: "too little memory",
+    title: 'too little memory',
     incomingPod: makePod('p', withRequests('1', '9Gi')),
     nodes: [node('a')],
     expected: noNodesMessage(1, '1 Insufficient memory'),
@@ -84,7 +89,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: "a pod without requests fits on a full node",
+    title: 'a pod without requests fits on a full node',
     incomingPod: makePod('p'),
     nodes: [node('a')],
     boundPods: [makePod('x', { on: 'a', ...withRequests('4') })],
@@ -112,7 +117,10 @@ const resourceCases: readonly FilterCase[] = [
   {
     title: 'an extended resource',
     incomingPod: makePod('p', withGpus('2')),
-    nodes: [node('a', { extraResources: { 'example.com/gpu': '1' } }), node('b', { extraResources: { 'example.com/gpu': '2' } })],
+    nodes: [
+      node('a', { extraResources: { 'example.com/gpu': '1' } }),
+      node('b', { extraResources: { 'example.com/gpu': '2' } }),
+    ],
     expected: 'b',
   },
   {
@@ -143,7 +151,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
   },
   {
-    title: "init containers count with their maximum request, not their sum",
+    title: 'init containers count with their maximum request, not their sum',
     incomingPod: makePod('p', {
       ...withRequests('1'),
       initContainers: [makeContainer({ cpu: '3' }), makeContainer({ cpu: '3' })],
@@ -158,7 +166,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: "sidecar requests are added to app container requests",
+    title: 'sidecar requests are added to app container requests',
     incomingPod: makePod('p', {
       ...withRequests('3'),
       initContainers: [makeContainer({ cpu: '2' }, { restartPolicy: 'Always' })],
@@ -167,7 +175,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: "sidecar requests are added to those of later init containers",
+    title: 'sidecar requests are added to those of later init containers',
     incomingPod: makePod('p', {
       ...withRequests('1'),
       initContainers: [makeContainer({ cpu: '2' }, { restartPolicy: 'Always' }), makeContainer({ cpu: '3' })],
@@ -176,13 +184,13 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: "pod overhead is added to the requests",
+    title: 'pod overhead is added to the requests',
     incomingPod: makePod('p', { ...withRequests('4'), overhead: { cpu: '1m' } }),
     nodes: [node('a')],
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: "pod-level requests override container requests",
+    title: 'pod-level requests override container requests',
     incomingPod: makePod('p', { ...withRequests('5'), resources: { requests: { cpu: '2' } } }),
     nodes: [node('a')],
     expected: 'a',
@@ -208,15 +216,30 @@ const placementCases: readonly FilterCase[] = [
     nodes: [node('a', { unschedulable: true })],
     expected: 'a',
   },
-  { title: 'the requested node', incomingPod: makePod('p', { on: 'b' }), nodes: [node('a'), node('b')], expected: 'b' },
+  {
+    title: 'the requested node',
+    incomingPod: makePod('p', { on: 'b' }),
+    nodes: [node('a'), node('b')],
+    expected: 'b',
+  },
   {
     title: 'a requested node that is not there',
     incomingPod: makePod('p', { on: 'x' }),
     nodes: [node('a')],
     expected: noNodesMessage(1, "1 node(s) didn't match the requested node name"),
   },
-  { title: 'NoSchedule', incomingPod: makePod('p'), nodes: [taintedNode('NoSchedule')], expected: untoleratedTaintMessage },
-  { title: 'NoExecute', incomingPod: makePod('p'), nodes: [taintedNode('NoExecute')], expected: untoleratedTaintMessage },
+  {
+    title: 'NoSchedule',
+    incomingPod: makePod('p'),
+    nodes: [taintedNode('NoSchedule')],
+    expected: untoleratedTaintMessage,
+  },
+  {
+    title: 'NoExecute',
+    incomingPod: makePod('p'),
+    nodes: [taintedNode('NoExecute')],
+    expected: untoleratedTaintMessage,
+  },
   {
     title: 'PreferNoSchedule rejects no pod',
     incomingPod: makePod('p'),
@@ -248,13 +271,13 @@ const placementCases: readonly FilterCase[] = [
     expected: 'a',
   },
   {
-    title: "a toleration with a different value does not match",
+    title: 'a toleration with a different value does not match',
     incomingPod: podWithTolerations({ key: 'k', operator: 'Equal', value: 'w' }),
     nodes: [taintedNode('NoSchedule')],
     expected: untoleratedTaintMessage,
   },
   {
-    title: "a toleration with a different effect does not match",
+    title: 'a toleration with a different effect does not match',
     incomingPod: podWithTolerations({ key: 'k', operator: 'Exists', effect: 'NoExecute' }),
     nodes: [taintedNode('NoSchedule')],
     expected: untoleratedTaintMessage,
@@ -272,7 +295,7 @@ const placementCases: readonly FilterCase[] = [
     expected: untoleratedTaintMessage,
   },
   {
-    title: "a single untolerated taint rules out the node",
+    title: 'a single untolerated taint rules out the node',
     incomingPod: podWithTolerations({ key: 'k', operator: 'Exists' }),
     nodes: [
       node('a', {
@@ -302,8 +325,18 @@ const placementCases: readonly FilterCase[] = [
     nodes: [ssdNode],
     expected: affinityMismatchMessage,
   },
-  { title: 'In', incomingPod: podWithAffinity('disk', 'In', ['hdd', 'ssd']), nodes: [ssdNode], expected: 'a' },
-  { title: 'NotIn', incomingPod: podWithAffinity('disk', 'NotIn', ['ssd']), nodes: [ssdNode], expected: affinityMismatchMessage },
+  {
+    title: 'In',
+    incomingPod: podWithAffinity('disk', 'In', ['hdd', 'ssd']),
+    nodes: [ssdNode],
+    expected: 'a',
+  },
+  {
+    title: 'NotIn',
+    incomingPod: podWithAffinity('disk', 'NotIn', ['ssd']),
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
+  },
   {
     title: 'NotIn of an absent label',
     incomingPod: podWithAffinity('x', 'NotIn', ['ssd']),
@@ -344,7 +377,7 @@ const placementCases: readonly FilterCase[] = [
     expected: noNodesMessage(2, "2 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
   },
   {
-    title: "if matchFields names a full node, no other node is evaluated",
+    title: 'if matchFields names a full node, no other node is evaluated',
     incomingPod: {
       ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields'),
       spec: { ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields').spec, ...withRequests('5') },
@@ -363,7 +396,7 @@ const placementCases: readonly FilterCase[] = [
     expected: affinityMismatchMessage,
   },
   {
-    title: "node selector terms are ORed",
+    title: 'node selector terms are ORed',
     incomingPod: makePod('p', {
       affinity: {
         nodeAffinity: {
@@ -380,7 +413,7 @@ const placementCases: readonly FilterCase[] = [
     expected: 'a',
   },
   {
-    title: "expressions within a term are ANDed",
+    title: 'expressions within a term are ANDed',
     incomingPod: makePod('p', {
       affinity: {
         nodeAffinity: {
@@ -440,14 +473,14 @@ profiles:
     expected: portConflictMessage,
   },
   {
-    title: "the same host port with a different protocol does not conflict",
+    title: 'the same host port with a different protocol does not conflict',
     incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
     boundPods: [podWithHostPort('x', 80, { on: 'a', protocol: 'UDP' })],
     expected: 'a',
   },
   {
-    title: "the same host port on a different IP does not conflict",
+    title: 'the same host port on a different IP does not conflict',
     incomingPod: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
     boundPods: [podWithHostPort('x', 80, { on: 'a', hostIP: '127.0.0.2' })],
@@ -463,21 +496,28 @@ profiles:
 ];
 
 const messageCases: readonly FilterCase[] = [
-  { title: 'no nodes', incomingPod: makePod('p'), nodes: [], expected: 'no nodes available to schedule pods' },
+  {
+    title: 'no nodes',
+    incomingPod: makePod('p'),
+    nodes: [],
+    expected: 'no nodes available to schedule pods',
+  },
   {
     title: 'reasons are sorted as text',
     incomingPod: makePod('p', withRequests('5')),
-    nodes: [node('a'), node('b', { unschedulable: true }), taintedNode('NoSchedule')].map((candidate, index) => ({
-      ...candidate,
-      metadata: { ...candidate.metadata, name: `n${index}` },
-    })),
+    nodes: [node('a'), node('b', { unschedulable: true }), taintedNode('NoSchedule')].map(
+      (candidate, index) => ({
+        ...candidate,
+        metadata: { ...candidate.metadata, name: `n${index}` },
+      }),
+    ),
     expected: noNodesMessage(
       3,
       '1 Insufficient cpu, 1 node(s) had untolerated taint(s), 1 node(s) were unschedulable',
     ),
   },
   {
-    title: "counts in the message are sorted as text, so 10 precedes 2",
+    title: 'counts in the message are sorted as text, so 10 precedes 2',
     incomingPod: makePod('p', withRequests('5')),
     nodes: [
       ...Array.from({ length: 10 }, (_, index) => node(`n${index}`)),
@@ -488,7 +528,11 @@ const messageCases: readonly FilterCase[] = [
   },
 ];
 
-for (const { title, incomingPod, nodes, boundPods, expected, config } of [...resourceCases, ...placementCases, ...messageCases]) {
+for (const { title, incomingPod, nodes, boundPods, expected, config } of [
+  ...resourceCases,
+  ...placementCases,
+  ...messageCases,
+]) {
   t.test(title, async (t) => {
     const options = {
       nodes,

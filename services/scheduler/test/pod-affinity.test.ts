@@ -3,7 +3,16 @@
 
 import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
-import { type ClusterOptions, createCluster, listerOf, node, outcomeOf, makePod, scoresOf, zoneLabel } from './support.js';
+import {
+  type ClusterOptions,
+  createCluster,
+  listerOf,
+  makePod,
+  node,
+  outcomeOf,
+  scoresOf,
+  zoneLabel,
+} from './support.js';
 
 const nodes = [
   node('a1', { labels: { [zoneLabel]: 'a' } }),
@@ -40,19 +49,23 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   expected: string | readonly string[];
 })[] = [
   {
-    title: "affinity: selects the zone of the matching pod",
+    title: 'affinity: selects the zone of the matching pod',
     incomingPod: makePod('p', withAffinity(termForApp('db'))),
     pods: [dbPodOn('b1')],
     expected: 'b1',
   },
-  { title: 'affinity: no pod matches', incomingPod: makePod('p', withAffinity(termForApp('db'))), expected: affinityMismatch },
+  {
+    title: 'affinity: no pod matches',
+    incomingPod: makePod('p', withAffinity(termForApp('db'))),
+    expected: affinityMismatch,
+  },
   {
     title: 'affinity: the first pod of a group with affinity to itself',
     incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(termForApp('db')) }),
     expected: 'a1',
   },
   {
-    title: "affinity: the second pod of a group joins the zone of the first pod",
+    title: 'affinity: the second pod of a group joins the zone of the first pod',
     incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(termForApp('db')) }),
     pods: [dbPodOn('b1')],
     expected: 'b1',
@@ -70,8 +83,11 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: "affinity: namespaceSelector selects namespaces by label",
-    incomingPod: makePod('p', withAffinity(termForApp('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
+    title: 'affinity: namespaceSelector selects namespaces by label',
+    incomingPod: makePod(
+      'p',
+      withAffinity(termForApp('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } })),
+    ),
     pods: [dbPodOn('b1', { namespace: 'prod' }), dbPodOn('a1', { namespace: 'dev' })],
     listers: { namespaces },
     expected: 'b1',
@@ -84,7 +100,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: "affinity: a node without the topology label is rejected",
+    title: 'affinity: a node without the topology label is rejected',
     incomingPod: makePod('p', withAffinity(termForApp('db', { topologyKey: 'rack' }))),
     pods: [dbPodOn('b1')],
     expected: affinityMismatch,
@@ -93,7 +109,10 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     title: 'affinity: one pod must match all terms',
     incomingPod: makePod(
       'p',
-      withAffinity(termForApp('db'), { ...termForApp('x'), labelSelector: { matchLabels: { tier: 'back' } } }),
+      withAffinity(termForApp('db'), {
+        ...termForApp('x'),
+        labelSelector: { matchLabels: { tier: 'back' } },
+      }),
     ),
     pods: [dbPodOn('b1'), makePod('y', { on: 'a1', labels: { app: 'db', tier: 'back' } })],
     expected: 'a2',
@@ -123,19 +142,19 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: "anti-affinity: avoids the zone of the matching pod",
+    title: 'anti-affinity: avoids the zone of the matching pod',
     incomingPod: makePod('p', withAntiAffinity(termForApp('db'))),
     pods: [dbPodOn('a1')],
     expected: 'b1',
   },
   {
-    title: "anti-affinity: avoids the hosts of matching pods",
+    title: 'anti-affinity: avoids the hosts of matching pods',
     incomingPod: makePod('p', withAntiAffinity(termForApp('db', perHost))),
     pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
     expected: 'a2',
   },
   {
-    title: "anti-affinity: unschedulable if every zone has a matching pod",
+    title: 'anti-affinity: unschedulable if every zone has a matching pod',
     incomingPod: makePod('p', withAntiAffinity(termForApp('db'))),
     pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
     expected: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
@@ -159,9 +178,12 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: "symmetry: unschedulable if existing pods rule out every zone",
+    title: 'symmetry: unschedulable if existing pods rule out every zone',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [dbPodOn('a1', withAntiAffinity(termForApp('web'))), makePod('y', { on: 'b1', ...withAntiAffinity(termForApp('web')) })],
+    pods: [
+      dbPodOn('a1', withAntiAffinity(termForApp('web'))),
+      makePod('y', { on: 'b1', ...withAntiAffinity(termForApp('web')) }),
+    ],
     expected: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
   },
   {
@@ -171,22 +193,30 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: "symmetry: the namespaceSelector of an existing pod applies",
+    title: 'symmetry: the namespaceSelector of an existing pod applies',
     incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
-    pods: [dbPodOn('a1', withAntiAffinity(termForApp('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
+    pods: [
+      dbPodOn(
+        'a1',
+        withAntiAffinity(termForApp('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })),
+      ),
+    ],
     listers: { namespaces },
     expected: 'b1',
   },
   {
-    title: "the message combines the reasons of all nodes",
+    title: 'the message combines the reasons of all nodes',
     incomingPod: makePod('p', { labels: { app: 'web' }, ...withAffinity(termForApp('db')) }),
     pods: [dbPodOn('a1', withAntiAffinity(termForApp('web')))],
-    expected: "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
+    expected:
+      "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
   },
 ];
 
 for (const { title, incomingPod, expected, ...options } of filterCases) {
-  t.test(title, async (t) => t.equal(outcomeOf(createCluster({ nodes, ...options }).schedule(incomingPod)), expected));
+  t.test(title, async (t) =>
+    t.equal(outcomeOf(createCluster({ nodes, ...options }).schedule(incomingPod)), expected),
+  );
 }
 
 const weightedTerms = (weight: number, app: string) => [{ weight, podAffinityTerm: termForApp(app) }];
@@ -194,7 +224,9 @@ const preferredAffinity = (weight: number, app: string) => ({
   affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weightedTerms(weight, app) } },
 });
 const preferredAntiAffinity = (weight: number, app: string) => ({
-  affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weightedTerms(weight, app) } },
+  affinity: {
+    podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weightedTerms(weight, app) },
+  },
 });
 const configWithArgs = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
@@ -207,7 +239,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   expected: Record<string, number> | undefined;
 })[] = [
   {
-    title: "preferred affinity favors the zone of the matching pod",
+    title: 'preferred affinity favors the zone of the matching pod',
     incomingPod: makePod('p', preferredAffinity(5, 'db')),
     pods: [dbPodOn('a1')],
     expected: { a1: 100, a2: 100, b1: 0 },
@@ -223,7 +255,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     expected: { a1: 100, a2: 100, b1: 0 },
   },
   {
-    title: "preferred anti-affinity favors other zones",
+    title: 'preferred anti-affinity favors other zones',
     incomingPod: makePod('p', preferredAntiAffinity(5, 'db')),
     pods: [dbPodOn('a1')],
     expected: { a1: 0, a2: 0, b1: 100 },
@@ -265,6 +297,9 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, incomingPod, expected, ...options } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(createCluster({ nodes, ...options }).schedule(incomingPod), 'InterPodAffinity'), expected),
+    t.strictSame(
+      scoresOf(createCluster({ nodes, ...options }).schedule(incomingPod), 'InterPodAffinity'),
+      expected,
+    ),
   );
 }

@@ -5,23 +5,24 @@ import { createPodInfo } from '../src/framework/pod-info.js';
 import {
   type ClusterOptions,
   createCluster,
-  pluginConfigText,
   listerOf,
-  withAffinity,
+  makePod,
   node,
   type PodOptions,
-  makePod,
+  pluginConfigText,
   termForApp,
+  withAffinity,
   withAntiAffinity,
   withRequests,
   withZoneSpread,
   zoneLabel,
 } from './support.js';
-import { boundPvc, nodes, podWithPvcs, boundPodWithPvcs, makePv } from './volume-objects.js';
+import { boundPodWithPvcs, boundPvc, makePv, nodes, podWithPvcs } from './volume-objects.js';
 
 const webLabels = { labels: { app: 'web' } };
 const wholeNodeRequests = withRequests('4');
-const highPriorityPod = (options: PodOptions = wholeNodeRequests) => makePod('high', { priority: 100, ...options });
+const highPriorityPod = (options: PodOptions = wholeNodeRequests) =>
+  makePod('high', { priority: 100, ...options });
 const nodesWithBCordoned = [
   node('a', { labels: { [zoneLabel]: 'a' } }),
   node('b', { labels: { [zoneLabel]: 'b' }, unschedulable: true }),
@@ -39,12 +40,20 @@ async function victimsOf(options: ClusterOptions, preemptor: Pod): Promise<strin
 }
 
 t.test('only the pods that block the preemptor are preempted', async (t) => {
-  const bystanders = [makePod('idle', { on: 'a' }), makePod('foreign', { on: 'a', namespace: 'other', ...webLabels })];
+  const bystanders = [
+    makePod('idle', { on: 'a' }),
+    makePod('foreign', { on: 'a', namespace: 'other', ...webLabels }),
+  ];
   const cases: [string, placed: PodOptions, wanted: PodOptions, victims: string][] = [
     ['anti-affinity', webLabels, withAntiAffinity(termForApp('web')), 'x'],
     ["the victim's anti-affinity", withAntiAffinity(termForApp('web'), termForApp('db')), webLabels, 'x'],
     ['spreading', webLabels, withZoneSpread(), 'x'],
-    ['affinity to the victim', { ...webLabels, ...wholeNodeRequests }, { ...wholeNodeRequests, ...withAffinity(termForApp('web')) }, ''],
+    [
+      'affinity to the victim',
+      { ...webLabels, ...wholeNodeRequests },
+      { ...wholeNodeRequests, ...withAffinity(termForApp('web')) },
+      '',
+    ],
     [
       'affinity to its own group',
       { ...webLabels, ...wholeNodeRequests },
@@ -77,7 +86,9 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
 
 t.test('the search stops with enough candidates, if one of them violates no disruption budget', async (t) => {
   const nodeNames = [...'abcd'];
-  const pods = nodeNames.map((on, index) => makePod(on, { on, priority: 9 - index, labels: { on }, ...wholeNodeRequests }));
+  const pods = nodeNames.map((on, index) =>
+    makePod(on, { on, priority: 9 - index, labels: { on }, ...wholeNodeRequests }),
+  );
   const budgetFor = (matchLabels: Record<string, string>, namespace = 'default') => [
     {
       apiVersion: 'policy/v1',
@@ -94,10 +105,16 @@ t.test('the search stops with enough candidates, if one of them violates no disr
     [1, 0, budgetFor({ on: 'a' }, 'other'), 'a'],
     [1, 0, budgetFor({}), 'a'],
   ] as const) {
-    const config = pluginConfigText('DefaultPreemption', { minCandidateNodesAbsolute, minCandidateNodesPercentage });
+    const config = pluginConfigText('DefaultPreemption', {
+      minCandidateNodesAbsolute,
+      minCandidateNodesPercentage,
+    });
     const listers = { disruptionBudgets: listerOf(budgets) };
     t.equal(
-      await victimsOf({ nodes: nodeNames.map((name) => node(name)), pods, config, listers }, highPriorityPod()),
+      await victimsOf(
+        { nodes: nodeNames.map((name) => node(name)), pods, config, listers },
+        highPriorityPod(),
+      ),
       expectedVictim,
     );
   }
@@ -144,7 +161,8 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
     for (const name of ['activate', 'retry'] as const) handle[name] = () => calls.push(name);
     handle.actions.clearNomination = async ({ key }) => void calls.push(key);
     if (deletionFails) handle.actions.preempt = () => Promise.reject(statusErrors.internal('no'));
-    for (const priority of [99, 100]) nominator.set(createPodInfo(makePod(`p${priority}`, { priority })), 'a');
+    for (const priority of [99, 100])
+      nominator.set(createPodInfo(makePod(`p${priority}`, { priority })), 'a');
     const isGated = () =>
       profile.plugins.preEnqueue.some((plugin) => plugin.preEnqueue?.(createPodInfo(highPriorityPod())));
     schedule(highPriorityPod());

@@ -3,7 +3,7 @@
 import type { Node, Pod, PodDisruptionBudget } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, createCluster, listerOf, node, makePod, withRequests } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, makePod, node, withRequests } from './support.js';
 
 const highPriorityPod = (overrides: Parameters<typeof makePod>[1] = {}) =>
   makePod('high', { priority: 100, ...withRequests('3'), ...overrides });
@@ -22,7 +22,8 @@ const makeBudget = (
 });
 const withBudgets = (...all: PodDisruptionBudget[]) => ({ listers: { disruptionBudgets: listerOf(all) } });
 const [nodeA, nodeB] = [node('a'), node('b')];
-const noNodesMessage = (count: number, reason: string) => `0/${count} nodes are available: ${count} ${reason}.`;
+const noNodesMessage = (count: number, reason: string) =>
+  `0/${count} nodes are available: ${count} ${reason}.`;
 const notHelpfulSuffix = (count: number) =>
   ` no new claims to deallocate, preemption: ${noNodesMessage(count, 'Preemption is not helpful for scheduling')}`;
 
@@ -46,7 +47,7 @@ const cases: readonly Case[] = [
     expectedMessage: noNodesMessage(1, 'Insufficient cpu'),
   },
   {
-    title: "only the lowest-priority pod is preempted if that frees enough",
+    title: 'only the lowest-priority pod is preempted if that frees enough',
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'a', { priority: 1 })],
     preemptor: highPriorityPod({ ...withRequests('2') }),
@@ -54,7 +55,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: "several pods are preempted if necessary",
+    title: 'several pods are preempted if necessary',
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a'), lowPriorityPod('y', 'a')],
     expectedNode: 'a',
@@ -85,13 +86,13 @@ const cases: readonly Case[] = [
     expectedMessage: `${noNodesMessage(1, 'Insufficient cpu')}${notHelpfulSuffix(1)}`,
   },
   {
-    title: "preemption does not help with an untolerated taint",
+    title: 'preemption does not help with an untolerated taint',
     nodes: [node('a', { taints: [{ key: 'k', effect: 'NoSchedule' }] })],
     pods: [lowPriorityPod('x', 'a')],
     expectedMessage: `${noNodesMessage(1, 'node(s) had untolerated taint(s)')}${notHelpfulSuffix(1)}`,
   },
   {
-    title: "the message combines the reasons of all nodes",
+    title: 'the message combines the reasons of all nodes',
     nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [lowPriorityPod('x', 'a', { priority: 100 })],
     expectedMessage:
@@ -114,7 +115,7 @@ const cases: readonly Case[] = [
     expectedMessage: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
   },
   {
-    title: "prefers a node where no PodDisruptionBudget is violated",
+    title: 'prefers a node where no PodDisruptionBudget is violated',
     nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 0)),
@@ -122,7 +123,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: "a PodDisruptionBudget with disruptions left does not protect a pod",
+    title: 'a PodDisruptionBudget with disruptions left does not protect a pod',
     nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 1)),
@@ -130,7 +131,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['x'],
   },
   {
-    title: "a PodDisruptionBudget is violated if there is no alternative",
+    title: 'a PodDisruptionBudget is violated if there is no alternative',
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } })],
     ...withBudgets(makeBudget('x', 0)),
@@ -138,7 +139,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['x'],
   },
   {
-    title: "a pod that is already being evicted does not count against its budget",
+    title: 'a pod that is already being evicted does not count against its budget',
     nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 0, { x: 'now' })),
@@ -162,7 +163,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: "prefers the node with the smallest sum of victim priorities",
+    title: 'prefers the node with the smallest sum of victim priorities',
     nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x1', 'a', { priority: 5, ...withRequests('2') }),
@@ -175,7 +176,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y1', 'y2'],
   },
   {
-    title: "prefers the node with the fewest victims",
+    title: 'prefers the node with the fewest victims',
     nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x1', 'a', { ...withRequests('2') }),
@@ -187,7 +188,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: "prefers the node whose victims started most recently",
+    title: 'prefers the node whose victims started most recently',
     nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x', 'a', { startTime: '2026-01-01T00:00:00Z' }),
@@ -197,9 +198,11 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: "a pod is preempted to free its host port",
+    title: 'a pod is preempted to free its host port',
     nodes: [nodeA],
-    pods: [makePod('x', { on: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] })],
+    pods: [
+      makePod('x', { on: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] }),
+    ],
     preemptor: makePod('high', {
       priority: 1,
       containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }],
@@ -208,7 +211,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['x'],
   },
   {
-    title: "a pod whose anti-affinity blocks the preemptor is preempted",
+    title: 'a pod whose anti-affinity blocks the preemptor is preempted',
     nodes: [nodeA],
     pods: [
       makePod('x', {
@@ -227,7 +230,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['x'],
   },
   {
-    title: "a pod is preempted to satisfy a topology spread constraint",
+    title: 'a pod is preempted to satisfy a topology spread constraint',
     nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
     preemptor: makePod('high', {
@@ -250,7 +253,7 @@ const cases: readonly Case[] = [
 for (const {
   title,
   preemptor = highPriorityPod(),
-  expectedNode: expectedNode,
+  expectedNode,
   expectedVictims = [],
   expectedMessage,
   ...options
@@ -277,7 +280,10 @@ t.test('while its victims terminate, a pod preempts no others', async (t) => {
   };
   const wanted = highPriorityPod();
   wanted.status = { nominatedNodeName: 'a' };
-  const { schedule, preemptions } = createCluster({ nodes: [nodeA, nodeB], pods: [terminatingVictim, lowPriorityPod('y', 'b')] });
+  const { schedule, preemptions } = createCluster({
+    nodes: [nodeA, nodeB],
+    pods: [terminatingVictim, lowPriorityPod('y', 'b')],
+  });
   const decision = schedule(wanted);
   t.match(decision, {
     message: /preemption: not eligible due to a terminating pod on the nominated node\.$/,

@@ -7,7 +7,7 @@ import type { ClusterEvent } from '../src/queue/cluster-event.js';
 import { HintTable } from '../src/queue/hint-table.js';
 import { KeyedHeap } from '../src/queue/keyed-heap.js';
 import { SchedulingQueue } from '../src/queue/scheduling-queue.js';
-import { createCluster, node, makePod, withRequests } from './support.js';
+import { createCluster, makePod, node, withRequests } from './support.js';
 
 /** Creates a queue with the default profile in virtual time. */
 function setUp(extraPlugins: readonly Plugin[] = []) {
@@ -58,7 +58,7 @@ t.test('pods are sorted by priority, then by age', async (t) => {
 });
 
 t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
-  const { queue, addPod, rejectNext, advanceTo: advanceTo } = setUp();
+  const { queue, addPod, rejectNext, advanceTo } = setUp();
   addPod(makePod('p'));
   let nowMs = 0;
   for (const backoffMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
@@ -73,7 +73,7 @@ t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
 });
 
 t.test('after an event, a pod waits for the rest of its backoff, if there is any', async (t) => {
-  const { queue, addPod, rejectNext: rejectNext, advanceTo: advanceTo } = setUp();
+  const { queue, addPod, rejectNext, advanceTo } = setUp();
   addPod(makePod('p'));
   rejectNext('NodeResourcesFit');
   queue.handleEvent(podDeleted);
@@ -86,7 +86,7 @@ t.test('after an event, a pod waits for the rest of its backoff, if there is any
 });
 
 t.test('a backoff ends early if no pod is active, except after an error', async (t) => {
-  const { queue, addPod, rejectNext: rejectNext } = setUp();
+  const { queue, addPod, rejectNext } = setUp();
   addPod(makePod('failed'));
   rejectNext();
   addPod(makePod('refused', { priority: 10 }));
@@ -100,7 +100,7 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
 });
 
 t.test('unschedulable pods that no event requeues are retried after five minutes', async (t) => {
-  const { queue, addPod, rejectNext, advanceTo: advanceTo } = setUp();
+  const { queue, addPod, rejectNext, advanceTo } = setUp();
   addPod(makePod('p'));
   rejectNext('NodeResourcesFit');
   await advanceTo(299_000);
@@ -214,203 +214,214 @@ const webSpread = {
 const webPod = (namespace = 'default') => makePod('w', { on: 'a', labels: { app: 'web' }, namespace });
 const withTaint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 
-const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; title: string; requeues: boolean }[] =
-  [
-    {
-      plugin: 'NodeResourcesFit',
-      pendingPod: makePod('p', withRequests('2')),
-      event: podDeleted,
-      title: 'a pod goes',
-      requeues: true,
-    },
-    {
-      plugin: 'NodeResourcesFit',
-      pendingPod: makePod('p', withRequests('2')),
-      event: nodeAdded('b'),
-      title: "a large enough node is added",
-      requeues: true,
-    },
-    {
-      plugin: 'NodeResourcesFit',
-      pendingPod: makePod('p', withRequests('5')),
-      event: nodeAdded('b'),
-      title: "a node that is too small is added",
-      requeues: false,
-    },
-    {
-      plugin: 'NodeResourcesFit',
-      pendingPod: makePod('p', withRequests('2')),
-      event: nodeUpdated('Node/UpdateAllocatable', { cpu: '1' }, { cpu: '3' }),
-      title: "allocatable CPU increases",
-      requeues: true,
-    },
-    {
-      plugin: 'NodeResourcesFit',
-      pendingPod: makePod('p', withRequests('2')),
-      event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: '' } }),
-      title: 'a label changes',
-      requeues: false,
-    },
-    {
-      plugin: 'TaintToleration',
-      pendingPod: makePod('p'),
-      event: nodeUpdated('Node/UpdateTaint', withTaint, {}),
-      title: "the taint is removed",
-      requeues: true,
-    },
-    {
-      plugin: 'TaintToleration',
-      pendingPod: makePod('p'),
-      event: nodeUpdated('Node/UpdateTaint', {}, withTaint),
-      title: "a taint is added",
-      requeues: false,
-    },
-    { plugin: 'TaintToleration', pendingPod: makePod('p'), event: podDeleted, title: 'a pod goes', requeues: false },
-    {
-      plugin: 'NodeUnschedulable',
-      pendingPod: makePod('p'),
-      event: nodeUpdated('Node/UpdateTaint', { unschedulable: true }, {}),
-      title: 'uncordon',
-      requeues: true,
-    },
-    {
-      plugin: 'NodeUnschedulable',
-      pendingPod: makePod('p'),
-      event: nodeAdded('b', { unschedulable: true }),
-      title: "a cordoned node is added",
-      requeues: false,
-    },
-    {
-      plugin: 'NodeAffinity',
-      pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
-      event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'y' } }),
-      title: "a node gets the required label",
-      requeues: true,
-    },
-    {
-      plugin: 'NodeAffinity',
-      pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
-      event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'z' } }),
-      title: "a node gets a different label value",
-      requeues: false,
-    },
-    {
-      plugin: 'NodeAffinity',
-      pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
-      event: nodeAdded('b'),
-      title: 'a node without the label',
-      requeues: false,
-    },
-    {
-      plugin: 'InterPodAffinity',
-      pendingPod: makePod('p', webAffinity),
-      event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
-      title: 'a pod that matches the affinity is added',
-      requeues: true,
-    },
-    {
-      plugin: 'InterPodAffinity',
-      pendingPod: makePod('p', webAffinity),
-      event: { kind: 'AssignedPod/Add', pod: { after: webPod('other') } },
-      title: 'a pod of another namespace is added',
-      requeues: false,
-    },
-    {
-      plugin: 'InterPodAffinity',
-      pendingPod: makePod('p', webAntiAffinity),
-      event: { kind: 'AssignedPod/Delete', pod: { before: webPod() } },
-      title: 'a pod that matches the anti-affinity is deleted',
-      requeues: true,
-    },
-    {
-      plugin: 'InterPodAffinity',
-      pendingPod: makePod('p', webAntiAffinity),
-      event: podDeleted,
-      title: 'an unrelated pod is deleted',
-      requeues: false,
-    },
-    {
-      plugin: 'InterPodAffinity',
-      pendingPod: webPod(),
-      event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a', ...webAntiAffinity }) } },
-      title: 'a pod with anti-affinity to the waiting pod is deleted',
-      requeues: true,
-    },
-    {
-      plugin: 'PodTopologySpread',
-      pendingPod: makePod('p', webSpread),
-      event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
-      title: "a matching pod is added",
-      requeues: true,
-    },
-    {
-      plugin: 'PodTopologySpread',
-      pendingPod: makePod('p', webSpread),
-      event: podDeleted,
-      title: "an unrelated pod is deleted",
-      requeues: false,
-    },
-    {
-      plugin: 'PodTopologySpread',
-      pendingPod: makePod('p', webSpread),
-      event: nodeAdded('b'),
-      title: "a node adds a topology domain",
-      requeues: true,
-    },
-    {
-      plugin: 'NodePorts',
-      pendingPod: makePod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
-      event: podDeleted,
-      title: "a pod without the host port is deleted",
-      requeues: false,
-    },
-    {
-      plugin: 'NodePorts',
-      pendingPod: makePod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
-      event: {
-        kind: 'AssignedPod/Delete',
-        pod: {
-          before: makePod('x', {
-            on: 'a',
-            containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }],
-          }),
-        },
+const hintCases: readonly {
+  plugin: string;
+  pendingPod: Pod;
+  event: ClusterEvent;
+  title: string;
+  requeues: boolean;
+}[] = [
+  {
+    plugin: 'NodeResourcesFit',
+    pendingPod: makePod('p', withRequests('2')),
+    event: podDeleted,
+    title: 'a pod goes',
+    requeues: true,
+  },
+  {
+    plugin: 'NodeResourcesFit',
+    pendingPod: makePod('p', withRequests('2')),
+    event: nodeAdded('b'),
+    title: 'a large enough node is added',
+    requeues: true,
+  },
+  {
+    plugin: 'NodeResourcesFit',
+    pendingPod: makePod('p', withRequests('5')),
+    event: nodeAdded('b'),
+    title: 'a node that is too small is added',
+    requeues: false,
+  },
+  {
+    plugin: 'NodeResourcesFit',
+    pendingPod: makePod('p', withRequests('2')),
+    event: nodeUpdated('Node/UpdateAllocatable', { cpu: '1' }, { cpu: '3' }),
+    title: 'allocatable CPU increases',
+    requeues: true,
+  },
+  {
+    plugin: 'NodeResourcesFit',
+    pendingPod: makePod('p', withRequests('2')),
+    event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: '' } }),
+    title: 'a label changes',
+    requeues: false,
+  },
+  {
+    plugin: 'TaintToleration',
+    pendingPod: makePod('p'),
+    event: nodeUpdated('Node/UpdateTaint', withTaint, {}),
+    title: 'the taint is removed',
+    requeues: true,
+  },
+  {
+    plugin: 'TaintToleration',
+    pendingPod: makePod('p'),
+    event: nodeUpdated('Node/UpdateTaint', {}, withTaint),
+    title: 'a taint is added',
+    requeues: false,
+  },
+  {
+    plugin: 'TaintToleration',
+    pendingPod: makePod('p'),
+    event: podDeleted,
+    title: 'a pod goes',
+    requeues: false,
+  },
+  {
+    plugin: 'NodeUnschedulable',
+    pendingPod: makePod('p'),
+    event: nodeUpdated('Node/UpdateTaint', { unschedulable: true }, {}),
+    title: 'uncordon',
+    requeues: true,
+  },
+  {
+    plugin: 'NodeUnschedulable',
+    pendingPod: makePod('p'),
+    event: nodeAdded('b', { unschedulable: true }),
+    title: 'a cordoned node is added',
+    requeues: false,
+  },
+  {
+    plugin: 'NodeAffinity',
+    pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
+    event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'y' } }),
+    title: 'a node gets the required label',
+    requeues: true,
+  },
+  {
+    plugin: 'NodeAffinity',
+    pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
+    event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'z' } }),
+    title: 'a node gets a different label value',
+    requeues: false,
+  },
+  {
+    plugin: 'NodeAffinity',
+    pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
+    event: nodeAdded('b'),
+    title: 'a node without the label',
+    requeues: false,
+  },
+  {
+    plugin: 'InterPodAffinity',
+    pendingPod: makePod('p', webAffinity),
+    event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
+    title: 'a pod that matches the affinity is added',
+    requeues: true,
+  },
+  {
+    plugin: 'InterPodAffinity',
+    pendingPod: makePod('p', webAffinity),
+    event: { kind: 'AssignedPod/Add', pod: { after: webPod('other') } },
+    title: 'a pod of another namespace is added',
+    requeues: false,
+  },
+  {
+    plugin: 'InterPodAffinity',
+    pendingPod: makePod('p', webAntiAffinity),
+    event: { kind: 'AssignedPod/Delete', pod: { before: webPod() } },
+    title: 'a pod that matches the anti-affinity is deleted',
+    requeues: true,
+  },
+  {
+    plugin: 'InterPodAffinity',
+    pendingPod: makePod('p', webAntiAffinity),
+    event: podDeleted,
+    title: 'an unrelated pod is deleted',
+    requeues: false,
+  },
+  {
+    plugin: 'InterPodAffinity',
+    pendingPod: webPod(),
+    event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a', ...webAntiAffinity }) } },
+    title: 'a pod with anti-affinity to the waiting pod is deleted',
+    requeues: true,
+  },
+  {
+    plugin: 'PodTopologySpread',
+    pendingPod: makePod('p', webSpread),
+    event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
+    title: 'a matching pod is added',
+    requeues: true,
+  },
+  {
+    plugin: 'PodTopologySpread',
+    pendingPod: makePod('p', webSpread),
+    event: podDeleted,
+    title: 'an unrelated pod is deleted',
+    requeues: false,
+  },
+  {
+    plugin: 'PodTopologySpread',
+    pendingPod: makePod('p', webSpread),
+    event: nodeAdded('b'),
+    title: 'a node adds a topology domain',
+    requeues: true,
+  },
+  {
+    plugin: 'NodePorts',
+    pendingPod: makePod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
+    event: podDeleted,
+    title: 'a pod without the host port is deleted',
+    requeues: false,
+  },
+  {
+    plugin: 'NodePorts',
+    pendingPod: makePod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
+    event: {
+      kind: 'AssignedPod/Delete',
+      pod: {
+        before: makePod('x', {
+          on: 'a',
+          containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }],
+        }),
       },
-      title: "the pod that uses the host port is deleted",
-      requeues: true,
     },
-    {
-      plugin: 'VolumeBinding',
-      pendingPod: makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
-      event: {
-        kind: 'PersistentVolumeClaim/Change',
-        object: {
-          apiVersion: 'v1',
-          kind: 'PersistentVolumeClaim',
-          metadata: { name: 'data', namespace: 'default' },
-        },
+    title: 'the pod that uses the host port is deleted',
+    requeues: true,
+  },
+  {
+    plugin: 'VolumeBinding',
+    pendingPod: makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
+    event: {
+      kind: 'PersistentVolumeClaim/Change',
+      object: {
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        metadata: { name: 'data', namespace: 'default' },
       },
-      title: "a PVC of the pod changes",
-      requeues: true,
     },
-    {
-      plugin: 'VolumeBinding',
-      pendingPod: makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
-      event: {
-        kind: 'PersistentVolumeClaim/Change',
-        object: {
-          apiVersion: 'v1',
-          kind: 'PersistentVolumeClaim',
-          metadata: { name: 'other', namespace: 'default' },
-        },
+    title: 'a PVC of the pod changes',
+    requeues: true,
+  },
+  {
+    plugin: 'VolumeBinding',
+    pendingPod: makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
+    event: {
+      kind: 'PersistentVolumeClaim/Change',
+      object: {
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        metadata: { name: 'other', namespace: 'default' },
       },
-      title: "an unrelated PVC changes",
-      requeues: false,
     },
-  ];
+    title: 'an unrelated PVC changes',
+    requeues: false,
+  },
+];
 
 for (const { plugin, pendingPod, event, title, requeues } of hintCases) {
-  t.test(`hint of ${plugin}: ${title}: ${requeues ? 'try again' : "keep waiting"}`, async (t) => {
+  t.test(`hint of ${plugin}: ${title}: ${requeues ? 'try again' : 'keep waiting'}`, async (t) => {
     const { queue, addPod, rejectNext } = setUp();
     addPod(pendingPod);
     rejectNext(plugin);

@@ -8,14 +8,21 @@ function makeResizingPod(requestedCpu: string, allocatedCpu: string | undefined,
   const containerStatus: ContainerStatus =
     allocatedCpu === undefined
       ? baseStatus
-      : { ...baseStatus, allocatedResources: { cpu: allocatedCpu }, resources: { requests: { cpu: allocatedCpu } } };
+      : {
+          ...baseStatus,
+          allocatedResources: { cpu: allocatedCpu },
+          resources: { requests: { cpu: allocatedCpu } },
+        };
   const pendingCondition = { type: 'PodResizePending', status: 'True', reason: reason ?? '' };
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p', namespace: 'default' },
     spec: { containers: [{ name: 'c', resources: { requests: { cpu: requestedCpu } } }] },
-    status: { containerStatuses: [containerStatus], conditions: reason === undefined ? [] : [pendingCondition] },
+    status: {
+      containerStatuses: [containerStatus],
+      conditions: reason === undefined ? [] : [pendingCondition],
+    },
   };
 }
 

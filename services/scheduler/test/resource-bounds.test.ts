@@ -3,7 +3,16 @@
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { resourcesFit } from '../src/plugins/resources-fit.js';
-import { createCluster, pluginConfigText, makeContainer, feasibleNodes, node, makePod, scoresOf, withRequests } from './support.js';
+import {
+  createCluster,
+  feasibleNodes,
+  makeContainer,
+  makePod,
+  node,
+  pluginConfigText,
+  scoresOf,
+  withRequests,
+} from './support.js';
 
 const fitPlugin = 'NodeResourcesFit';
 const resourceNames = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
@@ -15,14 +24,22 @@ const podWithRequests = (requests: Record<string, string>, on?: string) =>
  * Runs the NodeResourcesFit filter on a node with 10 of each resource, where one bound pod already requests
  * `existingRequests`.
  */
-function filterResult(existingRequests: Record<string, string>, incomingRequests: Record<string, string>, pods = '2'): string {
+function filterResult(
+  existingRequests: Record<string, string>,
+  incomingRequests: Record<string, string>,
+  pods = '2',
+): string {
   const { cache, snapshot } = createCluster({
     nodes: [node('a', { pods, ...tenOfEach })],
     pods: [podWithRequests(existingRequests, 'a')],
   });
-  const preFilterResult = resourcesFit().preFilter?.(createPodInfo(podWithRequests(incomingRequests)), snapshot);
+  const preFilterResult = resourcesFit().preFilter?.(
+    createPodInfo(podWithRequests(incomingRequests)),
+    snapshot,
+  );
   const nodeInfo = cache.node('a');
-  if (nodeInfo === undefined || preFilterResult === undefined || 'refused' in preFilterResult) throw new Error('no filter');
+  if (nodeInfo === undefined || preFilterResult === undefined || 'refused' in preFilterResult)
+    throw new Error('no filter');
   const status = preFilterResult.filter?.filter(nodeInfo);
   return status === undefined ? 'fits' : `${status.code}: ${status.reasons.join(', ')}`;
 }
@@ -49,7 +66,10 @@ for (const name of resourceNames) {
     const config = pluginConfigText(fitPlugin, {
       scoringStrategy: { type: 'LeastAllocated', resources: [{ name }, { name: 'a.io/other' }] },
     });
-    const nodes = [node('a', tenOfEach), node('b', { extraResources: { 'a.io/other': '1', ...tenOfEach.extraResources } })];
+    const nodes = [
+      node('a', tenOfEach),
+      node('b', { extraResources: { 'a.io/other': '1', ...tenOfEach.extraResources } }),
+    ];
     const { schedule } = createCluster({ config, nodes, pods: [podWithRequests({ [name]: '4' }, 'a')] });
     t.strictSame(scoresOf(schedule(podWithRequests({ [name]: '1' })), fitPlugin), { a: 50, b: 90 });
   });
@@ -63,10 +83,15 @@ t.test('a pod without requests needs only a free pod slot', async (t) => {
 });
 
 t.test('resources are ignored by name or by group', async (t) => {
-  const config = pluginConfigText(fitPlugin, { ignoredResources: ['a.io/x'], ignoredResourceGroups: ['b.io'] });
+  const config = pluginConfigText(fitPlugin, {
+    ignoredResources: ['a.io/x'],
+    ignoredResourceGroups: ['b.io'],
+  });
   const testCluster = createCluster({ config, nodes: [node('a')] });
   t.strictSame(
-    ['a.io/x', 'a.io/y', 'b.io/y'].map((name) => feasibleNodes(testCluster, podWithRequests({ [name]: '1' }))),
+    ['a.io/x', 'a.io/y', 'b.io/y'].map((name) =>
+      feasibleNodes(testCluster, podWithRequests({ [name]: '1' })),
+    ),
     ['a', '', 'a'],
   );
 });
@@ -98,7 +123,10 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
 
 t.test('default requests count for the fit score, but not for the balance score', async (t) => {
   const smallNode = { cpu: '1', memory: '1000Mi' };
-  const { schedule } = createCluster({ nodes: [node('a', smallNode), node('b', smallNode)], pods: [podWithRequests({}, 'a')] });
+  const { schedule } = createCluster({
+    nodes: [node('a', smallNode), node('b', smallNode)],
+    pods: [podWithRequests({}, 'a')],
+  });
   const decision = schedule(podWithRequests({ cpu: '500m' }));
   t.strictSame(scoresOf(decision, fitPlugin), { a: 50, b: 65 });
   t.strictSame(scoresOf(decision, 'NodeResourcesBalancedAllocation'), { a: 75, b: 75 });
@@ -123,7 +151,10 @@ t.test('images of all containers count, with or without a tag', async (t) => {
   });
   // Half of the nodes have 2,024 MiB: (1012 - 23) / (2000 - 23).
   t.strictSame(
-    scoresOf(createCluster({ nodes: [node('a', { images }), node('b')] }).schedule(incomingPod), 'ImageLocality'),
+    scoresOf(
+      createCluster({ nodes: [node('a', { images }), node('b')] }).schedule(incomingPod),
+      'ImageLocality',
+    ),
     { a: 50, b: 0 },
   );
 });

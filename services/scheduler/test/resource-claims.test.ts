@@ -5,7 +5,7 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';
 import { HintTable } from '../src/queue/hint-table.js';
-import { createCluster, feasibleNodes, listerOf, node, outcomeOf, makePod } from './support.js';
+import { createCluster, feasibleNodes, listerOf, makePod, node, outcomeOf } from './support.js';
 import { metadataFor, pinnedToNode } from './volume-objects.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
@@ -141,14 +141,31 @@ t.test('a claim allocated on an unusable node is deallocated, unless another pod
 t.test('a pod is tried again if its claim changes, or if another claim frees its devices', async (t) => {
   const table = new HintTable(clusterWithClaims(makeClaim('x')).profile);
   const requeues = (object: ResourceClaim, before?: ResourceClaim, incomingPod = podWithClaims('x')) =>
-    table.shouldRequeue('DynamicResources', createPodInfo(incomingPod), { kind: 'ResourceClaim/Change', object, before });
-  const [podClaim, otherClaim, allocatedClaim] = [makeClaim('x'), makeClaim('y'), makeClaim('y', allocatedOn('b'))];
+    table.shouldRequeue('DynamicResources', createPodInfo(incomingPod), {
+      kind: 'ResourceClaim/Change',
+      object,
+      before,
+    });
+  const [podClaim, otherClaim, allocatedClaim] = [
+    makeClaim('x'),
+    makeClaim('y'),
+    makeClaim('y', allocatedOn('b')),
+  ];
   t.strictSame(
-    [requeues(podClaim), requeues(makeClaim('x', allocatedOn('b')), podClaim), requeues(otherClaim, allocatedClaim)],
+    [
+      requeues(podClaim),
+      requeues(makeClaim('x', allocatedOn('b')), podClaim),
+      requeues(otherClaim, allocatedClaim),
+    ],
     [true, true, true],
   );
   t.strictSame(
-    [requeues(podClaim, podClaim), requeues(otherClaim), requeues(allocatedClaim, allocatedClaim), requeues(podClaim, undefined, podWithClaims('x', 'z'))],
+    [
+      requeues(podClaim, podClaim),
+      requeues(otherClaim),
+      requeues(allocatedClaim, allocatedClaim),
+      requeues(podClaim, undefined, podWithClaims('x', 'z')),
+    ],
     [false, false, false, false],
   );
 });

@@ -7,20 +7,29 @@ import t, { type Test } from 'tap';
 import { parseConfiguration } from '../src/config/configuration.js';
 import { decisionAnnotation, parseDecisionAnnotation } from '../src/record/retained-decision.js';
 import { Scheduler } from '../src/scheduler.js';
-import { node, makePod, withRequests } from './support.js';
+import { makePod, node, withRequests } from './support.js';
 import { makePvc, storageClass } from './volume-objects.js';
 
 const defaultConfig = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
 
 /** Starts a complete scheduler with a simulated apiserver, in virtual time. */
-async function setUp(t: Test, config = defaultConfig, api = new MemoryApi(), kubernetesVersion = oldestVersion) {
+async function setUp(
+  t: Test,
+  config = defaultConfig,
+  api = new MemoryApi(),
+  kubernetesVersion = oldestVersion,
+) {
   const simulation = createSimulation({ seed: 7 });
   const world = { ...simulation.world('scheduler-0'), kubernetesVersion };
   const { log, journal } = silentTelemetry(world, 'scheduler', 'scheduler-0');
   const metrics = new Metrics();
   const journalEntries: unknown[] = [];
   const scheduler = new Scheduler({
-    journal: { ...journal, isEnabled: true, addLazy: (_lane, line) => journalEntries.push(JSON.parse(line())) },
+    journal: {
+      ...journal,
+      isEnabled: true,
+      addLazy: (_lane, line) => journalEntries.push(JSON.parse(line())),
+    },
     world,
     log,
     client: new Client(api),
@@ -48,11 +57,11 @@ async function setUp(t: Test, config = defaultConfig, api = new MemoryApi(), kub
       ({ type }) => type === 'PodScheduled',
     );
   const putPod = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, advance: advance, nodeOf, scheduledCondition, putPod, metrics, journalEntries };
+  return { api, scheduler, advance, nodeOf, scheduledCondition, putPod, metrics, journalEntries };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
-  const { api, advance, nodeOf: nodeOf, putPod } = await setUp(t);
+  const { api, advance, nodeOf, putPod } = await setUp(t);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   for (const name of ['p', 'q']) putPod(makePod(name, withRequests('1', '1Gi')));
   await advance(1_000);
@@ -66,7 +75,7 @@ t.test('pods are spread over nodes, with an event for each', async (t) => {
 t.test(
   'an unschedulable pod waits with a condition and an event until a suitable node is added',
   async (t) => {
-    const { api, advance: advance, nodeOf, scheduledCondition, putPod } = await setUp(t);
+    const { api, advance, nodeOf, scheduledCondition, putPod } = await setUp(t);
     putPod(makePod('p', withRequests('2')));
     await advance(500);
     t.match(scheduledCondition('p'), {
@@ -101,7 +110,7 @@ t.test('a burst of pods never overfills a node, even before the watch reports th
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
-  const { api, advance: advance, nodeOf: nodeOf, scheduledCondition, putPod } = await setUp(t);
+  const { api, advance, nodeOf, scheduledCondition, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   api.injectError = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
   putPod(makePod('p', withRequests('4')));
@@ -114,7 +123,7 @@ t.test('a refused binding releases the reserved resources, and is tried again', 
 });
 
 t.test('pods whose volumes are never provisioned do not delay others, and can be deleted', async (t) => {
-  const { api, advance: advance, nodeOf, putPod, metrics } = await setUp(t);
+  const { api, advance, nodeOf, putPod, metrics } = await setUp(t);
   api.put('nodes', node('a', { cpu: '100' }));
   const delayedBinding = { provisioner: 'example.com/none', volumeBindingMode: 'WaitForFirstConsumer' };
   api.put('storageclasses', {
@@ -143,7 +152,7 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
 });
 
 t.test('a deleted pod frees its resources', async (t) => {
-  const { api, advance: advance, nodeOf: nodeOf, putPod } = await setUp(t);
+  const { api, advance, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   putPod(makePod('x', { on: 'a', ...withRequests('4') }));
   putPod(makePod('p', withRequests('4')));
@@ -155,7 +164,7 @@ t.test('a deleted pod frees its resources', async (t) => {
 });
 
 t.test('a terminated pod frees its resources', async (t) => {
-  const { api, advance: advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   const jobPod = makePod('x', { on: 'a', ...withRequests('4') });
   putPod(jobPod);
@@ -167,7 +176,7 @@ t.test('a terminated pod frees its resources', async (t) => {
 });
 
 t.test('scheduling gates delay a pod; without them it is scheduled', async (t) => {
-  const { api, advance: advance, nodeOf, scheduledCondition, putPod, scheduler } = await setUp(t);
+  const { api, advance, nodeOf, scheduledCondition, putPod, scheduler } = await setUp(t);
   api.put('nodes', node('a'));
   putPod(makePod('p', { schedulingGates: [{ name: 'g' }] }));
   await advance(1_000);
@@ -179,7 +188,7 @@ t.test('scheduling gates delay a pod; without them it is scheduled', async (t) =
 });
 
 t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
-  const { api, advance: advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   putPod(makePod('low', { on: 'a', priority: 0, ...withRequests('4') }));
   await advance(100);
@@ -194,7 +203,7 @@ t.test('preemption: victims are marked, deleted and get an Event; the pod gets i
 });
 
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
-  const { api, advance: advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   putPod(makePod('low', { on: 'a', ...withRequests('4') }));
   await advance(100);
@@ -208,7 +217,7 @@ t.test('a preemption that failed is repeated after a backoff', async (t) => {
 });
 
 t.test('pods that arrive together get different devices, also after a failed write', async (t) => {
-  const { api, advance: advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance, nodeOf, putPod } = await setUp(t);
   const putDraObject = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
     api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
   const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
@@ -223,10 +232,16 @@ t.test('pods that arrive together get different devices, also after a failed wri
     { driver: 'gpu', nodeName: 'a', pool, devices: [{ name: 'x' }, { name: 'y' }] },
   );
   for (const name of podNames)
-    putDraObject('resourceclaims', 'ResourceClaim', { name, namespace: 'default' }, { devices: { requests } });
+    putDraObject(
+      'resourceclaims',
+      'ResourceClaim',
+      { name, namespace: 'default' },
+      { devices: { requests } },
+    );
   await advance(100);
   api.injectError = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
-  for (const name of podNames) putPod(makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
+  for (const name of podNames)
+    putPod(makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
   await advance(5_000);
   t.strictSame(podNames.map(nodeOf), [undefined, 'a', 'a']);
   t.strictSame(
@@ -243,7 +258,7 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
   - schedulerName: packer
     pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: MostAllocated } } }]
     plugins: { score: { disabled: [{ name: '*' }], enabled: [{ name: NodeResourcesFit }] } }`;
-  const { api, advance: advance, nodeOf: nodeOf, putPod } = await setUp(t, config);
+  const { api, advance, nodeOf, putPod } = await setUp(t, config);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   putPod(makePod('x', { on: 'a', ...withRequests('1') }));
   putPod(makePod('spread', withRequests('1')));
@@ -258,7 +273,7 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
 });
 
 t.test('decisions are stored; a what-if request changes nothing', async (t) => {
-  const { api, advance: advance, scheduler, putPod } = await setUp(t);
+  const { api, advance, scheduler, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   api.put('nodes', node('b', { unschedulable: true }));
   await advance(100);
@@ -284,7 +299,7 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
 });
 
 t.test('the decision that placed a pod goes to the journal, and not into the pod', async (t) => {
-  const { api, advance: advance, putPod, nodeOf: nodeOf, journalEntries } = await setUp(t);
+  const { api, advance, putPod, nodeOf, journalEntries } = await setUp(t);
   for (const name of 'abcdefghij') api.put('nodes', node(name, { unschedulable: name === 'c' }));
   await advance(100);
   putPod(makePod('p', withRequests('1')));
@@ -296,7 +311,7 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
 });
 
 t.test('repeated failures of an unchanged pod form an event series with a final count', async (t) => {
-  const { api, advance: advance, putPod } = await setUp(t);
+  const { api, advance, putPod } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
   putPod(makePod('p'));
   await advance(1_400_000);
@@ -318,7 +333,10 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     refused: [],
   });
   const legacyPod = makePod('p', { on: 'a' });
-  putPod({ ...legacyPod, metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: annotationText } } });
+  putPod({
+    ...legacyPod,
+    metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: annotationText } },
+  });
   await advance(500);
   t.match(scheduler.decisions('default/p'), [
     { node: 'a', scores: [{ plugins: [{ score: 100, weight: 3 }] }] },
@@ -339,7 +357,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
 t.test(
   'metrics have the names of kube-scheduler: attempts by result, waiting pods, preemptions',
   async (t) => {
-    const { api, advance: advance, nodeOf, putPod, metrics } = await setUp(t);
+    const { api, advance, nodeOf, putPod, metrics } = await setUp(t);
     api.put('nodes', node('a'));
     putPod(makePod('p', withRequests('4')));
     await advance(1_000);
@@ -371,7 +389,7 @@ t.test(
 );
 
 t.test('a pod waits for an allocated ResourceClaim, then binds to the node of its devices', async (t) => {
-  const { api, advance: advance, nodeOf: nodeOf, scheduledCondition, putPod } = await setUp(t);
+  const { api, advance, nodeOf, scheduledCondition, putPod } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   putPod(makePod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
   await advance(1_000);
@@ -393,7 +411,7 @@ t.test('a pod waits for an allocated ResourceClaim, then binds to the node of it
 
 t.test('a pod that waits for its volume is nominated to its node, until the binding fails', async (t) => {
   const api = new MemoryApi();
-  const { advance: advance } = await setUp(t, defaultConfig, api, newestVersion);
+  const { advance } = await setUp(t, defaultConfig, api, newestVersion);
   const nominatedNode = () => (api.get('pods', 'default/db') as Pod).status?.nominatedNodeName;
   api.put('nodes', node('a'));
   api.put('storageclasses', storageClass('late', 'example.com'));

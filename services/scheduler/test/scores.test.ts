@@ -3,7 +3,15 @@
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { feasibleNodesToFind } from '../src/framework/schedule-pod.js';
-import { type ClusterOptions, createCluster, makeContainer, node, makePod, scoresOf, withRequests } from './support.js';
+import {
+  type ClusterOptions,
+  createCluster,
+  makeContainer,
+  makePod,
+  node,
+  scoresOf,
+  withRequests,
+} from './support.js';
 
 interface Case extends ClusterOptions {
   readonly title: string;
@@ -36,7 +44,7 @@ const withImage = (sizeMi: number, name = 'web:latest') => ({
 const cases: readonly Case[] = [
   // 3 of 4 CPUs and 6 of 8 GiB remain free, so both resources score 75.
   {
-    title: "LeastAllocated: averages the free percentage of CPU and memory",
+    title: 'LeastAllocated: averages the free percentage of CPU and memory',
     plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
@@ -59,7 +67,7 @@ const cases: readonly Case[] = [
     expected: { a: 97, b: 97 },
   },
   {
-    title: "MostAllocated prefers the fuller node",
+    title: 'MostAllocated prefers the fuller node',
     plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
@@ -103,12 +111,15 @@ const cases: readonly Case[] = [
     title: 'an extended resource counts for pods that ask for it',
     plugin: fitPlugin,
     incomingPod: makePod('p', { containers: [makeContainer({ 'example.com/gpu': '1' })] }),
-    nodes: [node('a', { extraResources: { 'example.com/gpu': '2' } }), node('b', { extraResources: { 'example.com/gpu': '4' } })],
+    nodes: [
+      node('a', { extraResources: { 'example.com/gpu': '2' } }),
+      node('b', { extraResources: { 'example.com/gpu': '4' } }),
+    ],
     expected: { a: 50, b: 25 },
     config: configWithStrategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
   },
   {
-    title: "an extended resource is ignored for pods that do not request it",
+    title: 'an extended resource is ignored for pods that do not request it',
     plugin: fitPlugin,
     incomingPod: makePod('p'),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '2' } }), node('b')],
@@ -131,7 +142,7 @@ const cases: readonly Case[] = [
     expected: { a: 75, b: 75 },
   },
   {
-    title: "balance: prefers the node whose utilization the pod evens out",
+    title: 'balance: prefers the node whose utilization the pod evens out',
     plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
@@ -152,7 +163,13 @@ const cases: readonly Case[] = [
     nodes: [node('a', { labels: { x: '' } }), node('b', { labels: { x: '', y: '' } }), node('c')],
     expected: { a: 25, b: 100, c: 0 },
   },
-  { title: "no score without preferred terms", plugin: 'NodeAffinity', incomingPod: makePod('p'), nodes: twoNodes, expected: undefined },
+  {
+    title: 'no score without preferred terms',
+    plugin: 'NodeAffinity',
+    incomingPod: makePod('p'),
+    nodes: twoNodes,
+    expected: undefined,
+  },
   {
     title: 'PreferNoSchedule taints count against a node',
     plugin: 'TaintToleration',
@@ -169,7 +186,7 @@ const cases: readonly Case[] = [
   },
   // A 512 MiB image on half of the nodes counts as 256 MiB, which scores 100 * (256 - 23) / (1000 - 23).
   {
-    title: "image size is scaled by the fraction of nodes that have the image",
+    title: 'image size is scaled by the fraction of nodes that have the image',
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
     nodes: [node('a', withImage(512)), node('b')],

@@ -4,12 +4,12 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import {
   createCluster,
-  pluginConfigText,
   feasibleNodes,
   listerOf,
+  makePod,
   node,
   type PodOptions,
-  makePod,
+  pluginConfigText,
   withZoneSpread,
   zoneLabel,
 } from './support.js';
@@ -29,7 +29,8 @@ t.test('pods that differ only in their node inclusion policies do not share cach
     [{ nodeSelector, ...withZoneSpread() }, 'a'],
     [{ nodeSelector, ...withZoneSpread({ nodeAffinityPolicy: 'Ignore' }) }, ''],
   ];
-  for (const [options, expected] of cases) t.equal(feasibleNodes(testCluster, makePod('p', options)), expected);
+  for (const [options, expected] of cases)
+    t.equal(feasibleNodes(testCluster, makePod('p', options)), expected);
 });
 
 t.test("default constraints count the pods that match the pod's Services and its controller", async (t) => {
@@ -37,8 +38,8 @@ t.test("default constraints count the pods that match the pod's Services and its
   const config = pluginConfigText('PodTopologySpread', { defaultingType: 'List', defaultConstraints });
   const [appLabel, tierLabel] = [{ app: 'web' }, { tier: 'front' }];
   // Zone a has more pods with both labels, and zone b has more with either of them.
-  const pods = [{ ...appLabel, ...tierLabel }, appLabel, appLabel, tierLabel, tierLabel].map((labels, index) =>
-    makePod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
+  const pods = [{ ...appLabel, ...tierLabel }, appLabel, appLabel, tierLabel, tierLabel].map(
+    (labels, index) => makePod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
   );
   const listerWith = <Spec>(kind: string, spec: Spec) =>
     listerOf([{ apiVersion: 'v1', kind, metadata: metadataFor('web'), spec }]);

@@ -27,7 +27,16 @@ export interface NodeOptions {
 }
 
 export function node(name: string, options: NodeOptions = {}): Node {
-  const { cpu = '4', memory = '8Gi', pods = '110', labels = {}, taints, unschedulable, extraResources, images } = options;
+  const {
+    cpu = '4',
+    memory = '8Gi',
+    pods = '110',
+    labels = {},
+    taints,
+    unschedulable,
+    extraResources,
+    images,
+  } = options;
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -36,7 +45,10 @@ export function node(name: string, options: NodeOptions = {}): Node {
       ...(taints === undefined ? {} : { taints }),
       ...(unschedulable === undefined ? {} : { unschedulable }),
     },
-    status: { allocatable: { cpu, memory, pods, ...extraResources }, ...(images === undefined ? {} : { images }) },
+    status: {
+      allocatable: { cpu, memory, pods, ...extraResources },
+      ...(images === undefined ? {} : { images }),
+    },
   };
 }
 
@@ -76,11 +88,14 @@ export function makePod(name: string, options: PodOptions = {}): Pod {
       ...(on === undefined ? {} : { nodeName: on }),
       ...spec,
     },
-    status: { phase: 'Pending', ...(startTime === undefined ? {} : { startTime: startTime }) },
+    status: { phase: 'Pending', ...(startTime === undefined ? {} : { startTime }) },
   };
 }
 
-export function makeContainer(requests: Record<string, string> = {}, overrides: Partial<Container> = {}): Container {
+export function makeContainer(
+  requests: Record<string, string> = {},
+  overrides: Partial<Container> = {},
+): Container {
   return { name: 'c', image: 'web', resources: { requests }, ...overrides };
 }
 
@@ -206,7 +221,9 @@ export function scoresOf(decision: Decision, plugin: string): Record<string, num
   const scores = decision.nodeScores?.plugins.find(({ name }) => name === plugin)?.scores;
   return scores === undefined
     ? undefined
-    : Object.fromEntries(decision.feasibleNodes.map(({ name }, index) => [name, scores[index] ?? Number.NaN]));
+    : Object.fromEntries(
+        decision.feasibleNodes.map(({ name }, index) => [name, scores[index] ?? Number.NaN]),
+      );
 }
 
 /** Returns the names of the nodes on which the pod fits, concatenated: 'ab' for nodes a and b. */
@@ -245,5 +262,7 @@ export const withAntiAffinity = (...terms: Term[]) => ({
 /** Pod options with the label app=web and a hard constraint that spreads such pods across zones. */
 export const withZoneSpread = (overrides: object = {}) => ({
   labels: { app: 'web' },
-  topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termForApp('web'), ...overrides }],
+  topologySpreadConstraints: [
+    { maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termForApp('web'), ...overrides },
+  ],
 });

@@ -7,9 +7,9 @@ import {
   createCluster,
   hostnameLabel,
   listerOf,
+  makePod,
   node,
   outcomeOf,
-  makePod,
   scoresOf,
   zoneLabel,
 } from './support.js';
@@ -48,12 +48,24 @@ const inZoneA = {
     },
   },
 };
-const taintedNodeInZoneC = node('c1', { labels: { [zoneLabel]: 'c' }, taints: [{ key: 'k', effect: 'NoSchedule' }] });
+const taintedNodeInZoneC = node('c1', {
+  labels: { [zoneLabel]: 'c' },
+  taints: [{ key: 'k', effect: 'NoSchedule' }],
+});
 
-const filterCases: readonly (Partial<ClusterOptions> & { title: string; incomingPod: Pod; expected: string })[] = [
-  { title: "the zone with fewer matching pods is chosen", incomingPod: podWithSpread(makeConstraint()), pods: [boundPod('a1')], expected: 'b1' },
+const filterCases: readonly (Partial<ClusterOptions> & {
+  title: string;
+  incomingPod: Pod;
+  expected: string;
+})[] = [
   {
-    title: "any zone is allowed if the zones are balanced",
+    title: 'the zone with fewer matching pods is chosen',
+    incomingPod: podWithSpread(makeConstraint()),
+    pods: [boundPod('a1')],
+    expected: 'b1',
+  },
+  {
+    title: 'any zone is allowed if the zones are balanced',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1'), boundPod('b1')],
     expected: 'a2',
@@ -74,19 +86,21 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
     expected: 'a2',
   },
   {
-    title: "unschedulable if the only node within maxSkew is full",
+    title: 'unschedulable if the only node within maxSkew is full',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1')],
     nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zoneLabel]: 'b' }, cpu: '0', pods: '0' })],
-    expected: "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
+    expected:
+      "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
   },
   {
-    title: "a node without the topology label is rejected",
+    title: 'a node without the topology label is rejected',
     incomingPod: podWithSpread(makeConstraint({ topologyKey: 'rack' })),
-    expected: "0/3 nodes are available: 3 node(s) didn't match pod topology spread constraints (missing required label).",
+    expected:
+      "0/3 nodes are available: 3 node(s) didn't match pod topology spread constraints (missing required label).",
   },
   {
-    title: "nodes without the topology label do not form a domain",
+    title: 'nodes without the topology label do not form a domain',
     incomingPod: podWithSpread(makeConstraint()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1'), boundPod('b1')],
@@ -105,19 +119,22 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
     expected: 'b1',
   },
   {
-    title: "pods that do not match the selector do not count",
+    title: 'pods that do not match the selector do not count',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1', { app: 'b' }), boundPod('b1')],
     expected: 'a2',
   },
   {
     title: 'a pod that does not select itself',
-    incomingPod: { ...podWithSpread(makeConstraint()), metadata: { name: 'p', namespace: 'default', labels: {} } },
+    incomingPod: {
+      ...podWithSpread(makeConstraint()),
+      metadata: { name: 'p', namespace: 'default', labels: {} },
+    },
     pods: [boundPod('a1')],
     expected: 'b1',
   },
   {
-    title: "minDomains: with too few domains, the global minimum is 0",
+    title: 'minDomains: with too few domains, the global minimum is 0',
     incomingPod: podWithSpread(makeConstraint({ minDomains: 3 })),
     pods: [boundPod('a1'), boundPod('b1')],
     expected: skewMessage(3),
@@ -129,7 +146,7 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
     expected: 'a2',
   },
   {
-    title: "nodeAffinityPolicy Honor: domains excluded by node affinity do not count",
+    title: 'nodeAffinityPolicy Honor: domains excluded by node affinity do not count',
     incomingPod: {
       ...podWithSpread(makeConstraint()),
       spec: { ...podWithSpread(makeConstraint()).spec, containers: [], ...inZoneA },
@@ -148,14 +165,16 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
       },
     },
     pods: [boundPod('a1')],
-    expected: "0/3 nodes are available: 1 node(s) didn't match Pod's node affinity/selector, 2 node(s) didn't match pod topology spread constraints.",
+    expected:
+      "0/3 nodes are available: 1 node(s) didn't match Pod's node affinity/selector, 2 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Ignore: a tainted domain counts',
     incomingPod: podWithSpread(makeConstraint()),
     nodes: [...nodes, taintedNodeInZoneC],
     pods: [boundPod('a1'), boundPod('b1')],
-    expected: "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
+    expected:
+      "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Honor: a tainted domain does not count',
@@ -182,7 +201,9 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
 ];
 
 for (const { title, incomingPod, expected, ...options } of filterCases) {
-  t.test(title, async (t) => t.equal(outcomeOf(createCluster({ nodes, ...options }).schedule(incomingPod)), expected));
+  t.test(title, async (t) =>
+    t.equal(outcomeOf(createCluster({ nodes, ...options }).schedule(incomingPod)), expected),
+  );
 }
 
 const softConstraint = (overrides: Partial<TopologySpreadConstraint> = {}) =>
@@ -214,11 +235,15 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   incomingPod: Pod;
   expected: Record<string, number> | undefined;
 })[] = [
-  { title: 'no pods: equal scores', incomingPod: podWithSpread(softConstraint()), expected: { a1: 100, a2: 100, b1: 100 } },
+  {
+    title: 'no pods: equal scores',
+    incomingPod: podWithSpread(softConstraint()),
+    expected: { a1: 100, a2: 100, b1: 100 },
+  },
   // Zone a has two pods, so its raw score is round(2 * ln 4) = 3, and that of zone b is 0. Normalization
   // inverts the order.
   {
-    title: "a zone with fewer matching pods scores higher",
+    title: 'a zone with fewer matching pods scores higher',
     incomingPod: podWithSpread(softConstraint()),
     pods: [boundPod('a1'), boundPod('a2')],
     expected: { a1: 0, a2: 0, b1: 100 },
@@ -236,7 +261,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     expected: { a1: 80, a2: 80, b1: 100 },
   },
   {
-    title: "a node without the topology label scores 0",
+    title: 'a node without the topology label scores 0',
     incomingPod: podWithSpread(softConstraint()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1')],
@@ -264,15 +289,20 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     pods: [boundPod('x')],
     expected: { x: 66, y: 100 },
   },
-  { title: 'defaults: a bare pod', incomingPod: podWithoutConstraints, pods: [boundPod('a1')], expected: undefined },
   {
-    title: "defaults: not applied to a pod with explicit constraints",
+    title: 'defaults: a bare pod',
+    incomingPod: podWithoutConstraints,
+    pods: [boundPod('a1')],
+    expected: undefined,
+  },
+  {
+    title: 'defaults: not applied to a pod with explicit constraints',
     incomingPod: podWithSpread(makeConstraint({ maxSkew: 9 })),
     listers: { services },
     expected: undefined,
   },
   {
-    title: "defaultConstraints replace the system defaults",
+    title: 'defaultConstraints replace the system defaults',
     incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
@@ -282,7 +312,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     ),
   },
   {
-    title: "an empty defaultConstraints list disables scoring",
+    title: 'an empty defaultConstraints list disables scoring',
     incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
@@ -293,6 +323,9 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, incomingPod, expected, ...options } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(createCluster({ nodes, ...options }).schedule(incomingPod), 'PodTopologySpread'), expected),
+    t.strictSame(
+      scoresOf(createCluster({ nodes, ...options }).schedule(incomingPod), 'PodTopologySpread'),
+      expected,
+    ),
   );
 }

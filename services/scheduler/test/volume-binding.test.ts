@@ -7,13 +7,13 @@ import { volumeBinding } from '../src/plugins/volume-binding.js';
 import { createCluster, listerOf, makePod } from './support.js';
 import {
   boundPvc,
+  makePv,
   makePvc,
   metadataFor,
   nodes,
   pinnedToNode,
   podWithPvcs,
   storageClasses,
-  makePv,
 } from './volume-objects.js';
 
 const dynamicPvc = makePvc('data', { storageClassName: 'made' });

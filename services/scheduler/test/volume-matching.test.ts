@@ -3,20 +3,20 @@
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, feasibleNodes, listerOf, node, outcomeOf, makePod, zoneLabel } from './support.js';
+import { createCluster, feasibleNodes, listerOf, makePod, node, outcomeOf, zoneLabel } from './support.js';
 import {
+  boundPodWithPvcs,
   boundPvc,
-  makePvc,
-  csiSource,
   csiNode,
+  csiSource,
+  makePv,
+  makePvc,
   metadataFor,
   nodes,
   pinnedToNode,
   podWithPvcs,
   storageClass,
   storageClasses,
-  boundPodWithPvcs,
-  makePv,
 } from './volume-objects.js';
 
 const baseObject = <Kind extends string>(kind: Kind, name: string) => ({
@@ -39,13 +39,29 @@ t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it
     ['a block device', [fastVolume({ volumeMode: 'Block' })], ''],
     ['with other attributes', [fastVolume({ volumeAttributesClassName: 'gold' })], ''],
     ['released', [{ ...fastVolume(), status: { phase: 'Released' } }], ''],
-    ['being deleted', [{ ...fastVolume(), metadata: { deletionTimestamp: 'now', ...fastVolume().metadata } }], ''],
-    ["pre-bound to this PVC", [fastVolume({ claimRef: metadataFor('data') })], 'ab'],
-    ["pre-bound by name, without a UID", [fastVolume({ claimRef: { ...metadataFor('data'), uid: '' } })], 'ab'],
-    ["pre-bound to an earlier PVC of the same name", [fastVolume({ claimRef: { ...metadataFor('data'), uid: 'old' } })], ''],
-    ["pre-bound to a PVC in another namespace", [fastVolume({ claimRef: { name: 'data', namespace: 'other' } })], ''],
     [
-      "a pre-bound PV takes precedence over an available PV",
+      'being deleted',
+      [{ ...fastVolume(), metadata: { deletionTimestamp: 'now', ...fastVolume().metadata } }],
+      '',
+    ],
+    ['pre-bound to this PVC', [fastVolume({ claimRef: metadataFor('data') })], 'ab'],
+    [
+      'pre-bound by name, without a UID',
+      [fastVolume({ claimRef: { ...metadataFor('data'), uid: '' } })],
+      'ab',
+    ],
+    [
+      'pre-bound to an earlier PVC of the same name',
+      [fastVolume({ claimRef: { ...metadataFor('data'), uid: 'old' } })],
+      '',
+    ],
+    [
+      'pre-bound to a PVC in another namespace',
+      [fastVolume({ claimRef: { name: 'data', namespace: 'other' } })],
+      '',
+    ],
+    [
+      'a pre-bound PV takes precedence over an available PV',
       [fastVolume(), makePv('own', { claimRef: metadataFor('data'), ...pinnedToNode('b') })],
       'b',
     ],
@@ -71,7 +87,10 @@ t.test('a PVC that names a volume counts as bound only once the binding is marke
   const { schedule } = createCluster({ nodes, listers });
   t.equal(outcomeOf(schedule(podWithPvcs('done'))), 'b');
   t.match(outcomeOf(schedule(podWithPvcs('late', 'begun'))), /unbound immediate/);
-  t.match(outcomeOf(schedule(podWithPvcs('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
+  t.match(
+    outcomeOf(schedule(podWithPvcs('late', 'done'))),
+    /1 node.* node affinity, 2 node.* find available/,
+  );
 });
 
 t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t) => {
@@ -89,7 +108,10 @@ t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t)
       claims: listerOf([makePvc('p-v', { storageClassName: 'made' }, { metadata })]),
     };
     t.equal(
-      feasibleNodes(createCluster({ nodes, listers }), makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
+      feasibleNodes(
+        createCluster({ nodes, listers }),
+        makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
+      ),
       expected,
     );
   }
@@ -146,7 +168,11 @@ t.test("a node's limit counts attached volumes, and those that will be provision
     [['x', 'y'], ''],
     [['attached', 'plain'], 'ab'],
   ] as const)
-    t.equal(feasibleNodes(createCluster({ nodes, listers }), podWithPvcs(...pvcNames)), expected, pvcNames.join());
+    t.equal(
+      feasibleNodes(createCluster({ nodes, listers }), podWithPvcs(...pvcNames)),
+      expected,
+      pvcNames.join(),
+    );
 });
 
 t.test('pods on a node share a disk only if both are read-only, and never share an EBS volume', async (t) => {
@@ -161,10 +187,18 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
       boundPodWithPvcs('idle', 'a'),
       makePod('x', { on: 'a', volumes: [makeDisk('read', true), makeDisk('written', false)] }),
     ];
-    const podDisks = [makeDisk('read', true), makeDisk('read', false), makeDisk('written', true), makeDisk('free', false)];
+    const podDisks = [
+      makeDisk('read', true),
+      makeDisk('read', false),
+      makeDisk('written', true),
+      makeDisk('free', false),
+    ];
     t.strictSame(
       podDisks.map((diskUnderTest) =>
-        feasibleNodes(createCluster({ nodes, pods }), makePod('p', { volumes: [diskUnderTest, makeDisk('own', false)] })),
+        feasibleNodes(
+          createCluster({ nodes, pods }),
+          makePod('p', { volumes: [diskUnderTest, makeDisk('own', false)] }),
+        ),
       ),
       [nodesIfBothReadOnly, 'b', 'b', 'ab'],
     );

@@ -1,7 +1,7 @@
 // Builders of PVCs, PVs and other storage objects for the scheduler's volume tests.
 
 import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
-import { listerOf, node, makePod, zoneLabel } from './support.js';
+import { listerOf, makePod, node, zoneLabel } from './support.js';
 
 export const metadataFor = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
 export const makePvc = (
@@ -33,7 +33,12 @@ export const makePv = (
   apiVersion: 'v1',
   kind: 'PersistentVolume',
   metadata: { name, labels },
-  spec: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], storageClassName: 'late', ...overrides },
+  spec: {
+    capacity: { storage: '1Gi' },
+    accessModes: ['ReadWriteOnce'],
+    storageClassName: 'late',
+    ...overrides,
+  },
   status: { phase: 'Available' },
 });
 export const pinnedToNode = (name: string) => ({
@@ -69,7 +74,10 @@ export const storageClasses = listerOf([
   }),
   storageClass('now', 'kubelab.dev/local', { volumeBindingMode: 'Immediate' }),
 ]);
-export const nodes = [node('a', { labels: { [zoneLabel]: 'a' } }), node('b', { labels: { [zoneLabel]: 'b' } })];
+export const nodes = [
+  node('a', { labels: { [zoneLabel]: 'a' } }),
+  node('b', { labels: { [zoneLabel]: 'b' } }),
+];
 export const podWithPvcs = (...pvcNames: string[]) =>
   makePod('p', {
     volumes: pvcNames.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),

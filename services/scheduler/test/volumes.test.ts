@@ -4,20 +4,20 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kub
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, createCluster, listerOf, outcomeOf, makePod, zoneLabel } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, makePod, outcomeOf, zoneLabel } from './support.js';
 import {
+  boundPodWithPvcs,
   boundPvc,
-  makePvc,
-  csiSource,
   csiNode,
+  csiSource,
+  makePv,
+  makePvc,
   metadataFor,
   nodes,
   noNodesMessage,
   pinnedToNode,
   podWithPvcs,
   storageClasses,
-  boundPodWithPvcs,
-  makePv,
 } from './volume-objects.js';
 
 interface Case extends Partial<ClusterOptions> {
@@ -33,17 +33,19 @@ interface Case extends Partial<ClusterOptions> {
 
 const cases: readonly Case[] = [
   {
-    title: "a missing PVC",
+    title: 'a missing PVC',
     incomingPod: podWithPvcs('data'),
     expected: noNodesMessage('persistentvolumeclaim "data" not found'),
   },
   {
-    title: "an ephemeral volume whose PVC does not exist yet",
+    title: 'an ephemeral volume whose PVC does not exist yet',
     incomingPod: makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
-    expected: noNodesMessage('waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"'),
+    expected: noNodesMessage(
+      'waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"',
+    ),
   },
   {
-    title: "a PVC in the Lost phase",
+    title: 'a PVC in the Lost phase',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { volumeName: 'v' }, { status: { phase: 'Lost' } })],
     expected: noNodesMessage('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
@@ -55,13 +57,13 @@ const cases: readonly Case[] = [
     expected: noNodesMessage('persistentvolumeclaim "data" is being deleted'),
   },
   {
-    title: "an unbound PVC with Immediate binding",
+    title: 'an unbound PVC with Immediate binding',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: 'now' })],
     expected: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
-    title: "an unbound PVC without a StorageClass",
+    title: 'an unbound PVC without a StorageClass',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: '' })],
     expected: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
@@ -74,14 +76,14 @@ const cases: readonly Case[] = [
     expected: 'b',
   },
   {
-    title: "a bound PV whose node affinity matches no node",
+    title: 'a bound PV whose node affinity matches no node',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     volumes: [makePv('v', pinnedToNode('x'))],
     expected: noNodesMessage("2 node(s) didn't match PersistentVolume's node affinity"),
   },
   {
-    title: "a PVC bound to a missing PV",
+    title: 'a PVC bound to a missing PV',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     expected: noNodesMessage('persistentvolume "v" not found'),
@@ -121,28 +123,32 @@ const cases: readonly Case[] = [
     expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
-    title: "a PV pre-bound to another PVC",
+    title: 'a PV pre-bound to another PVC',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
     volumes: [makePv('v', { claimRef: { name: 'other', namespace: 'default' } })],
     expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
-    title: "a PV pre-bound to this PVC",
+    title: 'a PV pre-bound to this PVC',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
     volumes: [makePv('v', { ...pinnedToNode('b'), claimRef: { name: 'data', namespace: 'default' } })],
     expected: 'b',
   },
   {
-    title: "two PVCs need a node with two PVs",
+    title: 'two PVCs need a node with two PVs',
     incomingPod: podWithPvcs('x', 'y'),
     claims: [makePvc('x'), makePvc('y')],
-    volumes: [makePv('v1', pinnedToNode('a')), makePv('v2', pinnedToNode('b')), makePv('v3', pinnedToNode('b'))],
+    volumes: [
+      makePv('v1', pinnedToNode('a')),
+      makePv('v2', pinnedToNode('b')),
+      makePv('v3', pinnedToNode('b')),
+    ],
     expected: 'b',
   },
   {
-    title: "a dynamically provisioned PVC fits any node",
+    title: 'a dynamically provisioned PVC fits any node',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: 'made' })],
     expected: 'a',
@@ -154,7 +160,7 @@ const cases: readonly Case[] = [
     expected: 'b',
   },
   {
-    title: "the selected-node annotation determines the node",
+    title: 'the selected-node annotation determines the node',
     incomingPod: podWithPvcs('data'),
     claims: [
       makePvc(
@@ -211,8 +217,10 @@ const cases: readonly Case[] = [
     expected: 'b',
   },
   {
-    title: "two pods can share a read-only disk",
-    incomingPod: makePod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
+    title: 'two pods can share a read-only disk',
+    incomingPod: makePod('p', {
+      volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }],
+    }),
     nodes: nodes.slice(0, 1),
     pods: [
       makePod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
@@ -261,7 +269,11 @@ const makeListers = ({
 
 for (const { title, incomingPod, expected, claims = [], volumes = [], csiNodes = [], ...options } of cases) {
   t.test(title, async (t) => {
-    const testCluster = createCluster({ nodes, ...options, listers: makeListers({ claims, volumes, csiNodes }) });
+    const testCluster = createCluster({
+      nodes,
+      ...options,
+      listers: makeListers({ claims, volumes, csiNodes }),
+    });
     t.equal(outcomeOf(testCluster.schedule(incomingPod)), expected);
   });
 }

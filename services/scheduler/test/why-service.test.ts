@@ -81,5 +81,8 @@ t.test('invalid requests are refused with a reason', async (t) => {
   await t.rejects(callMethod('debug.decisions', {}), { code: 'invalidArgument' });
   await t.rejects(callMethod('debug.whatIf', { pod: { kind: 'Node' } }), { code: 'invalidArgument' });
   const invalidPod = { ...makePod('q'), spec: { containers: 'none' } };
-  await t.rejects(callMethod('debug.whatIf', { pod: invalidPod }), { code: 'invalidArgument', message: /Pod/ });
+  await t.rejects(callMethod('debug.whatIf', { pod: invalidPod }), {
+    code: 'invalidArgument',
+    message: /Pod/,
+  });
 });

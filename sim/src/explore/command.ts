@@ -57,5 +57,7 @@ function formatResult(
       ...violation.story.map((line) => `  ${line}`),
       violation.message,
     ];
-  return [`${formatBounds(bounds)}: ${complete ? 'every run looked at' : 'not all runs looked at'}; ${sizeText}`];
+  return [
+    `${formatBounds(bounds)}: ${complete ? 'every run looked at' : 'not all runs looked at'}; ${sizeText}`,
+  ];
 }

@@ -101,12 +101,14 @@ export class RaftGroup {
     if (this.#remainingBudget.campaign === this.#bounds.campaigns) return [{ type: 'campaign', at: 0 }];
     const actions: Action[] = this.#pendingItems.length > 0 ? [{ type: 'next', queueIndex: 0 }] : [];
     for (const [at, { raft }] of this.#members.entries()) {
-      if (this.#remainingBudget.campaign > 0 && raft.role !== 'leader') actions.push({ type: 'campaign', at });
+      if (this.#remainingBudget.campaign > 0 && raft.role !== 'leader')
+        actions.push({ type: 'campaign', at });
       if (this.#remainingBudget.propose > 0 && raft.role === 'leader') actions.push({ type: 'propose', at });
       if (this.#remainingBudget.crash > 0) actions.push({ type: 'crash', at });
     }
     if (this.#remainingBudget.deviate === 0) return actions;
-    for (let queueIndex = 1; queueIndex < this.#pendingItems.length; queueIndex += 1) actions.push({ type: 'next', queueIndex });
+    for (let queueIndex = 1; queueIndex < this.#pendingItems.length; queueIndex += 1)
+      actions.push({ type: 'next', queueIndex });
     if (this.#pendingItems[0]?.type === 'message') actions.push({ type: 'lose' });
     return actions;
   }

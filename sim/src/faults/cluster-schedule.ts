@@ -38,9 +38,15 @@ function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHo
   if (roll < 0.7) return [partitionHost(target, [...all, ...watchers], direction, drawDurationMs())];
   if (roll < 0.88) {
     const otherHosts = all.filter((other) => other !== target);
-    return [partitionHost(target, [otherHosts[random.int(otherHosts.length)] ?? ''], direction, drawDurationMs())];
+    return [
+      partitionHost(target, [otherHosts[random.int(otherHosts.length)] ?? ''], direction, drawDurationMs()),
+    ];
   }
-  const latency = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: drawDurationMs() };
+  const latency = {
+    delayMs: random.next() * 300,
+    jitterMs: random.next() * 600,
+    durationMs: drawDurationMs(),
+  };
   return [
     { kind: 'link', from: target, to: '*', ...latency },
     { kind: 'link', from: '*', to: target, ...latency },

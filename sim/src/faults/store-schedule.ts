@@ -47,9 +47,17 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
   const randomMember = () => random.int(initialMembers);
   const drawDurationMs = () => 50 + randomUpTo(1_200);
   const drawDirection = () => directions[random.int(directions.length)] ?? 'both';
-  const drawCrash = () => ({ aliveMs: 20 + randomUpTo(130), cut: random.next() < 0.6, downMs: 20 + randomUpTo(250) });
+  const drawCrash = () => ({
+    aliveMs: 20 + randomUpTo(130),
+    cut: random.next() < 0.6,
+    downMs: 20 + randomUpTo(250),
+  });
   const drawCrashes = () => Array.from({ length: 4 + random.int(leaderCrashesMax - 4) }, drawCrash);
-  const drawLinkRates = () => ({ lossRate: randomUpTo(0.4), duplicateRate: randomUpTo(0.3), reorderRate: randomUpTo(0.5) });
+  const drawLinkRates = () => ({
+    lossRate: randomUpTo(0.4),
+    duplicateRate: randomUpTo(0.3),
+    reorderRate: randomUpTo(0.5),
+  });
   const drawDiskFault = (): TargetedFault =>
     random.next() < 0.5
       ? { target: randomMember(), fault: { kind: 'failingDisk', durationMs: drawDurationMs() } }
@@ -64,7 +72,15 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
     // The pause is long enough for the other members to elect a new leader.
     [1, () => pausedLeader({ pausedMs: 500 + randomUpTo(800), cutOffMs: 200 + randomUpTo(400) })],
     [0.5, () => faultOn('leader', { kind: 'pause', durationMs: 400 + randomUpTo(800) })],
-    [1, () => faultOn(randomMember(), { kind: 'disk', durationMs: drawDurationMs(), fsyncDelayMs: 20 + randomUpTo(300) })],
+    [
+      1,
+      () =>
+        faultOn(randomMember(), {
+          kind: 'disk',
+          durationMs: drawDurationMs(),
+          fsyncDelayMs: 20 + randomUpTo(300),
+        }),
+    ],
     [1, drawDiskFault],
     [1, () => ({ fault: { kind: 'hunt', strikes: drawCrashes() } })],
     [1, () => faultOn(randomMember(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],

@@ -78,10 +78,14 @@ function* compareOutages(
 }
 
 /** Each fault must appear in exactly one incident, and each incident must have a fault and be resolved. */
-function* checkOneIncidentPerFault({ faults }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+function* checkOneIncidentPerFault(
+  { faults }: GroundTruth,
+  incidents: readonly Incident[],
+): Iterable<string> {
   for (const fault of faults) {
     const faultIncidents = incidents.filter((incident) => reportsFault(incident, fault));
-    if (faultIncidents.length !== 1) yield `${fault.action} ${fault.victim} has ${faultIncidents.length} stories`;
+    if (faultIncidents.length !== 1)
+      yield `${fault.action} ${fault.victim} has ${faultIncidents.length} stories`;
     else if (faultIncidents.some(({ startMs }) => startMs < fault.fromMs - estimateToleranceMs))
       yield `${fault.action} ${fault.victim} is told in the story of an earlier fault`;
   }
@@ -111,7 +115,9 @@ function* checkStepsHappened(
     if (!/^(component\.started|node\.(notReady|tainted)|pod\.(evicted|created|bound))$/.test(kind))
       return true;
     // The independent observer watches the API, so it may learn of a step only after an outage.
-    return observedEvents.some((fact) => fact.kind === kind && fact.subject === subject && fact.timeMs >= timeMs - 1);
+    return observedEvents.some(
+      (fact) => fact.kind === kind && fact.subject === subject && fact.timeMs >= timeMs - 1,
+    );
   };
   for (const incident of incidents)
     for (const step of incident.steps) {
@@ -140,7 +146,10 @@ function* checkStepsHappened(
 }
 
 /** The reported write outages must match those that the client saw. */
-function* checkWriteOutages({ faults, writeWaits }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+function* checkWriteOutages(
+  { faults, writeWaits }: GroundTruth,
+  incidents: readonly Incident[],
+): Iterable<string> {
   const reportedOutages = ({ effect }: Incident) => (effect?.noWrites ?? []).map(toPeriod);
   yield* compareOutages('writes', writeWaits, incidents.flatMap(reportedOutages));
   for (const incident of incidents) {
@@ -176,14 +185,17 @@ function* checkConnectionFailures(truth: GroundTruth, incidents: readonly Incide
     );
     const observedCount = truth.failures.filter(({ service }) => service === name).length;
     const reportedCount = serviceEffects.reduce((sum, { failed }) => sum + failed, 0);
-    if (observedCount !== reportedCount) yield `${observedCount} connections to ${name} failed, the stories tell ${reportedCount}`;
+    if (observedCount !== reportedCount)
+      yield `${observedCount} connections to ${name} failed, the stories tell ${reportedCount}`;
   }
 }
 
 /** The reported recovery time must be the end of an outage, and must not change later. */
 function* checkRecoveryTime(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const { id, title, effect, recoveredMs = 0 } of incidents) {
-    const earlierReport = truth.earlierReports.find((reported) => reported.id === id && reported.recoveredMs !== undefined);
+    const earlierReport = truth.earlierReports.find(
+      (reported) => reported.id === id && reported.recoveredMs !== undefined,
+    );
     if (earlierReport !== undefined && !isNear(earlierReport.recoveredMs ?? 0, recoveredMs))
       yield `the recovery of '${title}' has moved by ${Math.round(recoveredMs - (earlierReport.recoveredMs ?? 0))} ms`;
     const outages = [
@@ -205,7 +217,8 @@ function* checkNoFalseHealth(truth: GroundTruth, incidents: readonly Incident[])
         target === 'api' ? truth.writeWaits : failingPeriods(truth, target.replace('service/default/', ''));
       const hidesOutage = (upPeriod: Period) =>
         outages.some(
-          ({ fromMs, toMs }) => Math.min(toMs, upPeriod.toMs) - Math.max(fromMs, upPeriod.fromMs) > toleranceMs,
+          ({ fromMs, toMs }) =>
+            Math.min(toMs, upPeriod.toMs) - Math.max(fromMs, upPeriod.fromMs) > toleranceMs,
         );
       if (intervals.some((interval) => interval.state === 'up' && hidesOutage(toPeriod(interval)))) {
         yield `'${title}' shows ${target} as up during an outage`;

@@ -51,7 +51,9 @@ async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand)
       ({ action, victim, fromMs, toMs }) =>
         `${action} ${victim} from ${formatTime(fromMs)} to ${formatTime(toMs)}`,
     );
-    print([`schedule ${scheduleNumber}: ${faults.join(', ')}`, ...incidents.flatMap(incidentLines)].join('\n'));
+    print(
+      [`schedule ${scheduleNumber}: ${faults.join(', ')}`, ...incidents.flatMap(incidentLines)].join('\n'),
+    );
   }
   return { seed, violation: violations.length === 0 ? undefined : violations };
 }

@@ -14,9 +14,9 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import { tlsOf, wirePort } from '../kubernetes/control-plane.js';
-import { type ClusterOptions, SimulatedCluster } from '../kubernetes/simulated-cluster.js';
 import { isReady } from '../kubernetes/invariants.js';
 import { makeDeployment } from '../kubernetes/manifests.js';
+import { type ClusterOptions, SimulatedCluster } from '../kubernetes/simulated-cluster.js';
 
 const etcdSettings = {
   leaseReads: false,
@@ -86,7 +86,9 @@ export class IncidentCluster {
       spec,
     };
     await scene.advanceSeconds(2);
-    await scene.runUntilSettled(scene.#client.for<KubeObject>(deploymentKind).create(makeDeployment('web', 6, {})));
+    await scene.runUntilSettled(
+      scene.#client.for<KubeObject>(deploymentKind).create(makeDeployment('web', 6, {})),
+    );
     await scene.runUntilSettled(scene.#client.for<KubeObject>(serviceKind).create(service));
     await scene.runUntil(() => scene.#pods.list().filter(isReady).length === 6);
     await scene.advanceSeconds(30);
@@ -162,7 +164,8 @@ export class IncidentCluster {
 
   async fetchIncidents(sinceMs = 0): Promise<Incident[]> {
     const incidents: Incident[] = [];
-    for (const { id } of await this.listSummaries(sinceMs)) incidents.push(await this.#query('incident', { id }));
+    for (const { id } of await this.listSummaries(sinceMs))
+      incidents.push(await this.#query('incident', { id }));
     return incidents;
   }
 
@@ -171,14 +174,17 @@ export class IncidentCluster {
     const context = { world, telemetry: silentTelemetry(world, 'cli', 'reader'), links: createLinks() };
     const addresses = [{ host: 'history-0', port: wirePort }];
     const client = dialWire(context, { addresses, tls: tlsOf('admin', [operatorsGroup]), to: 'history-0' });
-    const { payload } = await this.runUntilSettled(client.request(`history.${method}`, { head, payload: noBytes }));
+    const { payload } = await this.runUntilSettled(
+      client.request(`history.${method}`, { head, payload: noBytes }),
+    );
     await client.close();
     return JSON.parse(Buffer.from(payload).toString());
   }
 
   #onPodChanged(pod: Pod, old: Pod | undefined): void {
     const subject = `pod/default/${pod.metadata.name}`;
-    const becomes = (condition: (pod: Pod) => boolean) => condition(pod) && (old === undefined || !condition(old));
+    const becomes = (condition: (pod: Pod) => boolean) =>
+      condition(pod) && (old === undefined || !condition(old));
     if (old === undefined) this.#recordEvent('pod.created', subject);
     if (becomes(({ spec }) => spec?.nodeName !== undefined)) this.#recordEvent('pod.bound', subject);
     if (becomes(isReady)) this.#recordEvent('pod.ready', subject);

@@ -55,13 +55,16 @@ export class IncidentTrial {
     }
     await scene.advanceSeconds(8);
     const machines = [...scene.cluster.machines.values()];
-    caller.isPodRunning = (uid) => machines.some((machine) => machine.runningSandboxes().some((pod) => pod.uid === uid));
+    caller.isPodRunning = (uid) =>
+      machines.some((machine) => machine.runningSandboxes().some((pod) => pod.uid === uid));
     caller.services = ['web', ...patchedServices];
     return trial;
   }
 
   /** Applies the faults and their repairs. Returns what happened, and the new reports. */
-  async runSchedule(schedule: readonly PlannedFault[]): Promise<{ truth: GroundTruth; incidents: Incident[] }> {
+  async runSchedule(
+    schedule: readonly PlannedFault[],
+  ): Promise<{ truth: GroundTruth; incidents: Incident[] }> {
     const { scene } = this;
     const startedAtMs = scene.nowMs;
     const faults: Fault[] = [];
@@ -107,7 +110,10 @@ export class IncidentTrial {
   /**
    * Starts history-0 again with the given bug, and returns how it reports the incidents of the same period.
    */
-  async replayIncidents(incidents: readonly Incident[], plantedBug: HistoryBug | undefined): Promise<Incident[]> {
+  async replayIncidents(
+    incidents: readonly Incident[],
+    plantedBug: HistoryBug | undefined,
+  ): Promise<Incident[]> {
     const { scene } = this;
     Object.assign(this.#historyModule, await importWithBug('@kubelab/history-service', plantedBug));
     scene.crash('history-0');

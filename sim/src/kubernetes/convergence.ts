@@ -17,7 +17,7 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import type { History } from './history.js';
-import { isKind, isActive, isReady, isTerminal, controllerUidOf } from './invariants.js';
+import { controllerUidOf, isActive, isKind, isReady, isTerminal } from './invariants.js';
 import type { Machine } from './machine.js';
 
 const serviceLabel = 'kubernetes.io/service-name';
@@ -52,7 +52,9 @@ function activePodsOf(history: History, uid: string | undefined): Pod[] {
 
 function checkDeployments(history: History): string[] {
   return history.list<Deployment>('Deployment').flatMap(({ metadata, spec, status }) => {
-    const replicaSets = history.list<ReplicaSet>('ReplicaSet').filter((set) => controllerUidOf(set) === metadata.uid);
+    const replicaSets = history
+      .list<ReplicaSet>('ReplicaSet')
+      .filter((set) => controllerUidOf(set) === metadata.uid);
     const desiredReplicas = spec?.replicas ?? 1;
     const activePods = replicaSets.flatMap((set) => activePodsOf(history, set.metadata.uid));
     // The simulated user starts a rollout by changing the `roll` annotation of the pod template.
@@ -63,7 +65,9 @@ function checkDeployments(history: History): string[] {
     if (activePods.length !== desiredReplicas || updatedPods.length !== desiredReplicas)
       return `${name} has ${activePods.length} pods, ${updatedPods.length} of its template, not ${desiredReplicas}`;
     const { observedGeneration, readyReplicas = 0, updatedReplicas = 0, replicas = 0 } = status ?? {};
-    const countsMatch = [readyReplicas, updatedReplicas, replicas].every((count) => count === desiredReplicas);
+    const countsMatch = [readyReplicas, updatedReplicas, replicas].every(
+      (count) => count === desiredReplicas,
+    );
     return countsMatch && observedGeneration === metadata.generation
       ? []
       : `the status of ${name} is not up to date`;
@@ -72,13 +76,18 @@ function checkDeployments(history: History): string[] {
 
 function checkStatefulSets(history: History): string[] {
   return history.list<StatefulSet>('StatefulSet').flatMap(({ metadata, spec, status }) => {
-    const expectedNames = Array.from({ length: spec?.replicas ?? 1 }, (_, ordinal) => `${metadata.name}-${ordinal}`);
+    const expectedNames = Array.from(
+      { length: spec?.replicas ?? 1 },
+      (_, ordinal) => `${metadata.name}-${ordinal}`,
+    );
     const activePods = activePodsOf(history, metadata.uid);
     const podNames = activePods.map((pod) => pod.metadata.name).sort();
-    if (podNames.join() !== expectedNames.join()) return `StatefulSet ${metadata.name} has [${podNames}], not [${expectedNames}]`;
+    if (podNames.join() !== expectedNames.join())
+      return `StatefulSet ${metadata.name} has [${podNames}], not [${expectedNames}]`;
     const rolloutId = spec?.template?.metadata?.annotations?.roll;
     const outdatedPods = activePods.filter((pod) => pod.metadata.annotations?.roll !== rolloutId);
-    if (outdatedPods.length > 0) return `StatefulSet ${metadata.name} has ${outdatedPods.length} pods of an older template`;
+    if (outdatedPods.length > 0)
+      return `StatefulSet ${metadata.name} has ${outdatedPods.length} pods of an older template`;
     const { readyReplicas = 0, observedGeneration } = status ?? {};
     const isUpToDate = readyReplicas === expectedNames.length && observedGeneration === metadata.generation;
     return isUpToDate ? [] : `the status of StatefulSet ${metadata.name} is not up to date`;
@@ -104,7 +113,9 @@ function checkDaemonSets(history: History): string[] {
 
 function checkJobs(history: History): string[] {
   return history.list<Job>('Job').flatMap(({ metadata, status }) => {
-    const complete = status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Complete' && conditionStatus === 'True');
+    const complete = status?.conditions?.some(
+      ({ type, status: conditionStatus }) => type === 'Complete' && conditionStatus === 'True',
+    );
     if (complete !== true) return `Job ${metadata.name} is not complete`;
     // Every simulated Job has `completions: 3` (manifests.ts).
     return status?.succeeded === 3 ? [] : `Job ${metadata.name} counts ${status?.succeeded} successes, not 3`;
@@ -123,7 +134,11 @@ function checkPods(history: History, machines: ReadonlyMap<string, Machine>): st
   const containersDiffer = [...runningContainers].sort().join() !== [...expectedContainers].sort().join();
   return [
     ...unreadyPods.map(({ metadata }) => `pod ${metadata.name} is not ready`),
-    ...(containersDiffer ? [`${runningContainers.length} containers run, which are not those of the ${expectedContainers.length} pods`] : []),
+    ...(containersDiffer
+      ? [
+          `${runningContainers.length} containers run, which are not those of the ${expectedContainers.length} pods`,
+        ]
+      : []),
   ];
 }
 
@@ -248,7 +263,9 @@ function checkGarbageCollection(history: History): string[] {
 
 function checkNodes(history: History): string[] {
   return history.list<Node>('Node').flatMap(({ metadata, spec, status }) => {
-    const ready = status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True');
+    const ready = status?.conditions?.some(
+      ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
+    );
     if (ready !== true) return `${metadata.name} is not Ready`;
     const taints = spec?.taints ?? [];
     return taints.length === 0 ? [] : `${metadata.name} has taints: ${taints.map(({ key }) => key)}`;

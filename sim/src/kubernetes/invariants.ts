@@ -69,7 +69,8 @@ export class ClusterInvariants {
     const object = change.object ?? change.old;
     if (change.object === undefined && change.old?.kind === 'ConfigMap')
       this.#checkGarbageCollection(change, change.old);
-    if (isKind<Deployment>(object, 'Deployment')) this.#setPodLimit(object, desiredReplicas(object) + maxSurgeOf(object));
+    if (isKind<Deployment>(object, 'Deployment'))
+      this.#setPodLimit(object, desiredReplicas(object) + maxSurgeOf(object));
     else if (isKind<ReplicaSet>(object, 'ReplicaSet')) this.#checkReplicaSet(change, object);
     else if (isKind<Service>(change.object, 'Service')) this.#checkServiceAddresses(change, change.object);
     else if (isKind<Pod>(object, 'Pod')) {
@@ -87,7 +88,8 @@ export class ClusterInvariants {
       .list<Deployment>('Deployment')
       .find(
         (candidate) =>
-          ownerUids.includes(candidate.metadata.uid ?? '') && candidate.metadata.deletionTimestamp === undefined,
+          ownerUids.includes(candidate.metadata.uid ?? '') &&
+          candidate.metadata.deletionTimestamp === undefined,
       );
     if (owner !== undefined)
       this.#fail('ownership', change, `${metadata.name} was removed; ${owner.metadata.name} owns it`);
@@ -162,7 +164,10 @@ export class ClusterInvariants {
     const [, setName = '', ordinal = '0'] = /^(.*)-(\d+)$/.exec(name) ?? [];
     for (let lowerOrdinal = 0; lowerOrdinal < Number(ordinal); lowerOrdinal += 1) {
       const key = `${namespace}/${setName}-${lowerOrdinal}`;
-      if (this.#dependencies.nowMs() - (this.#lastReadyAtMs.get(key) ?? Number.NEGATIVE_INFINITY) > stalenessMsMax)
+      if (
+        this.#dependencies.nowMs() - (this.#lastReadyAtMs.get(key) ?? Number.NEGATIVE_INFINITY) >
+        stalenessMsMax
+      )
         this.#fail('order', change, `${name} is made before ${setName}-${lowerOrdinal} is ready`);
     }
   }

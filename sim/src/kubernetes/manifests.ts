@@ -77,7 +77,12 @@ export function makeDeployment(
   return { ...baseObject('apps/v1', 'Deployment', name, namespace), spec };
 }
 
-function makeStatefulSet(name: string, replicas: number, podManagementPolicy: string, extraSpec: object = {}) {
+function makeStatefulSet(
+  name: string,
+  replicas: number,
+  podManagementPolicy: string,
+  extraSpec: object = {},
+) {
   const selector = { matchLabels: { app: name } };
   const spec = { replicas, selector, serviceName: 'db', podManagementPolicy, template: podTemplate(name) };
   return { ...baseObject('apps/v1', 'StatefulSet', name), spec: { ...spec, ...extraSpec } };

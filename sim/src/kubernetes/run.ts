@@ -9,9 +9,9 @@ import { SimulationRecorder } from '../recording.js';
 import type { Schedule } from '../shrink.js';
 import { convergenceProblems, leaseHolderOf } from './convergence.js';
 import { History } from './history.js';
-import { SimulatedCluster } from './simulated-cluster.js';
 import { ClusterInvariants, checkNoDuplicatePods } from './invariants.js';
 import { type ClusterSettings, describeClusterSettings, drawClusterSettings } from './settings.js';
+import { SimulatedCluster } from './simulated-cluster.js';
 import { Watcher, watcherHosts } from './watchers.js';
 import { type Action, drawActions, SimulatedUser } from './workload.js';
 
@@ -217,7 +217,9 @@ class ClusterRun {
   #convergenceProblems(): string[] {
     const cluster = this.#cluster;
     const leaseProblems = (['controller-manager', 'scheduler'] as const).flatMap((name) => {
-      const activeInstances = [0, 1].map((index) => `${name}-${index}`).filter((host) => cluster.roleOf(host) === 'active');
+      const activeInstances = [0, 1]
+        .map((index) => `${name}-${index}`)
+        .filter((host) => cluster.roleOf(host) === 'active');
       const holder = leaseHolderOf(this.#history, `kube-${name}`);
       return activeInstances.length === 1 && activeInstances[0] === holder
         ? []
@@ -228,7 +230,9 @@ class ClusterRun {
       ...leaseProblems,
       ...convergenceProblems(this.#history, cluster.machines),
       ...this.#watchers.flatMap((watcher) => watcher.findMismatches(this.#history)),
-      ...(cluster.store.haveConverged() ? [] : [`the store's members differ: ${cluster.store.describeStates()}`]),
+      ...(cluster.store.haveConverged()
+        ? []
+        : [`the store's members differ: ${cluster.store.describeStates()}`]),
     ];
   }
 

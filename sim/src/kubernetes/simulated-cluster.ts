@@ -148,7 +148,11 @@ export class SimulatedCluster {
     if (recorder === undefined) return;
     for (const [name, { runningComponent }] of this.#hosts) {
       const up = this.#simulation.isUp(name);
-      recorder.recordStatus(name, { up, role: runningComponent?.role() ?? '', ready: runningComponent?.ready() === true });
+      recorder.recordStatus(name, {
+        up,
+        role: runningComponent?.role() ?? '',
+        ready: runningComponent?.ready() === true,
+      });
     }
   }
 
@@ -186,7 +190,10 @@ export class SimulatedCluster {
   #startApiserver(world: World, dependencies: ComponentDependencies): Promise<RunningApiserver> {
     tokenConfig ??= defaultTokenConfig();
     const config = configOf(dependencies, tlsOf(world.host, ['kubelab:apiservers']));
-    return startSimulatedApiserver(world, config, { tokens: tokenConfig, members: this.#options.settings.members });
+    return startSimulatedApiserver(world, config, {
+      tokens: tokenConfig,
+      members: this.#options.settings.members,
+    });
   }
 
   #startControllerManager(world: World, dependencies: ComponentDependencies): Promise<RunningComponent> {
@@ -201,7 +208,12 @@ export class SimulatedCluster {
   #startHistory(world: World, dependencies: ComponentDependencies): Promise<RunningComponent> {
     const componentHosts = this.hosts().filter((name) => name !== world.host);
     const config = configOf(dependencies, tlsOf('kubelab:history', [operatorsGroup]));
-    return startSimulatedHistory(world, config, { componentHosts, bytesMax: 2 ** 30 }, this.#options.startHistory);
+    return startSimulatedHistory(
+      world,
+      config,
+      { componentHosts, bytesMax: 2 ** 30 },
+      this.#options.startHistory,
+    );
   }
 }
 

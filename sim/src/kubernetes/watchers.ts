@@ -72,7 +72,9 @@ export class Watcher {
     return this.#informers.flatMap(({ kind, informer }) => {
       const describe = (object: KubeObject, version: string | number | undefined) =>
         `${keyOf(object)}@${version}`;
-      const cachedVersions = informer.list().map((object) => describe(object, object.metadata.resourceVersion));
+      const cachedVersions = informer
+        .list()
+        .map((object) => describe(object, object.metadata.resourceVersion));
       const storedVersions = [...history.entries()]
         .filter(([, object]) => object.kind === kind.kind)
         .map(([key, object]) => describe(object, history.revisionOf(key)));

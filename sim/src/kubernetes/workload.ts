@@ -17,12 +17,12 @@ import {
 import type { Client } from '@kubelab/client';
 import type { Random, World } from '@kubelab/world';
 import {
-  makeDeployment,
   initialObjects,
-  makeJob,
   jobKind,
-  defaultNamespace as namespace,
+  makeDeployment,
+  makeJob,
   makeService,
+  defaultNamespace as namespace,
   sharedConfigMap,
   statefulSetKind,
 } from './manifests.js';

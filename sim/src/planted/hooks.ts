@@ -1,5 +1,5 @@
 import type { InitializeHook, LoadHook, ResolveHook } from 'node:module';
-import { controllerBugs, type Edit, historyBugs, applyEdits, storeBugs } from './bugs.js';
+import { applyEdits, controllerBugs, type Edit, historyBugs, storeBugs } from './bugs.js';
 
 /*
  * Hooks for Node.js' module loader. A module whose URL ends with `?planted=BUG` is loaded with that
@@ -22,10 +22,12 @@ export const initialize: InitializeHook<{ readonly program?: string } | undefine
 
 export const resolve: ResolveHook = async (specifier, context, nextResolve) => {
   const { parentURL } = context;
-  if (parentURL === undefined && entryPointUrl !== undefined) return { url: entryPointUrl, shortCircuit: true };
+  if (parentURL === undefined && entryPointUrl !== undefined)
+    return { url: entryPointUrl, shortCircuit: true };
   const resolution = await nextResolve(specifier, context);
   const bug = parentURL === undefined ? null : new URL(parentURL).searchParams.get('planted');
-  const isSameService = serviceRootPattern.exec(resolution.url)?.[0] === serviceRootPattern.exec(parentURL ?? '')?.[0];
+  const isSameService =
+    serviceRootPattern.exec(resolution.url)?.[0] === serviceRootPattern.exec(parentURL ?? '')?.[0];
   if (bug === null || !isSameService || resolution.url.includes('?')) return resolution;
   return { ...resolution, url: `${resolution.url}?planted=${bug}` };
 };
@@ -36,5 +38,7 @@ export const load: LoadHook = async (url, context, nextLoad) => {
   if (bug === null) return loadResult;
   const file = new URL(url).pathname.replace(serviceRootPattern, '');
   const edits = (bugs[bug]?.edits ?? []).filter((edit) => edit.file === file);
-  return edits.length === 0 ? loadResult : { ...loadResult, source: applyEdits(String(loadResult.source), edits) };
+  return edits.length === 0
+    ? loadResult
+    : { ...loadResult, source: applyEdits(String(loadResult.source), edits) };
 };

@@ -96,7 +96,9 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     ...(document.strict === true ? { strict: true } : {}),
     ...(typeof document.endpointDelay === 'string' ? { endpointDelay: document.endpointDelay } : {}),
     ...(typeof document.auditPolicyFile === 'string' ? { auditPolicyFile: document.auditPolicyFile } : {}),
-    ...(typeof document.electOnDisconnect === 'boolean' ? { electOnDisconnect: document.electOnDisconnect } : {}),
+    ...(typeof document.electOnDisconnect === 'boolean'
+      ? { electOnDisconnect: document.electOnDisconnect }
+      : {}),
     ...(proxyMode === undefined ? {} : { proxyMode }),
     ...(ociRuntime === undefined ? {} : { ociRuntime }),
     ...(placement === undefined ? {} : { placement }),

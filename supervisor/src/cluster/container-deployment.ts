@@ -25,7 +25,10 @@ export const containerRanges = {
 };
 
 /** The address of the Compose service that supervises the component containers. */
-export const supervisorContainerAddress: Address = { host: 'supervisor', port: ports(defaultPort).supervisor.port };
+export const supervisorContainerAddress: Address = {
+  host: 'supervisor',
+  port: ports(defaultPort).supervisor.port,
+};
 
 /** The container that holds the network of a node. */
 export const machineName = (node: number): string => `machine-${node}`;
@@ -74,7 +77,7 @@ export function containerDeployment(
     listen: (instance, port) => `0.0.0.0:${containerPort(instance, port)}`,
     address: (instance, port) => addressText(containerAddress(instance, port)),
     advertised: (instance, port) => `${containerIp(instance)}:${containerPort(instance, port)}`,
-    containerIp: containerIp,
+    containerIp,
     dataDirectory: () => '/data',
     pkiDirectory: '/pki',
   };
@@ -96,5 +99,9 @@ export function composeDeployment(
     nodeIp: (node) => machineIp(netExpression, node),
     settings: { ...settings, containerSupervisor: addressText(supervisorContainerAddress) },
   });
-  return { ...containerLayout, peerFlagsMode: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
+  return {
+    ...containerLayout,
+    peerFlagsMode: 'file',
+    published: (port) => `127.0.0.1:${portExpression(port)}`,
+  };
 }

@@ -21,8 +21,8 @@ export {
   type KnownCluster,
   loadKnownCluster,
   loadOperatorTls,
-  readOperatorTls,
   preparePki,
+  readOperatorTls,
   writeKubeconfig,
 } from './cluster-pki.js';
 export {

@@ -3,7 +3,8 @@ import { encodeDocument, type World } from '@kubelab/world';
 
 /**
  * Writes each instance's peer file, which lists the addresses of other components, so that a running instance
- * notices added and removed peers. `pkiDirectoryOf` returns an instance's PKI directory, where the file is stored.
+ * notices added and removed peers. `pkiDirectoryOf` returns an instance's PKI directory, where the file is
+ * stored.
  */
 export async function writePeerFiles(
   { disk }: Pick<World, 'disk'>,

@@ -80,7 +80,9 @@ function settingsOf(options: ClusterOptions): Settings {
 function runtimeSettingsOf(options: ClusterOptions): Partial<Settings> {
   if (options.runtime !== 'namespace') {
     const { dnsServers = 0 } = topologyOf(options);
-    const dnsAddresses = Array.from({ length: dnsServers }, (_, index) => networkLayoutOf(options).dnsListen(index));
+    const dnsAddresses = Array.from({ length: dnsServers }, (_, index) =>
+      networkLayoutOf(options).dnsListen(index),
+    );
     return { dnsEndpoints: dnsAddresses.join(',') };
   }
   return {

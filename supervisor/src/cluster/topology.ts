@@ -2,9 +2,9 @@ import {
   type ComponentKind,
   flagsOf,
   type Instance,
-  parseInstanceName,
   instancesOf,
   localPort,
+  parseInstanceName,
   programPathOf,
   publishedNodePorts,
 } from '@kubelab/topology';
@@ -45,7 +45,9 @@ export function components(options: ClusterOptions): ComponentSpec[] {
   if (options.simulatedAddresses !== undefined)
     return [...options.simulatedAddresses].flatMap(([name, listen]) => {
       const kind = parseInstanceName(name)?.description.kind;
-      return kind === undefined ? [] : [{ name, kind, listen, entry: programPathOf(kind), args: [], ports: [] }];
+      return kind === undefined
+        ? []
+        : [{ name, kind, listen, entry: programPathOf(kind), args: [], ports: [] }];
     });
   const deployment = processDeployment(options);
   return instancesOf(topologyOf(options)).map((instance) => {

@@ -12,6 +12,8 @@ export async function hasAddressChanged(networkPrefix: string, name: string): Pr
   if (instance === undefined) return false;
   // dns.promises would bypass installContainerNameLookup().
   const lookup = promisify(dns.lookup);
-  const lookupResult = await lookup(containerAddress(instance, 'wire').host, { family: 4 }).catch(() => undefined);
+  const lookupResult = await lookup(containerAddress(instance, 'wire').host, { family: 4 }).catch(
+    () => undefined,
+  );
   return lookupResult !== undefined && lookupResult.address !== fixedIp(networkPrefix, instance);
 }

@@ -1,7 +1,7 @@
 import { expiredFile } from '@kubelab/component';
 import { adminName, type CertificateRequest, componentCertificates } from '@kubelab/pki/files';
 import { UsageError } from '@kubelab/terminal';
-import { parseInstanceName, instancesOf, type Topology } from '@kubelab/topology';
+import { instancesOf, parseInstanceName, type Topology } from '@kubelab/topology';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { clusterPaths } from '../cluster/cluster-file.js';
 import { type ClusterOptions, topologyOf } from '../cluster/cluster-options.js';

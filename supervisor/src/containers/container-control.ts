@@ -38,7 +38,9 @@ export async function controlContainers(
   const refusals = new Set(previousStatuses.flatMap((status) => refusalReason(status, action) ?? []));
   if (refusals.size > 0) throw new WireError('failedPrecondition', [...refusals].join('; '));
   await Promise.all(controls.map((control) => control.perform(action, wholeNode)));
-  return previousStatuses.map(({ state }) => (state === 'starting' || state === 'unresponsive' ? 'running' : state));
+  return previousStatuses.map(({ state }) =>
+    state === 'starting' || state === 'unresponsive' ? 'running' : state,
+  );
 }
 
 function refusalReason(status: ComponentStatus, action: ControlAction): string | undefined {
@@ -74,7 +76,8 @@ class ContainerControl {
       const { state, needsDocker } = this.#status;
       const mayBeBusy = needsDocker !== undefined && (state === 'paused' || state === 'unresponsive');
       if (state !== 'restarting' && !mayBeBusy) return this.#status;
-      if (clock.monotonicMs() - startedAtMs > (mayBeBusy ? unresponsiveMsMax : restartTimeoutMs)) return this.#status;
+      if (clock.monotonicMs() - startedAtMs > (mayBeBusy ? unresponsiveMsMax : restartTimeoutMs))
+        return this.#status;
       await timers.sleep(pollMs * 5);
     }
   }
@@ -134,8 +137,7 @@ class ContainerControl {
   async #requestExit(action: 'kill' | 'restart' | 'stop' | 'expire', wholeNode = false): Promise<void> {
     const { clock, timers } = this.#dependencies.context.world;
     await this.#sendAction(action, wholeNode);
-    if (action === 'kill' || action === 'restart')
-      this.#target.expectRestart({ counts: action === 'kill' });
+    if (action === 'kill' || action === 'restart') this.#target.expectRestart({ counts: action === 'kill' });
     const untilMs = clock.monotonicMs() + exitTimeoutMs;
     while (this.#target.client.connected && clock.monotonicMs() < untilMs) await timers.sleep(pollMs / 4);
   }

@@ -3,7 +3,11 @@ import { serveWire, WireError } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import type { ComponentSpec } from '../cluster/topology.js';
 import type { ClusterStatus, ComponentStatus, SupervisedCluster } from '../control/contract.js';
-import { addressChangedAdvice, stopWithDockerAdvice, unfinishedChangeAdvice } from '../control/docker-advice.js';
+import {
+  addressChangedAdvice,
+  stopWithDockerAdvice,
+  unfinishedChangeAdvice,
+} from '../control/docker-advice.js';
 import type { Reconfigurer } from '../reconfigure/reconfigurer.js';
 import { createSupervisorService } from '../service/service.js';
 import { type ControlDependencies, controlContainers } from './container-control.js';
@@ -69,7 +73,8 @@ export async function startContainerSupervisor(
       // One component is queried at a time, to leave the CPU to the components that are starting.
       do {
         for (const container of containers.all)
-          while (shouldWaitFor(container) && !(await container.queryReportedStatus()).ready) await timers.sleep(pollMs);
+          while (shouldWaitFor(container) && !(await container.queryReportedStatus()).ready)
+            await timers.sleep(pollMs);
       } while (!isClosed && !(await getStatus()).ready);
     },
     close: async () => {
@@ -87,8 +92,17 @@ export async function startContainerSupervisor(
  */
 function recordStart({ tracer, instance }: Telemetry): void {
   const startedStep = { kind: 'component.started', subject: `component/${instance}` } as const;
-  tracer.recordStep({ ...startedStep, text: 'starts', causes: [{ ...failureCauseOf(instance), inferred: true }] });
-  tracer.recordStep({ kind: 'component.ready', subject: startedStep.subject, text: 'is ready', causes: [startedStep] });
+  tracer.recordStep({
+    ...startedStep,
+    text: 'starts',
+    causes: [{ ...failureCauseOf(instance), inferred: true }],
+  });
+  tracer.recordStep({
+    kind: 'component.ready',
+    subject: startedStep.subject,
+    text: 'is ready',
+    causes: [startedStep],
+  });
 }
 
 /**

@@ -27,7 +27,12 @@ export const fileTopologyVariable = 'KUBELAB_FILE_SHAPE';
  */
 export const changedTopologyVariable = 'KUBELAB_CHANGED_SHAPE';
 
-export function pickInstances({ nodes, members = defaultMembers, numbers, own }: InstanceOptions): InstanceOptions {
+export function pickInstances({
+  nodes,
+  members = defaultMembers,
+  numbers,
+  own,
+}: InstanceOptions): InstanceOptions {
   return { nodes, members, numbers, own };
 }
 
@@ -68,7 +73,8 @@ export function topologyOfFile(topology: FileTopology): Topology {
 /**
  * Serializes a topology as an environment variable's value in a Compose file, in which `$$` stands for `$`.
  */
-export const serializeTopology = (topology: FileTopology): string => JSON.stringify(topology).split('$').join('$$');
+export const serializeTopology = (topology: FileTopology): string =>
+  JSON.stringify(topology).split('$').join('$$');
 
 /** Returns undefined if the variable is not set. Throws UsageError if its value is damaged. */
 export function topologyFromEnv(
@@ -79,7 +85,9 @@ export function topologyFromEnv(
   if (text === undefined || text === '') return undefined;
   const fields = tryParseJson(text);
   if (!isRecord(fields) || typeof fields.nodes !== 'number' || typeof fields.members !== 'number')
-    throw new UsageError(`${variableName} in the compose file is damaged; 'kubelab compose-file' writes a new file`);
+    throw new UsageError(
+      `${variableName} in the compose file is damaged; 'kubelab compose-file' writes a new file`,
+    );
   const nodePorts = typeof fields.nodePorts === 'string' ? fields.nodePorts : undefined;
   return { nodes: fields.nodes, members: fields.members, nodePorts, ...parseStoredTopology(fields) };
 }

@@ -1,3 +1,4 @@
+export { hasAddressChanged } from './address-check.adapter.js';
 export { prepareContainerPki, renewContainerCertificate, wildcardAddress } from './certificates.js';
 export { createContainerDriver, storeChange } from './container-driver.js';
 export { startContainerSupervisor } from './container-supervisor.js';
@@ -8,13 +9,12 @@ export {
   fileTopologyVariable,
   type InstanceOptions,
   pickInstances,
+  serializeTopology,
   topologyFromEnv,
   topologyOfFile,
-  serializeTopology,
 } from './file-topology.js';
-export { distributeKeys } from './key-volumes.js';
 export { copyKeys, identityFiles } from './identities.js';
-export { hasAddressChanged } from './address-check.adapter.js';
+export { distributeKeys } from './key-volumes.js';
 export { prometheusJobs, type TargetGroup, targetsByJob } from './prometheus-targets.js';
 export { chooseInstances, fileTopologyPath, isReconfigured } from './set-up-topology.js';
 export {

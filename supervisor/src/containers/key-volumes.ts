@@ -7,7 +7,7 @@
  * - `erase`: its data is deleted before its next start, once per request. The file contains the time of the
  *   request.
  */
-import { parseInstanceName, instancesOf, peersFileOf, type Topology } from '@kubelab/topology';
+import { instancesOf, parseInstanceName, peersFileOf, type Topology } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import { composeDeployment } from '../cluster/container-deployment.js';
 import { writePeerFiles } from '../cluster/peer-files.js';
@@ -54,7 +54,8 @@ export async function distributeKeys(
   await Promise.all(mountedVolumes.map(syncVolume));
   const mountedInstances = instancesOf(topology).filter(({ name }) => mountedVolumes.includes(name));
   await writePeerFiles(world, composeDeployment(topology), volumePathOf, mountedInstances);
-  if (mountedVolumes.includes('prometheus')) await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
+  if (mountedVolumes.includes('prometheus'))
+    await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
 }
 
 async function prepareNewInstance(world: World, folder: string, name: string): Promise<void> {

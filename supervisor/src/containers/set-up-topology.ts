@@ -49,7 +49,10 @@ export async function chooseInstances(
   if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(storedCluster, composeInstances))
     return pickInstances(storedCluster);
   // Members keep the list of all members in their volumes, so a different list would split the etcd cluster.
-  const [storedMembers, requestedMembers] = [etcdMemberNames(storedCluster), etcdMemberNames(composeInstances)];
+  const [storedMembers, requestedMembers] = [
+    etcdMemberNames(storedCluster),
+    etcdMemberNames(composeInstances),
+  ];
   if (storedMembers.join() === requestedMembers.join()) return composeInstances;
   throw new UsageError(
     `the volumes of this project belong to a cluster with ${storedMembers.length} etcd members, but this Compose file has ${requestedMembers.length}. Go back to the earlier file, and change the members with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,

@@ -42,7 +42,8 @@ export interface SwarmContainer {
  */
 export function swarmContainers(topology: Topology): SwarmContainer[] {
   const instances = instancesOf(topology);
-  const instancesOn = (node: number | undefined) => instances.filter((instance) => machineOf(instance) === node);
+  const instancesOn = (node: number | undefined) =>
+    instances.filter((instance) => machineOf(instance) === node);
   const standaloneContainers = instancesOn(undefined).map((instance): SwarmContainer => {
     const { firstMachine = 1 } = instance.description.container;
     const machine = ((firstMachine - 1 + instance.index) % machineCount) + 1;
@@ -52,7 +53,11 @@ export function swarmContainers(topology: Topology): SwarmContainer[] {
     .filter(({ description }) => description.kind === 'kubelet')
     .map((kubelet): SwarmContainer => {
       const otherComponents = instancesOn(kubelet.index).filter((instance) => instance !== kubelet);
-      return { name: machineName(kubelet.index), machine: kubelet.index, components: [kubelet, ...otherComponents] };
+      return {
+        name: machineName(kubelet.index),
+        machine: kubelet.index,
+        components: [kubelet, ...otherComponents],
+      };
     });
   return [...standaloneContainers, ...nodeContainers];
 }

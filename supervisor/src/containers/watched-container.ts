@@ -173,11 +173,15 @@ export class WatchedContainers {
     const previousContainers = this.#containers;
     this.#containers = specs.map((spec) => this.find(spec.name) ?? this.#watchContainer(spec));
     await Promise.all(
-      previousContainers.filter((container) => !this.#containers.includes(container)).map(({ client }) => client.close()),
+      previousContainers
+        .filter((container) => !this.#containers.includes(container))
+        .map(({ client }) => client.close()),
     );
   }
 
   #watchContainer(spec: ComponentSpec): WatchedContainer {
-    return new WatchedContainer(this.#context, this.#tls, spec, () => this.#containers.map(({ spec }) => spec.name));
+    return new WatchedContainer(this.#context, this.#tls, spec, () =>
+      this.#containers.map(({ spec }) => spec.name),
+    );
   }
 }

@@ -101,7 +101,10 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
       const absenceAbort = new AbortController();
       // On a busy machine a handshake takes seconds, so the first dial is always awaited.
       const isAbsent = () => !client.connected && client.dialFailures > 0;
-      const absenceTimer = world.timers.setInterval(() => isAbsent() && absenceAbort.abort(), connectDeadlineMs);
+      const absenceTimer = world.timers.setInterval(
+        () => isAbsent() && absenceAbort.abort(),
+        connectDeadlineMs,
+      );
       const options = {
         deadlineMs: timeoutMs * (waitsIfSlow ? attempt : containerTimeoutFactor),
         signal: absenceAbort.signal,

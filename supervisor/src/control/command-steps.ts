@@ -34,9 +34,13 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
   const isFromChaosService = caller?.commonName.startsWith('kubelab:chaos-') === true;
   const requester = isFromChaosService ? 'chaos-0' : caller?.commonName;
   const includesPods = wholeNode && (action === 'kill' || action === 'stop' || action === 'pause');
-  const targetList = [...targets, ...(includesPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
+  const targetList = [...targets, ...(includesPods ? ['the pods'] : [])]
+    .join(', ')
+    .replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
-    isFromChaosService && !isHealing ? { kind: 'fault.injected', subject: `process/${name}` } : failureCauseOf(name);
+    isFromChaosService && !isHealing
+      ? { kind: 'fault.injected', subject: `process/${name}` }
+      : failureCauseOf(name);
   tracer.recordStep({
     kind: isHealing ? 'command.mended' : 'command.given',
     subject: `command/${action}`,

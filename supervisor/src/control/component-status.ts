@@ -26,7 +26,10 @@ export async function queryComponentStatus(
 }
 
 /** Converts a response to `debug.status`. If there is no response, the component is `unresponsive`. */
-export function statusFromResponse({ name, kind, listen }: ComponentSpec, response: unknown): ComponentStatus {
+export function statusFromResponse(
+  { name, kind, listen }: ComponentSpec,
+  response: unknown,
+): ComponentStatus {
   const fields = isRecord(response) ? response : {};
   const { role, ready, pid, memoryBytes, startTime, lastError, waitsToJoin, strict, proxyMode } = fields;
   const respondingState = ready === true ? 'running' : 'starting';

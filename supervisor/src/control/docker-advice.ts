@@ -1,4 +1,4 @@
-import { parseInstanceName, machineOf } from '@kubelab/topology';
+import { machineOf, parseInstanceName } from '@kubelab/topology';
 import { machineName } from '../cluster/container-deployment.js';
 import type { ComponentStatus } from './contract.js';
 
@@ -30,7 +30,11 @@ export const wipeWithDockerAdvice =
   "this cluster runs in Docker: 'docker compose down --volumes' deletes its containers and its state";
 
 /** Returns the problem and its remedy. `componentNames` has the names of the cluster's components. */
-export function dockerAdvice(name: string, cause: UnresponsiveCause, componentNames: readonly string[]): string {
+export function dockerAdvice(
+  name: string,
+  cause: UnresponsiveCause,
+  componentNames: readonly string[],
+): string {
   switch (cause) {
     case 'gone':
     case 'ended':
@@ -85,14 +89,15 @@ function downAdvice(downComponents: readonly DownComponent[], componentNames: re
   const recreateText = recreateCommand(containers, componentNames);
   // Docker binds a container to the ID of the machine whose network it shares. After that machine is
   // recreated, none of its components can start.
-  const emptyMachines = unique(componentNames.flatMap((name) => machineNameOf(name) ?? [])).filter((machine) =>
-    componentsOn(machine, componentNames).every((name) => containers.includes(name)),
+  const emptyMachines = unique(componentNames.flatMap((name) => machineNameOf(name) ?? [])).filter(
+    (machine) => componentsOn(machine, componentNames).every((name) => containers.includes(name)),
   );
   if (emptyMachines.length > 0)
     return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreateText}'`;
   const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isSingular ? 'it' : 'them'}`;
   const exitedNames = downComponents.filter(({ cause }) => cause === 'ended').map(({ name }) => name);
-  const logsAdvice = exitedNames.length === 0 ? '' : `, and 'docker compose logs ${exitedNames.join(' ')}' shows errors`;
+  const logsAdvice =
+    exitedNames.length === 0 ? '' : `, and 'docker compose logs ${exitedNames.join(' ')}' shows errors`;
   return `${problem}: ${startAdvice}${logsAdvice}. If a container was removed or has lost its network, run '${recreateText}'`;
 }
 

@@ -17,6 +17,8 @@ export function resolveTargets(
       .map((component) => component.name);
   // A former leader may not have noticed the change yet, so several instances can report the role. The action
   // must affect only one instance.
-  const roleHolder = components.find(({ kind, role }) => kind === roleSelector.kind && role === roleSelector.role);
+  const roleHolder = components.find(
+    ({ kind, role }) => kind === roleSelector.kind && role === roleSelector.role,
+  );
   return roleHolder === undefined ? [] : [roleHolder.name];
 }

@@ -60,7 +60,11 @@ const unreachableRouteArgs = ({ port }: ClusterOptions, range: string) => [
   String(metricMin + port),
 ];
 
-async function runIp(world: World, { runtime }: ClusterOptions, commandArgs: readonly string[]): Promise<void> {
+async function runIp(
+  world: World,
+  { runtime }: ClusterOptions,
+  commandArgs: readonly string[],
+): Promise<void> {
   const args = [commandArgs.some((part) => part.includes(':')) ? '-6' : '-4', ...commandArgs];
   const { exitCode, stderr } = await world.processes.run({
     command: 'ip',

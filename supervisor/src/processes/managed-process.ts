@@ -157,7 +157,10 @@ export class ManagedProcess {
     this.#child = child;
     this.#isPaused = false;
     this.#startedAtMs = world.clock.monotonicMs();
-    this.#errorFileTimer = world.timers.setInterval(() => void this.#limitErrorFileSize(), errorFileCheckIntervalMs);
+    this.#errorFileTimer = world.timers.setInterval(
+      () => void this.#limitErrorFileSize(),
+      errorFileCheckIntervalMs,
+    );
     this.#host.log.info({ name: this.spec.name, pid: child.pid }, 'component started');
     void child.exited.then((exit) => this.#onExit(exit));
   }

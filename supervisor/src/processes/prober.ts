@@ -55,7 +55,10 @@ export function createProber(
 export function statusFromNotification(component: ManagedProcess): ComponentStatus {
   return withProcessState(
     component,
-    statusFromResponse(component.spec, { role: component.readyRole, ready: component.readyRole !== undefined }),
+    statusFromResponse(component.spec, {
+      role: component.readyRole,
+      ready: component.readyRole !== undefined,
+    }),
   );
 }
 

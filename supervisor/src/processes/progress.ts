@@ -41,7 +41,9 @@ export function createProgress(
     nextStatus: async (ready) => {
       if (countReady() === ready) await waitForChange();
       const components = getReportedStatuses();
-      return components.every((component) => component.ready) ? queryStatus() : { ready: false, api, components };
+      return components.every((component) => component.ready)
+        ? queryStatus()
+        : { ready: false, api, components };
     },
   };
 }

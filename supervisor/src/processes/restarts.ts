@@ -15,14 +15,23 @@ export function restartDelayMs(consecutiveExits: number): number {
 /** `exitReason` is `by SIGKILL` or `with exit code 1`. */
 export function recordExit(tracer: Tracer | undefined, name: string, exitReason: string): void {
   const text = `sees that the process of ${name} terminated ${exitReason}`;
-  tracer?.recordStep({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureCauseOf(name)] });
+  tracer?.recordStep({
+    kind: 'component.exited',
+    subject: `component/${name}`,
+    text,
+    causes: [failureCauseOf(name)],
+  });
 }
 
 /**
  * Records data loss on behalf of an etcd member, which exits too early to report it to the history service.
  * Such a member's error message recommends `kubelab replace`.
  */
-export function recordDataLoss(tracer: Tracer | undefined, name: string, errorOutput: string | undefined): void {
+export function recordDataLoss(
+  tracer: Tracer | undefined,
+  name: string,
+  errorOutput: string | undefined,
+): void {
   if (errorOutput?.includes("'kubelab replace ")) tracer?.recordStep(dataLossStep(name, 'component.exited'));
 }
 

@@ -64,7 +64,12 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   const usesHostNetwork = options.pidNamespace === undefined;
   if (usesHostNetwork) await blockRanges(context.world, cluster);
   const getReportedStatuses = () => processes.all.map(statusFromNotification);
-  const progress = createProgress(context.world.timers, getReportedStatuses, () => getStatus(), apiUrl(cluster));
+  const progress = createProgress(
+    context.world.timers,
+    getReportedStatuses,
+    () => getStatus(),
+    apiUrl(cluster),
+  );
   const host = { ...options.host, tracer: context.telemetry.tracer, onChange: progress.notifyChanged };
   const prober = createProber(context, { tls, cluster });
   const processes: Processes = new Processes(host, { cluster, prober, onReconfigured });
@@ -119,7 +124,8 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     services: [service],
   });
   await processes.startAll();
-  const nextStatus = async (ready: number) => reconfigurer.withPendingChanges(await progress.nextStatus(ready));
+  const nextStatus = async (ready: number) =>
+    reconfigurer.withPendingChanges(await progress.nextStatus(ready));
   return { address: server.address, progress: nextStatus, shutdown, done };
 }
 

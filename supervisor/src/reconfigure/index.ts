@@ -4,14 +4,14 @@ export { type Reconfigurer, startReconfigurer } from './reconfigurer.js';
 export {
   beginChange,
   completePhase,
-  instanceNumbers,
   instanceNames,
+  instanceNumbers,
   resizedNumbers,
   type TopologyOptions,
   withKind,
   withNumbers,
+  withoutEtcdBootstrap,
   withoutKinds,
   withPhase,
-  withoutEtcdBootstrap,
   withSettings,
 } from './topology.js';

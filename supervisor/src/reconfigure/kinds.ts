@@ -22,7 +22,14 @@ export const scalableKinds: readonly ScalableKind[] = [
   { kind: 'kubelet', displayName: 'node', configField: 'nodes', min: 1, max: nodesMax, settingsType: 'node' },
   { kind: 'etcd-raft', displayName: 'member', configField: 'members', min: 1, max: membersMax },
   { kind: 'apiserver', displayName: 'apiserver', configField: 'apiservers', min: 1, max: 10 },
-  { kind: 'scheduler', displayName: 'scheduler', configField: 'schedulers', min: 0, max: 10, settingsType: 'program' },
+  {
+    kind: 'scheduler',
+    displayName: 'scheduler',
+    configField: 'schedulers',
+    min: 0,
+    max: 10,
+    settingsType: 'program',
+  },
   {
     kind: 'controller-manager',
     displayName: 'controller-manager',

@@ -2,7 +2,7 @@
 
 import { WireError } from '@kubelab/wire';
 import { components } from '../cluster/topology.js';
-import { connectMembers, type MemberAddress, type StoreMember, type MembershipClient } from './members.js';
+import { connectMembers, type MemberAddress, type MembershipClient, type StoreMember } from './members.js';
 import type { Step, StepDependencies } from './step.js';
 
 /** Returns the reason why a member must not leave now, or undefined if the others keep a quorum. */
@@ -27,13 +27,21 @@ interface Membership {
   readonly address: MemberAddress | undefined;
 }
 
-async function withMembership<T>(dependencies: StepDependencies, action: (store: Membership) => Promise<T>): Promise<T> {
+async function withMembership<T>(
+  dependencies: StepDependencies,
+  action: (store: Membership) => Promise<T>,
+): Promise<T> {
   const specs = components(dependencies.cluster()).filter(({ kind }) => kind === 'etcd-raft');
   const client = connectMembers(dependencies.context, dependencies.tls, specs);
   const isTarget = ({ name }: { readonly name: string }) => name === dependencies.name;
   try {
     const members = await client.list();
-    return await action({ client, members, targetMember: members.find(isTarget), address: specs.find(isTarget) });
+    return await action({
+      client,
+      members,
+      targetMember: members.find(isTarget),
+      address: specs.find(isTarget),
+    });
   } finally {
     await client.close();
   }
@@ -42,7 +50,9 @@ async function withMembership<T>(dependencies: StepDependencies, action: (store:
 /** Returns the reason why a member cannot join or leave now, or undefined. */
 export async function findMemberChangeProblem(dependencies: StepDependencies): Promise<string | undefined> {
   try {
-    return await withMembership(dependencies, async ({ members }) => findQuorumProblem(members, dependencies.name));
+    return await withMembership(dependencies, async ({ members }) =>
+      findQuorumProblem(members, dependencies.name),
+    );
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return (
@@ -70,7 +80,8 @@ export function promoteStep(dependencies: StepDependencies): Step {
       withMembership(dependencies, async ({ client, targetMember }) => {
         if (targetMember === undefined)
           return `${dependencies.name} is no longer an etcd member; replace or remove it`;
-        if (targetMember.isLearner && !targetMember.isHealthy) return `${dependencies.name} is not following the leader`;
+        if (targetMember.isLearner && !targetMember.isHealthy)
+          return `${dependencies.name} is not following the leader`;
         if (targetMember.isLearner) await client.promote(targetMember.id);
         return undefined;
       }),
@@ -88,7 +99,9 @@ export function removeMemberStep(dependencies: StepDependencies): Step {
       withMembership(dependencies, async ({ client, members, targetMember }) => {
         const problem = findQuorumProblem(members, dependencies.name);
         if (targetMember === undefined || problem !== undefined) return problem;
-        const successor = members.find((member) => member !== targetMember && member.isHealthy && !member.isLearner);
+        const successor = members.find(
+          (member) => member !== targetMember && member.isHealthy && !member.isLearner,
+        );
         if (targetMember.isLeader && successor !== undefined) {
           await client.moveLeader(successor.id);
           return `${successor.name} takes over as leader`;

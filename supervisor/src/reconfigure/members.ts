@@ -80,7 +80,8 @@ export function connectMembers(
         return { id, name, isLearner, isLeader, isHealthy: memberStatus?.isHealthy === true };
       });
     },
-    addLearner: async (member) => void (await callLeader('store.memberAddLearner', { url: peerUrlOf(member) })),
+    addLearner: async (member) =>
+      void (await callLeader('store.memberAddLearner', { url: peerUrlOf(member) })),
     promote: async (id) => void (await callLeader('store.memberPromote', { id })),
     remove: async (id) => void (await callLeader('store.memberRemove', { id })),
     moveLeader: async (id) => void (await callLeader('store.moveLeader', { id })),

@@ -31,7 +31,11 @@ function formatNames(names: readonly string[]): string {
 }
 
 function withApi<T>(dependencies: StepDependencies, action: (client: Client) => Promise<T>): Promise<T> {
-  return withApiClient(dependencies.context, { cluster: dependencies.cluster(), tls: dependencies.tls }, action);
+  return withApiClient(
+    dependencies.context,
+    { cluster: dependencies.cluster(), tls: dependencies.tls },
+    action,
+  );
 }
 
 async function listPodsOnNode(client: Client, nodeName: string): Promise<Pod[]> {
@@ -103,7 +107,8 @@ export function drainStep(dependencies: StepDependencies): Step {
   const { clock } = dependencies.context.world;
   let giveUpAtMs = Number.POSITIVE_INFINITY;
   const evictAll = async (client: Client) => {
-    if (dependencies.isForced()) giveUpAtMs = Math.min(giveUpAtMs, clock.monotonicMs() + forcedDrainTimeoutMs);
+    if (dependencies.isForced())
+      giveUpAtMs = Math.min(giveUpAtMs, clock.monotonicMs() + forcedDrainTimeoutMs);
     const cordonPatch = { spec: { unschedulable: true } };
     await client.for<Node>(nodeKind).patch({ name }, 'merge', cordonPatch).catch(ignoreNotFound);
     const pods = (await listPodsOnNode(client, name)).filter((pod) => !staysOnNode(pod));

@@ -57,7 +57,8 @@ export class Reconfigurer implements Reconfiguration {
         // belong to an earlier node, so they are not deleted.
         const deletesVolumes = this.#phaseOf(name) !== 'joining';
         await this.#saveTopology(cluster);
-        if (change.action === 'remove' && change.force) this.#forcedRemovals.set(change.name, { deletesVolumes });
+        if (change.action === 'remove' && change.force)
+          this.#forcedRemovals.set(change.name, { deletesVolumes });
         this.#startPendingChanges();
         return names;
       });
@@ -78,7 +79,9 @@ export class Reconfigurer implements Reconfiguration {
     const lastProgress = this.#progressByName.get(name);
     const done = this.#phaseOf(name) === undefined;
     // If the recorded progress is done but the instance has a phase, the record belongs to an earlier change.
-    return lastProgress === undefined || (lastProgress.done && !done) ? { name, steps: [], done } : lastProgress;
+    return lastProgress === undefined || (lastProgress.done && !done)
+      ? { name, steps: [], done }
+      : lastProgress;
   }
 
   withPendingChanges(status: ClusterStatus): ClusterStatus {
@@ -127,7 +130,12 @@ export class Reconfigurer implements Reconfiguration {
     const isEtcdMember = parseInstanceName(name)?.description.kind === 'etcd-raft';
     const startedSteps: string[] = [];
     const reportProgress = (waitsFor?: string) =>
-      this.#progressByName.set(name, { name, steps: startedSteps, done: false, ...(waitsFor && { waitsFor }) });
+      this.#progressByName.set(name, {
+        name,
+        steps: startedSteps,
+        done: false,
+        ...(waitsFor && { waitsFor }),
+      });
     reportProgress();
     const { stepsOf } = await import('./steps.js');
     // The phase changes when a replaced member joins, and when an instance is removed while it joins.

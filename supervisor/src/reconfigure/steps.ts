@@ -1,9 +1,15 @@
-import { type InstanceSettings, parseInstanceName, instanceNamesOnNode } from '@kubelab/topology';
+import { type InstanceSettings, instanceNamesOnNode, parseInstanceName } from '@kubelab/topology';
 import { components } from '../cluster/topology.js';
 import { recordCommand } from '../control/command-steps.js';
 import type { Change } from '../control/reconfigure-contract.js';
-import { addLearnerStep, removeMemberStep, promoteStep, findMemberChangeProblem } from './member-steps.js';
-import { deleteNodeStep, drainStep, eraseNodeStep, labelNodeStep, findNodeRemovalProblem } from './node-steps.js';
+import { addLearnerStep, findMemberChangeProblem, promoteStep, removeMemberStep } from './member-steps.js';
+import {
+  deleteNodeStep,
+  drainStep,
+  eraseNodeStep,
+  findNodeRemovalProblem,
+  labelNodeStep,
+} from './node-steps.js';
 import type { Step, StepDependencies } from './step.js';
 
 /** Time for clients to reread their peers files before a member or an apiserver is stopped. */
@@ -26,7 +32,9 @@ export async function findChangeProblem(
     (spec) => spec.kind === kind && spec.name !== name,
   );
   const readyStates = await Promise.all(otherApiservers.map((spec) => driver.isReady(spec.name)));
-  return readyStates.includes(true) ? undefined : `${name} is the only working apiserver; start another one first`;
+  return readyStates.includes(true)
+    ? undefined
+    : `${name} is the only working apiserver; start another one first`;
 }
 
 /** Returns the steps that add (`joining`), remove (`leaving`) or replace an instance, in order. */
@@ -36,12 +44,20 @@ export function stepsOf(
 ): Step[] {
   const kind = kindOf(dependencies.name);
   if (phase === 'joining') {
-    if (kind === 'etcd-raft') return [addLearnerStep(dependencies), createStartStep(dependencies), promoteStep(dependencies)];
-    return kind === 'kubelet' ? [createStartStep(dependencies), labelNodeStep(dependencies)] : [createStartStep(dependencies)];
+    if (kind === 'etcd-raft')
+      return [addLearnerStep(dependencies), createStartStep(dependencies), promoteStep(dependencies)];
+    return kind === 'kubelet'
+      ? [createStartStep(dependencies), labelNodeStep(dependencies)]
+      : [createStartStep(dependencies)];
   }
   const stopStep = createStopStep(dependencies, phase === 'replacing' ? 'replace' : 'remove');
   if (kind === 'etcd-raft')
-    return [createPeerReloadStep(dependencies), removeMemberStep(dependencies), stopStep, createEraseStep(dependencies)];
+    return [
+      createPeerReloadStep(dependencies),
+      removeMemberStep(dependencies),
+      stopStep,
+      createEraseStep(dependencies),
+    ];
   if (kind === 'kubelet')
     return [drainStep(dependencies), stopStep, deleteNodeStep(dependencies), eraseNodeStep(dependencies)];
   return kind === 'apiserver' ? [createPeerReloadStep(dependencies), stopStep] : [stopStep];
@@ -50,7 +66,8 @@ export function stepsOf(
 /** Returns the instance, and for a node also its kube-proxy. */
 function affectedNames({ name, cluster }: StepDependencies): string[] {
   const instance = parseInstanceName(name);
-  const colocatedNames = instance?.description.kind === 'kubelet' ? instanceNamesOnNode(instance.index) : [name];
+  const colocatedNames =
+    instance?.description.kind === 'kubelet' ? instanceNamesOnNode(instance.index) : [name];
   return components(cluster()).flatMap((spec) => (colocatedNames.includes(spec.name) ? [spec.name] : []));
 }
 

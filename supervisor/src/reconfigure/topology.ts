@@ -6,10 +6,10 @@ import {
   type ComponentKind,
   descriptionOf,
   type InstanceSettings,
-  parseInstanceName,
+  instanceNumbersOf,
   instancesOf,
   nameOf,
-  instanceNumbersOf,
+  parseInstanceName,
 } from '@kubelab/topology';
 import { type ClusterOptions, topologyOf } from '../cluster/cluster-options.js';
 import type { Change } from '../control/reconfigure-contract.js';
@@ -39,7 +39,10 @@ export function withNumbers<T extends TopologyOptions>(
     numbers: { ...cluster.numbers, [kind]: [...numbers].sort((a, b) => a - b) },
   };
   const names = new Set(instancesOf(topologyOf(nextCluster)).map(({ name }) => name));
-  return { ...nextCluster, own: toRecordUnlessEmpty(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))) };
+  return {
+    ...nextCluster,
+    own: toRecordUnlessEmpty(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))),
+  };
 }
 
 /** Replaces the settings of an instance. */
@@ -49,7 +52,10 @@ export function withSettings<T extends TopologyOptions>(
   overrides: InstanceSettings,
 ): T {
   const settingsEntries = Object.entries({ ...cluster.own, [name]: overrides });
-  return { ...cluster, own: toRecordUnlessEmpty(settingsEntries.filter(([, settings]) => Object.keys(settings).length > 0)) };
+  return {
+    ...cluster,
+    own: toRecordUnlessEmpty(settingsEntries.filter(([, settings]) => Object.keys(settings).length > 0)),
+  };
 }
 
 export function withPhase<T extends TopologyOptions>(
@@ -114,10 +120,13 @@ export interface StartedChange {
 /** Returns the topology at the beginning of a change. Throws UsageError if the topology does not allow it. */
 export function beginChange(cluster: ClusterOptions, change: Change): StartedChange {
   const kind = change.action === 'add' ? change.kind : kindOf(cluster, change.name);
-  const startedChange = change.action === 'add' ? beginAddition(cluster, kind, change.own) : beginRemoval(cluster, kind, change);
+  const startedChange =
+    change.action === 'add' ? beginAddition(cluster, kind, change.own) : beginRemoval(cluster, kind, change);
   if (kind !== 'etcd-raft') return startedChange;
   // Removals are always allowed, because an unfinished change may be blocked until a member is removed.
-  const changingMember = instanceNames(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
+  const changingMember = instanceNames(cluster, kind).find(
+    (name) => cluster.own?.[name]?.phase !== undefined,
+  );
   if (changingMember !== undefined && change.action === 'add')
     throw new UsageError(
       `members are added one at a time, and ${changingMember} is still ${cluster.own?.[changingMember]?.phase}; 'kubelab status' shows what it is waiting for`,
@@ -152,7 +161,10 @@ function addOmittedKind(cluster: ClusterOptions, kind: string): StartedChange {
   const names = instanceNames(nextCluster, kind);
   if (instanceNumbers(cluster, kind).length > 0 || names.length === 0)
     throw new UsageError(`${kind} can only be added to a cluster that was started with '--without ${kind}'`);
-  return { cluster: names.reduce((updatedCluster, name) => withPhase(updatedCluster, name, 'joining'), nextCluster), names };
+  return {
+    cluster: names.reduce((updatedCluster, name) => withPhase(updatedCluster, name, 'joining'), nextCluster),
+    names,
+  };
 }
 
 function beginRemoval(

@@ -123,7 +123,10 @@ async function moveProcess(pid: number, group: string): Promise<void> {
 async function enableControllers(folder: string): Promise<void> {
   const controllers = (await readFile(`${folder}/cgroup.controllers`, 'utf8')).trim().split(' ');
   const controllersToEnable = ['memory', ...['cpu', 'pids'].filter((name) => controllers.includes(name))];
-  await writeFile(`${folder}/cgroup.subtree_control`, controllersToEnable.map((name) => `+${name}`).join(' '));
+  await writeFile(
+    `${folder}/cgroup.subtree_control`,
+    controllersToEnable.map((name) => `+${name}`).join(' '),
+  );
 }
 
 /** Removes the group and those below it, except for groups that still have processes. */

@@ -12,7 +12,10 @@ export function relayDatagrams(stream: Socket, udpSocket: UdpSocket): void {
   let pendingBytes: Buffer = Buffer.alloc(0);
   stream.on('data', (data: Buffer) => {
     pendingBytes = Buffer.concat([pendingBytes, data]);
-    while (pendingBytes.length >= prefixBytes && pendingBytes.length >= prefixBytes + pendingBytes.readUInt16BE()) {
+    while (
+      pendingBytes.length >= prefixBytes &&
+      pendingBytes.length >= prefixBytes + pendingBytes.readUInt16BE()
+    ) {
       const datagramEnd = prefixBytes + pendingBytes.readUInt16BE();
       udpSocket.send(pendingBytes.subarray(prefixBytes, datagramEnd));
       pendingBytes = pendingBytes.subarray(datagramEnd);

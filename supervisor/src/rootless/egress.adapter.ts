@@ -34,7 +34,10 @@ export interface EgressProxy {
  *
  * Addresses in `clusterRanges` belong to the cluster, so they are refused.
  */
-export async function serveEgress(socketPath: string, clusterRanges: readonly string[] = []): Promise<EgressProxy> {
+export async function serveEgress(
+  socketPath: string,
+  clusterRanges: readonly string[] = [],
+): Promise<EgressProxy> {
   const server = createServer({
     maxHeaderSize: requestBytesMax,
     headersTimeout: requestTimeoutMs,
@@ -48,7 +51,9 @@ export async function serveEgress(socketPath: string, clusterRanges: readonly st
     socket.once('close', () => sockets.delete(socket));
   });
   server.on('request', (request, response) => void handleTryPort(request, response));
-  server.on('connect', (request, client: Socket, head) => handleConnect(request, client, head, clusterRanges));
+  server.on('connect', (request, client: Socket, head) =>
+    handleConnect(request, client, head, clusterRanges),
+  );
   await rm(socketPath, { force: true });
   // The umask makes the socket private from the start, because listen() creates it synchronously.
   const previousUmask = process.umask(0o177);
@@ -70,7 +75,8 @@ export async function serveEgress(socketPath: string, clusterRanges: readonly st
 
 /** Parses HOST:PORT or [IPv6]:PORT. Pure. */
 export function parseAuthority(authority: string): Address | undefined {
-  const [, ipv6Host, hostname, portText] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
+  const [, ipv6Host, hostname, portText] =
+    /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
   const host = ipv6Host ?? hostname;
   const port = Number(portText);
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };

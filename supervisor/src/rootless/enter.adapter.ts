@@ -63,7 +63,9 @@ export async function spawnInNamespaces(options: NamespaceSpawnOptions): Promise
 
 function buildCommandLine({ idMappings, command, cluster, launcher = [] }: NamespaceSpawnOptions): string[] {
   const userNamespaceArgs =
-    idMappings === undefined ? [] : [existsSync(bundledUnsharePath) ? bundledUnsharePath : 'unshare', '--user', '--'];
+    idMappings === undefined
+      ? []
+      : [existsSync(bundledUnsharePath) ? bundledUnsharePath : 'unshare', '--user', '--'];
   // The script is passed as text: before its ids are mapped, root's shell cannot read other users' folders.
   const script = readFileSync(assetPath('enter.sh'), 'utf8');
   const networkArgs =

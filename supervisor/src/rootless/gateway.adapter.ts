@@ -1,5 +1,5 @@
 import { connect, Server, type Socket } from 'node:net';
-import { type Address, resetSocket, ignoreAcceptErrors, type World } from '@kubelab/world';
+import { type Address, ignoreAcceptErrors, resetSocket, type World } from '@kubelab/world';
 import type { OutsideSocket } from './channel.adapter.js';
 import { join } from './join.adapter.js';
 import { forwardDatagrams } from './udp-gateway.adapter.js';

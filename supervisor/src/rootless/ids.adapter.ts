@@ -5,7 +5,13 @@ import { promisify } from 'node:util';
 import { UsageError } from '@kubelab/terminal';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { systemPath } from './contract.js';
-import { findFreeRange, type IdMapping, identityMappings, subordinateMappings, type User } from './id-ranges.js';
+import {
+  findFreeRange,
+  type IdMapping,
+  identityMappings,
+  subordinateMappings,
+  type User,
+} from './id-ranges.js';
 
 const runProgram = promisify(execFile);
 const readTextOrEmpty = (path: string) => readFile(path, 'utf8').catch(() => '');
@@ -24,33 +30,46 @@ export async function findIdMappings(): Promise<IdMappings> {
   const user = currentUser();
   if (user.id === 0) return findRootMappings();
   const gid = process.getgid?.() ?? 0;
-  const [subuidText, subgidText] = [await readTextOrEmpty('/etc/subuid'), await readTextOrEmpty('/etc/subgid')];
+  const [subuidText, subgidText] = [
+    await readTextOrEmpty('/etc/subuid'),
+    await readTextOrEmpty('/etc/subgid'),
+  ];
   const users = subordinateMappings(subuidText, user);
   // /etc/subgid is keyed by user, not by group.
   const groups = subordinateMappings(subgidText, user).map((range) =>
     range.inside === 0 ? { ...range, outside: gid } : range,
   );
   const hasRange = users.length > 1 && groups.length > 1;
-  const singleIdAdvice = await subordinateIdAdvice({ user, hasRange, range: findFreeRange(subuidText, subgidText) });
+  const singleIdAdvice = await subordinateIdAdvice({
+    user,
+    hasRange,
+    range: findFreeRange(subuidText, subgidText),
+  });
   if (singleIdAdvice === undefined) return { users, groups, singleIdAdvice };
   return { users: users.slice(0, 1), groups: groups.slice(0, 1), singleIdAdvice };
 }
 
 /** Root needs no ranges: with the capabilities SETUID and SETGID it can map the ids that it has itself. */
 async function findRootMappings(): Promise<IdMappings> {
-  const [, capabilitiesHex = '0'] = /^CapEff:\s*(\w+)$/m.exec(await readTextOrEmpty('/proc/self/status')) ?? [];
+  const [, capabilitiesHex = '0'] =
+    /^CapEff:\s*(\w+)$/m.exec(await readTextOrEmpty('/proc/self/status')) ?? [];
   if ((BigInt(`0x${capabilitiesHex}`) & setIdCapabilities) !== setIdCapabilities)
     return {
       users: [{ inside: 0, outside: 0, count: 1 }],
       groups: [{ inside: 0, outside: process.getgid?.() ?? 0, count: 1 }],
-      singleIdAdvice: 'give root the capabilities SETUID and SETGID (docker: --cap-add SETUID --cap-add SETGID)',
+      singleIdAdvice:
+        'give root the capabilities SETUID and SETGID (docker: --cap-add SETUID --cap-add SETGID)',
     };
   const [users, groups] = [
     identityMappings(await readTextOrEmpty('/proc/self/uid_map')),
     identityMappings(await readTextOrEmpty('/proc/self/gid_map')),
   ];
   const hasRange = users.reduce((sum, { count }) => sum + count, 0) > 1;
-  return { users, groups, singleIdAdvice: hasRange ? undefined : 'start kubelab outside of this user namespace' };
+  return {
+    users,
+    groups,
+    singleIdAdvice: hasRange ? undefined : 'start kubelab outside of this user namespace',
+  };
 }
 
 async function subordinateIdAdvice(options: {
@@ -62,7 +81,9 @@ async function subordinateIdAdvice(options: {
   const userName = options.user.name ?? options.user.id;
   const installedFlags = await Promise.all(['newuidmap', 'newgidmap'].map(isOnPath));
   const instructions = [
-    ...(installedFlags.includes(false) ? ['install newuidmap (Debian, Ubuntu: sudo apt install uidmap)'] : []),
+    ...(installedFlags.includes(false)
+      ? ['install newuidmap (Debian, Ubuntu: sudo apt install uidmap)']
+      : []),
     ...(options.hasRange
       ? []
       : [
@@ -105,7 +126,8 @@ async function writeMaps(pid: number, { users, groups, singleIdAdvice }: IdMappi
     mappings.map(({ inside, outside, count }) => `${inside} ${outside} ${count}`);
   if (singleIdAdvice === undefined && currentUser().id !== 0) {
     const env = { PATH: systemPath };
-    const toMapArgs = (mappings: readonly IdMapping[]) => toMapLines(mappings).flatMap((line) => line.split(' '));
+    const toMapArgs = (mappings: readonly IdMapping[]) =>
+      toMapLines(mappings).flatMap((line) => line.split(' '));
     await runProgram('newuidmap', [String(pid), ...toMapArgs(users)], { env });
     await runProgram('newgidmap', [String(pid), ...toMapArgs(groups)], { env });
     return;

@@ -1,10 +1,10 @@
-export { bundledUnsharePath, systemPath } from './contract.js';
 export { podsCgroupRoot, removeStaleCgroup } from './cgroups.adapter.js';
+export { bundledUnsharePath, systemPath } from './contract.js';
 export { spawnInNamespaces } from './enter.adapter.js';
-export { findIdMappings, currentUser } from './ids.adapter.js';
+export { currentUser, findIdMappings } from './ids.adapter.js';
+export { startOutboundNetwork } from './outbound-network.adapter.js';
 export { startRootlessCluster } from './outside.js';
 export { publishedAddresses } from './published-services.js';
-export { removeImageFiles, removeContainerFiles } from './remove.js';
+export { removeContainerFiles, removeImageFiles } from './remove.js';
 export { probeSystemdScope } from './scope.adapter.js';
 export { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js';
-export { startOutboundNetwork } from './outbound-network.adapter.js';

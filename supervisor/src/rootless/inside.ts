@@ -7,10 +7,10 @@ import { loadKnownCluster } from '../cluster/cluster-pki.js';
 import { addressesOf } from '../cluster/topology.js';
 import type { SupervisorHost } from '../control/host.js';
 import { startSupervisor } from '../processes/supervisor.js';
+import { podsCgroupRoot } from './cgroups.adapter.js';
 import { channelToParent } from './channel.adapter.js';
 import { ComponentPorts } from './component-ports.js';
 import { egressSocketOf, type PublishedAddress } from './contract.js';
-import { podsCgroupRoot } from './cgroups.adapter.js';
 import { forwardHostSocket } from './gateway.adapter.js';
 import { readPidNamespace } from './pids.adapter.js';
 import { ServicePublisher } from './publisher.js';
@@ -67,7 +67,10 @@ export async function runInnerSupervisor(host: SupervisorHost, dataDirectory: st
         if (socket === undefined) return;
         const closeSocket = forwardHostSocket(world, socket, message.address);
         // An address without a Service belongs to a component.
-        (message.address.service === '' ? componentPorts : publisher).onPublished(message.address, closeSocket);
+        (message.address.service === '' ? componentPorts : publisher).onPublished(
+          message.address,
+          closeSocket,
+        );
         return;
       }
       case 'refused':

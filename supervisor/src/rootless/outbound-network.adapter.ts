@@ -33,7 +33,14 @@ const commandBuilders: Readonly<Record<string, (pid: string, placement: Placemen
     if (placement === 'user-namespace') return [...pastaCommand, pid];
     const namespaceFileWrapper = ['unshare', '--mount', '/bin/sh', assetPath('with-network-file.sh'), pid];
     // AppArmor does not let pasta watch the file's directory. way-out.sh stops pasta instead.
-    return [...namespaceFileWrapper, ...pastaCommand, '--netns-only', '--no-netns-quit', '--netns', '/tmp/net'];
+    return [
+      ...namespaceFileWrapper,
+      ...pastaCommand,
+      '--netns-only',
+      '--no-netns-quit',
+      '--netns',
+      '/tmp/net',
+    ];
   },
 };
 

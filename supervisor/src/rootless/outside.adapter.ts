@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 import type { OutsideSocket } from './channel.adapter.js';
-import type { PublishedAddress, MessageToInside, MessageToOutside } from './contract.js';
+import type { MessageToInside, MessageToOutside, PublishedAddress } from './contract.js';
 
 /**
  * The inner process, which runs a rootless cluster inside its namespaces. The parent process on the host uses
@@ -31,7 +31,8 @@ export function publishPortsFor(child: ChildProcess, addresses: readonly Publish
     });
   const publish = async (address: PublishedAddress) => {
     const socketOrErrorCode = await (address.protocol === 'UDP' ? bindUdp(address) : listenTcp(address));
-    if (typeof socketOrErrorCode === 'string') return send({ type: 'refused', address, code: socketOrErrorCode });
+    if (typeof socketOrErrorCode === 'string')
+      return send({ type: 'refused', address, code: socketOrErrorCode });
     await send({ type: 'port', address }, socketOrErrorCode);
     // The inner process has its own copy of the socket. Connections must not be accepted here.
     socketOrErrorCode.close();

@@ -11,9 +11,9 @@ import { componentAddresses } from './component-ports.js';
 import { egressSocketOf } from './contract.js';
 import { serveEgress } from './egress.adapter.js';
 import { findIdMappings } from './ids.adapter.js';
+import { startOutboundNetwork } from './outbound-network.adapter.js';
 import { publishPortsFor } from './outside.adapter.js';
 import { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js';
-import { startOutboundNetwork } from './outbound-network.adapter.js';
 
 /**
  * The process inside the namespaces is killed if it has not exited after this time. The supervisor gives its

@@ -12,8 +12,10 @@ export function publishedAddresses({ metadata, spec, status }: Service): Publish
   );
   return (spec?.ports ?? []).flatMap(({ port, nodePort, protocol = 'TCP' }) => {
     if (protocol !== 'TCP' && protocol !== 'UDP') return [];
-    const nodePortAddresses = nodePort === undefined || nodePort === 0 ? [] : [{ host: '127.0.0.1', port: nodePort }];
-    const balancerAddresses = spec?.type === 'LoadBalancer' ? balancerIps.map((host) => ({ host, port })) : [];
+    const nodePortAddresses =
+      nodePort === undefined || nodePort === 0 ? [] : [{ host: '127.0.0.1', port: nodePort }];
+    const balancerAddresses =
+      spec?.type === 'LoadBalancer' ? balancerIps.map((host) => ({ host, port })) : [];
     return [...nodePortAddresses, ...balancerAddresses].map((address) => ({ ...address, protocol, service }));
   });
 }

@@ -72,7 +72,8 @@ export class ServicePublisher {
     const addresses = this.#services.list().flatMap(publishedAddresses);
     this.#desiredAddresses.clear();
     for (const address of addresses) this.#desiredAddresses.set(addressKey(address), address);
-    for (const key of this.#reportedErrors.keys()) if (!this.#desiredAddresses.has(key)) this.#reportedErrors.delete(key);
+    for (const key of this.#reportedErrors.keys())
+      if (!this.#desiredAddresses.has(key)) this.#reportedErrors.delete(key);
     for (const [key, closeSocket] of this.#closersByAddress) {
       if (this.#desiredAddresses.has(key) || closeSocket === undefined) continue;
       closeSocket();

@@ -22,14 +22,18 @@ export interface SystemdScope {
  */
 export async function probeSystemdScope({ name, id }: User): Promise<SystemdScope> {
   if (id === 0) return { launcher: [], limitsRequirement: '/sys/fs/cgroup is mounted and writable' };
-  const hasSystemdWithCgroupV2 = existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
+  const hasSystemdWithCgroupV2 =
+    existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
   if (!hasSystemdWithCgroupV2)
     return {
       launcher: [],
       limitsRequirement: 'root delegates a cgroup to your user (docs/tasks/runtimes.md#limits-without-root)',
     };
   if (!existsSync(`/var/lib/systemd/linger/${name}`))
-    return { launcher: [], limitsRequirement: "you run 'loginctl enable-linger' and start the cluster again" };
+    return {
+      launcher: [],
+      limitsRequirement: "you run 'loginctl enable-linger' and start the cluster again",
+    };
   const launcher = [
     'env',
     `XDG_RUNTIME_DIR=/run/user/${id}`,
@@ -53,6 +57,9 @@ export async function probeSystemdScope({ name, id }: User): Promise<SystemdScop
     };
   } catch (error) {
     const stderr = String(propertiesOf(error).stderr ?? '').trim();
-    return { launcher: [], limitsRequirement: `'systemd-run --user --scope true' works: ${stderr.split('\n').at(-1)}` };
+    return {
+      launcher: [],
+      limitsRequirement: `'systemd-run --user --scope true' works: ${stderr.split('\n').at(-1)}`,
+    };
   }
 }

@@ -3,7 +3,7 @@ import type { SupervisorHost } from '../control/host.js';
 import { allocatorSettings, supervisorFlags } from '../processes/process-settings.js';
 import { assignCgroup } from './cgroups.adapter.js';
 import { spawnInNamespaces } from './enter.adapter.js';
-import { findIdMappings, currentUser } from './ids.adapter.js';
+import { currentUser, findIdMappings } from './ids.adapter.js';
 import { probeSystemdScope } from './scope.adapter.js';
 
 export interface NamespacesOptions {

@@ -1,9 +1,9 @@
+export { createLockHandler, lockMethod } from './command-lock.js';
+export { createReconfigureHandlers } from './reconfigure-methods.js';
 export {
   type RestoreAction,
   restoreMethod,
   restoreVersionMethod,
   withoutPendingJoins,
 } from './restore-methods.js';
-export { createLockHandler, lockMethod } from './command-lock.js';
-export { createReconfigureHandlers } from './reconfigure-methods.js';
 export { createControlHandler } from './service.js';

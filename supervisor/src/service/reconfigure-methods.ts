@@ -24,7 +24,8 @@ export function createReconfigureHandlers(reconfigurer: Reconfiguration): NonNul
 
 function parseChange(head: unknown): Change {
   const { action, kind, name, own, force } = isRecord(head) ? head : {};
-  const validKind = findScalableKind(String(kind))?.kind ?? optionalKinds.find((optional) => optional === kind);
+  const validKind =
+    findScalableKind(String(kind))?.kind ?? optionalKinds.find((optional) => optional === kind);
   if (action === 'add' && validKind !== undefined)
     return { action, kind: validKind, own: parseInstanceSettings(own) };
   if (action === 'remove' && typeof name === 'string') return { action, name, force: force === true };

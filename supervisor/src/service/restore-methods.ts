@@ -41,7 +41,10 @@ function requireAdministrator({ organizations, commonName }: Parameters<UnaryHan
     );
 }
 
-export function createRestoreHandlers(tracer: Tracer, cluster: SupervisedCluster): Record<string, UnaryHandler> {
+export function createRestoreHandlers(
+  tracer: Tracer,
+  cluster: SupervisedCluster,
+): Record<string, UnaryHandler> {
   return {
     [restoreVersionMethod]: async ({ head }, { peer }) => {
       requireAdministrator(peer);

@@ -1,7 +1,7 @@
 import { electedKinds, roleOf } from '@kubelab/chaos';
 import { journalMethod, journalStream, requireOperator } from '@kubelab/component';
 import type { Tracer } from '@kubelab/telemetry';
-import { parseInstanceName, instanceNamesOnNode } from '@kubelab/topology';
+import { instanceNamesOnNode, parseInstanceName } from '@kubelab/topology';
 import { noBytes, type UnaryHandler, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import { recordCommand } from '../control/command-steps.js';
@@ -13,9 +13,9 @@ import {
   supervisorMethods,
 } from '../control/contract.js';
 import { resolveTargets } from '../control/targets.js';
-import { createRestoreHandlers } from './restore-methods.js';
 import { createLockHandler, lockMethod } from './command-lock.js';
 import { createReconfigureHandlers } from './reconfigure-methods.js';
+import { createRestoreHandlers } from './restore-methods.js';
 
 const controlActions: readonly ControlAction[] = [
   'kill',

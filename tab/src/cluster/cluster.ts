@@ -9,11 +9,11 @@ import { type Network, NetworkError, Simulation, type World } from '@kubelab/wor
 import type { ShellContext } from '../contract.js';
 import { SimulatedPods } from '../pods/index.js';
 import { defineComponents, supervisorHost } from './components.js';
+import { DashboardNetwork } from './dashboard-network.js';
 import { createHostTelemetry } from './process-dependencies.js';
 import { type ProcessEnvironment, SimulatedProcess } from './simulated-process.js';
 import { StoreMirror } from './store-mirror.js';
 import { serveSupervisor } from './supervisor.js';
-import { DashboardNetwork } from './dashboard-network.js';
 
 export const userHost = 'kubectl';
 

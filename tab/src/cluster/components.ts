@@ -55,12 +55,20 @@ export const apiserverSettings: Partial<ApiserverConfig> = {
  * Returns the components of the cluster that is simulated in a browser tab, with the settings that `kubelab
  * up` gives them.
  */
-export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site: Site): ComponentDefinition[] {
-  const defineInstances = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
-    names.map((name) => ({ name, kind, start }));
+export function defineComponents(
+  mirror: StoreMirror,
+  pods: SimulatedPods,
+  site: Site,
+): ComponentDefinition[] {
+  const defineInstances = (
+    kind: ComponentKind,
+    names: readonly string[],
+    start: ComponentDefinition['start'],
+  ) => names.map((name) => ({ name, kind, start }));
   const definePair = (kind: ComponentKind, start: ComponentDefinition['start']) =>
     defineInstances(kind, [`${kind}-0`, `${kind}-1`], start);
-  const namesExcept = (excludedName: string) => definitions.map(({ name }) => name).filter((name) => name !== excludedName);
+  const namesExcept = (excludedName: string) =>
+    definitions.map(({ name }) => name).filter((name) => name !== excludedName);
   const definitions: ComponentDefinition[] = [
     ...defineInstances('etcd-raft', etcdMembers, (world, config) => startEtcdMember(world, config, mirror)),
     ...definePair('apiserver', (world, config) =>
@@ -114,7 +122,11 @@ export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site:
   return definitions;
 }
 
-function startEtcdMember(world: World, config: ComponentConfig, mirror: StoreMirror): Promise<RunningComponent> {
+function startEtcdMember(
+  world: World,
+  config: ComponentConfig,
+  mirror: StoreMirror,
+): Promise<RunningComponent> {
   return startEtcdRaft(world, {
     ...config,
     dataDirectory: '/data',

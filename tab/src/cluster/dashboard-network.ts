@@ -44,7 +44,8 @@ export class DashboardNetwork {
   resume(hostName: string): void {
     const host = this.#hosts.get(hostName);
     if (host?.connectionsWithLoss === undefined) return;
-    for (const connection of host.connectionsWithLoss) connection.close(1001, 'messages were lost during a pause');
+    for (const connection of host.connectionsWithLoss)
+      connection.close(1001, 'messages were lost during a pause');
     host.connectionsWithLoss = undefined;
   }
 
@@ -68,7 +69,10 @@ function dropMessagesWhilePaused(host: Host, connection: Connection): Connection
     start: (handlers) =>
       connection.start({
         ...handlers,
-        message: (data) => (host.connectionsWithLoss === undefined ? handlers.message(data) : host.connectionsWithLoss.add(connection)),
+        message: (data) =>
+          host.connectionsWithLoss === undefined
+            ? handlers.message(data)
+            : host.connectionsWithLoss.add(connection),
       }),
   };
 }

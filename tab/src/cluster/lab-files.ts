@@ -18,7 +18,8 @@ function createOverlayDisk(disk: Disk, { files, material }: Site): Disk {
     cachedFiles ??= new Map([...files, ...(material === undefined ? [] : loadTexts(material))]);
     return cachedFiles;
   };
-  const readLabFile = (path: string) => (labPathPattern.test(path) ? getFiles().get(path.slice(1)) : undefined);
+  const readLabFile = (path: string) =>
+    labPathPattern.test(path) ? getFiles().get(path.slice(1)) : undefined;
   const listFolder = (folder: string) => {
     const paths = [...getFiles().keys()].filter((path) => `/${path}`.startsWith(`${folder}/`));
     return [...new Set(paths.map((path) => path.slice(folder.length).replace(/\/.*/, '')))].sort();
@@ -27,7 +28,9 @@ function createOverlayDisk(disk: Disk, { files, material }: Site): Disk {
     ...disk,
     list: async (path) => (labPathPattern.test(path) ? listFolder(path) : disk.list(path)),
     exists: async (path) =>
-      labPathPattern.test(path) ? readLabFile(path) !== undefined || listFolder(path).length > 0 : disk.exists(path),
+      labPathPattern.test(path)
+        ? readLabFile(path) !== undefined || listFolder(path).length > 0
+        : disk.exists(path),
     readFile: async (path, enoughBytes) => {
       const text = readLabFile(path);
       return text === undefined ? disk.readFile(path, enoughBytes) : new TextEncoder().encode(text);

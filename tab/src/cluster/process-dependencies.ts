@@ -23,7 +23,8 @@ export function createHostTelemetry(world: World, component: string): Telemetry 
     keepsJournal: true,
   });
   const record: MessageListener = (message, read) => {
-    if (message.from !== dashboardName && message.to !== dashboardName) telemetry.messages.record(message, read);
+    if (message.from !== dashboardName && message.to !== dashboardName)
+      telemetry.messages.record(message, read);
   };
   return { ...telemetry, messages: { ...telemetry.messages, record } };
 }

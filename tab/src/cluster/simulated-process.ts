@@ -7,8 +7,8 @@ import type { WireContext } from '@kubelab/wire';
 import type { Simulation, Timer, World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ComponentDefinition } from './components.js';
-import { createProcessDependencies } from './process-dependencies.js';
 import type { DashboardNetwork } from './dashboard-network.js';
+import { createProcessDependencies } from './process-dependencies.js';
 
 const stopGraceMs = 4_000;
 /** A failing process has this long to send its last log lines. */
@@ -58,7 +58,8 @@ export class SimulatedProcess {
   }
 
   get #reachableComponent(): RunningComponent | undefined {
-    const isReachable = this.state === 'running' && !this.#environment.expiredCertificates.has(this.definition.name);
+    const isReachable =
+      this.state === 'running' && !this.#environment.expiredCertificates.has(this.definition.name);
     return isReachable ? this.#currentRun?.component : undefined;
   }
 
@@ -71,7 +72,8 @@ export class SimulatedProcess {
       kind,
       pid: this.#currentRun?.pid ?? null,
       address: `${name}:${wireAddressOf(name).port}`,
-      state: this.state === 'running' && this.#reachableComponent === undefined ? unresponsiveState : this.state,
+      state:
+        this.state === 'running' && this.#reachableComponent === undefined ? unresponsiveState : this.state,
       role: this.#reachableComponent?.role() ?? '',
       ready: this.isReady,
       restarts: this.#restarts,

@@ -47,7 +47,8 @@ export class StoreMirror {
   createReadOnlyStore(): Store {
     const rejectAsReadOnly = () => Promise.reject(new StoreError('unavailable', 'this store is read-only'));
     return {
-      range: async (request) => this.#requireMember().range({ ...request, serializable: true }, internalCaller),
+      range: async (request) =>
+        this.#requireMember().range({ ...request, serializable: true }, internalCaller),
       status: async () => this.#requireMember().status(internalCaller),
       watch: (request) => this.#watch(request),
       txn: rejectAsReadOnly,

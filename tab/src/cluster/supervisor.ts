@@ -38,7 +38,12 @@ export function serveSupervisor(
     stream: { [journalMethod]: journalStream(world, telemetry.journal) },
     unary: {
       [supervisorMethods.status]: async () => ({ head: await status(), payload: noBytes }),
-      [supervisorMethods.control]: createControlHandler(telemetry.tracer, { specs, status, control, resumePods }),
+      [supervisorMethods.control]: createControlHandler(telemetry.tracer, {
+        specs,
+        status,
+        control,
+        resumePods,
+      }),
     },
   };
   const tls = tlsOf(world.host, [operatorsGroup]);
@@ -58,6 +63,9 @@ async function applyAction(
   await target.stop();
   if (action === 'renew') environment.expiredCertificates.delete(name);
   if (action === 'expire')
-    environment.expiredCertificates.set(name, new Date(environment.supervisor.world.clock.nowMs()).toISOString());
+    environment.expiredCertificates.set(
+      name,
+      new Date(environment.supervisor.world.clock.nowMs()).toISOString(),
+    );
   if (!staysDown) target.start();
 }

@@ -1,6 +1,6 @@
 import type { ApiserverConfig } from '@kubelab/apiserver';
 import { type NetworkClient, nodeErrorText } from '../pods/network/client.js';
-import { returnConnectError, ConnectError } from '../pods/network/contract.js';
+import { ConnectError, returnConnectError } from '../pods/network/contract.js';
 
 /**
  * Returns the function with which a simulated apiserver calls webhooks. It supports only webhooks behind

@@ -5,7 +5,7 @@ import { startSimulatedKubelet } from '@kubelab/kubelet/machine';
 import type { MaybeLive } from '@kubelab/wire';
 import type { Address, Simulation, World } from '@kubelab/world';
 import { NetworkClient, nodeErrorText } from './network/client.js';
-import { returnConnectError, ConnectError, type Server } from './network/contract.js';
+import { ConnectError, returnConnectError, type Server } from './network/contract.js';
 import { createDnsSockets } from './network/dns-sockets.js';
 import { PodNetwork } from './network/network.js';
 import { createProbeClient } from './network/probes.js';
@@ -78,7 +78,10 @@ export class SimulatedPods {
       writeFolder: machine.writeFolder.bind(machine),
       readFile: (path: string) => machine.disk.get(diskPath(path)),
     };
-    const kubelet = await startSimulatedKubelet(kubeletMachine, world, { ...config, containerRestartBackoffMs });
+    const kubelet = await startSimulatedKubelet(kubeletMachine, world, {
+      ...config,
+      containerRestartBackoffMs,
+    });
     return { ...kubelet, killPods: async () => this.powerOffMachine(nodeName) };
   }
 
@@ -137,7 +140,9 @@ export class SimulatedPods {
   ): Promise<string | undefined> => {
     const { host, port, path } = target;
     const request = { method: 'GET', path, headers: { host: `${host}:${port}` } };
-    const response = await this.externalClient(world).request(target, request, { timeoutMs }).catch(returnConnectError);
+    const response = await this.externalClient(world)
+      .request(target, request, { timeoutMs })
+      .catch(returnConnectError);
     const url = `http://${host}:${port}${path}`;
     if (response instanceof ConnectError)
       return `${url}: ${nodeErrorText(response, `no answer within ${timeoutMs} ms`)}`;

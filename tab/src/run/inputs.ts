@@ -43,7 +43,8 @@ export class TabError extends Error {
 
 type FieldCheck = (value: unknown) => boolean;
 
-export const isNonNegativeInteger = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
+export const isNonNegativeInteger = (value: unknown): value is number =>
+  Number.isSafeInteger(value) && Number(value) >= 0;
 const isText: FieldCheck = (value) => typeof value === 'string';
 const isTextOrNull: FieldCheck = (value) => value === null || isText(value);
 const wireCallChecks = { component: isText, method: isText, head: isObject };

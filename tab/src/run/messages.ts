@@ -56,8 +56,10 @@ export class MessageTracker {
   /** Returns undefined unless the message is in flight. */
   find(id: number): PendingMessage | undefined {
     const sentMessage = this.#sentMessages.get(id);
-    if (sentMessage === undefined || sentMessage.flight.arrivesAtMs <= this.#cluster.simulation.nowMs) return undefined;
-    if (sentMessage.description === undefined) sentMessage.description = this.#describe(id, sentMessage.flight);
+    if (sentMessage === undefined || sentMessage.flight.arrivesAtMs <= this.#cluster.simulation.nowMs)
+      return undefined;
+    if (sentMessage.description === undefined)
+      sentMessage.description = this.#describe(id, sentMessage.flight);
     return sentMessage.description ?? undefined;
   }
 
@@ -80,7 +82,8 @@ export class MessageTracker {
 
   #pruneDelivered(): void {
     const { nowMs } = this.#cluster.simulation;
-    for (const [id, { flight }] of this.#sentMessages) if (flight.arrivesAtMs <= nowMs) this.#sentMessages.delete(id);
+    for (const [id, { flight }] of this.#sentMessages)
+      if (flight.arrivesAtMs <= nowMs) this.#sentMessages.delete(id);
   }
 
   /**
@@ -102,7 +105,8 @@ export class MessageTracker {
             .telemetryOf(from)
             ?.messages.recent()
             .findLast(
-              (record) => record.to === to && record.bytes === firstFrame.bytes && record.timeMs <= sentAtEpochMs,
+              (record) =>
+                record.to === to && record.bytes === firstFrame.bytes && record.timeMs <= sentAtEpochMs,
             );
     const { kind, key } = label ?? { kind: firstFrame.frame.type, key: '' };
     const extraFramesText = frames.length > 1 ? ` and ${frames.length - 1} more` : '';
@@ -118,7 +122,8 @@ export class MessageTracker {
   #isElectionMessage({ kind, key, raft }: PendingMessage): boolean {
     const term = raft?.term ?? 0;
     if (/Vote|TimeoutNow/.test(kind)) {
-      if (kind.startsWith('RequestVote') && term > (this.#latestElection?.term ?? 0)) this.#latestElection = { term };
+      if (kind.startsWith('RequestVote') && term > (this.#latestElection?.term ?? 0))
+        this.#latestElection = { term };
       return true;
     }
     const [, index] = /(?:idx|match) (\d+)/.exec(key) ?? [];

@@ -1,5 +1,5 @@
 import { deflateSync, Inflate } from 'fflate';
-import { isNonNegativeInteger, isInput, runLimits, TabError, type TimedInput } from './inputs.js';
+import { isInput, isNonNegativeInteger, runLimits, TabError, type TimedInput } from './inputs.js';
 
 /**
  * A point in time in a simulation run, with everything needed to replay the run up to there. A shareable link
@@ -55,7 +55,14 @@ export function decodeMoment(text: string): Moment {
   if (data === undefined) throw damagedLinkError();
   const atUs = Number(time);
   if (atUs > runLimits.runUsMax) throw linkTooLargeError(`${runLimits.runUsMax / 3_600e6} hours`);
-  return { version, build, seed: Number(seed), atUs, hash, inputs: parseInputs(decompressInputs(data), atUs) };
+  return {
+    version,
+    build,
+    seed: Number(seed),
+    atUs,
+    hash,
+    inputs: parseInputs(decompressInputs(data), atUs),
+  };
 }
 
 function decompressInputs(data: string): unknown {

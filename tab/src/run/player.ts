@@ -78,7 +78,11 @@ export class Player {
         };
         return { cancel };
       };
-    return { ...timers, setTimeout: deferTimer(timers.setTimeout), setInterval: deferTimer(timers.setInterval) };
+    return {
+      ...timers,
+      setTimeout: deferTimer(timers.setTimeout),
+      setInterval: deferTimer(timers.setInterval),
+    };
   }
 
   #enqueue<T>(work: () => Promise<T> | T): Promise<T> {
@@ -129,14 +133,20 @@ export class Player {
       toUs,
       () => simulation.events >= eventCountTarget && elapsedWorkMs() > workMsMax,
     );
-    this.#actualRate = ranOutOfTime ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / elapsedWorkMs()) : speed;
+    this.#actualRate = ranOutOfTime
+      ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / elapsedWorkMs())
+      : speed;
     if (this.#run.nowUs >= runLimits.runUsMax) {
       this.#settings.paused = true;
       this.#listener.onTimeLimit();
     }
     // At normal speed, reports only once a second: the dashboard can extrapolate the time, and each report
     // causes a redraw.
-    if (this.#actualRate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
+    if (
+      this.#actualRate !== 1 ||
+      this.#reportedRate !== 1 ||
+      Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6)
+    )
       this.#reportTime();
     this.#scheduleTick();
   }

@@ -58,7 +58,8 @@ export class Run {
     this.cluster.start();
     const unreadyStatuses = () =>
       this.cluster.processes.filter(({ isReady }) => !isReady).map((component) => component.status());
-    while (unreadyStatuses().length > 0 && this.#nowUs < startTimeoutUs) await this.advanceTo(this.#nowUs + readyCheckUs);
+    while (unreadyStatuses().length > 0 && this.#nowUs < startTimeoutUs)
+      await this.advanceTo(this.#nowUs + readyCheckUs);
     const problems = unreadyStatuses().map(({ name, lastError }) => `${name}: ${lastError ?? 'not ready'}`);
     if (problems.length > 0) throw new Error(`the cluster failed to start. ${problems.join('; ')}`);
     this.#readyAtUs = this.#nowUs;

@@ -78,7 +78,9 @@ export class User {
   }
 
   unattachedStreams(): OpenStream[] {
-    return [...this.#streams.values()].flatMap(({ request, reader }) => (reader === undefined ? [request] : []));
+    return [...this.#streams.values()].flatMap(({ request, reader }) =>
+      reader === undefined ? [request] : [],
+    );
   }
 
   /** Called when the dashboard reloads. The streams stay open, so that the dashboard can attach again. */
@@ -115,7 +117,13 @@ export class User {
         this.#emitEvent({ id, type: 'edit', name, text });
       });
     this.#emitEvent({ id, type: 'command', line });
-    const io = { stdin, stdout: createWriter('stdout'), stderr: createWriter('stderr'), signal: interruptController.signal, edit };
+    const io = {
+      stdin,
+      stdout: createWriter('stdout'),
+      stderr: createWriter('stderr'),
+      signal: interruptController.signal,
+      edit,
+    };
     const code = await this.#shell.run(line, io).catch((error: unknown) => {
       io.stderr(`${String(error)}\n`);
       return 1;

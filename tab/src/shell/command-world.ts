@@ -13,7 +13,8 @@ export function createCommandWorld(base: World, files: Files): { readonly world:
   let hasExited = false;
   const end = () => {
     hasExited = true;
-    for (const connection of connections.splice(0)) connection.close(goingAwayCloseCode, 'the command has ended');
+    for (const connection of connections.splice(0))
+      connection.close(goingAwayCloseCode, 'the command has ended');
   };
   const connect: World['network']['connect'] = async (options) => {
     if (hasExited) return waitForever();

@@ -96,7 +96,8 @@ async function kubectlCandidates(
     .flatMap((title) => title.split(' ')[words.length] ?? []);
   if (verb === undefined || nextVerbWords.length > 0) return nextVerbWords;
   const [prefix = '', name] = partialWord.split('/');
-  if (name !== undefined) return (await listNames(sources, prefix)).map((objectName) => `${prefix}/${objectName}`);
+  if (name !== undefined)
+    return (await listNames(sources, prefix)).map((objectName) => `${prefix}/${objectName}`);
   const type = impliedTypes.get(titleOf(verb)) ?? words[verb.name.split(' ').length];
   return type === undefined ? kinds.map(({ resource }) => resource) : listNames(sources, type);
 }
@@ -106,7 +107,13 @@ async function kubelabCandidates(
   args: readonly string[],
 ): Promise<readonly string[]> {
   const { context, env } = sources;
-  const silentTask = { env, stdin: Pipe.of(''), stdout: () => {}, stderr: () => {}, signal: AbortSignal.abort() };
+  const silentTask = {
+    env,
+    stdin: Pipe.of(''),
+    stdout: () => {},
+    stderr: () => {},
+    signal: AbortSignal.abort(),
+  };
   const words = completionsAfter(createTabHost(context, context.wire.world, silentTask), args);
   const [command = ''] = args;
   if (

@@ -30,7 +30,11 @@ const makeJobSpec = (container: object, restartPolicy: string) => ({
   template: { spec: { containers: [container], restartPolicy } },
 });
 const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
-const nginxContainer = (tag = 'latest') => ({ name: 'nginx', image: `nginx:${tag}`, ports: [{ containerPort: 80 }] });
+const nginxContainer = (tag = 'latest') => ({
+  name: 'nginx',
+  image: `nginx:${tag}`,
+  ports: [{ containerPort: 80 }],
+});
 const nginxDeployment = (tag: string, replicas: number) =>
   makeWorkload('Deployment', 'nginx-deployment', { app: 'nginx' }, nginxContainer(tag), { replicas });
 const nginxWithVolume = (name: string) => ({
@@ -46,12 +50,18 @@ const agnhostImage = 'registry.k8s.io/e2e-test-images/agnhost:2.40';
 const examples = new Map(
   Object.entries<object | object[]>({
     'pods/simple-pod': makePod('nginx', nginxContainer('1.14.2')),
-    'pods/commands': makePod('command-demo', scriptContainer('echo "pod $HOSTNAME finds the API at $KUBERNETES_PORT"'), {
-      restartPolicy: 'OnFailure',
-    }),
+    'pods/commands': makePod(
+      'command-demo',
+      scriptContainer('echo "pod $HOSTNAME finds the API at $KUBERNETES_PORT"'),
+      {
+        restartPolicy: 'OnFailure',
+      },
+    ),
     'pods/pod-nginx': makePod('nginx', nginxContainer(), { nodeSelector: { disktype: 'ssd' } }),
     'pods/probe/exec-liveness': makePod('liveness-exec', {
-      ...scriptContainer('for state in well ill; do echo $state | tee /tmp/state; sleep 30; done; sleep 86400'),
+      ...scriptContainer(
+        'for state in well ill; do echo $state | tee /tmp/state; sleep 30; done; sleep 86400',
+      ),
       livenessProbe: {
         exec: { command: ['grep', 'well', '/tmp/state'] },
         initialDelaySeconds: 5,
@@ -86,7 +96,9 @@ const examples = new Map(
       ...scriptContainer('while sleep 1; do lines=$((lines + 1)); echo "line $lines of $HOSTNAME"; done'),
     }),
     'admin/dns/dnsutils': makePod('dnsutils', { image: agnhostImage }),
-    'application/shell-demo': makePod('shell-demo', nginxWithVolume('pages'), { volumes: [{ name: 'pages' }] }),
+    'application/shell-demo': makePod('shell-demo', nginxWithVolume('pages'), {
+      volumes: [{ name: 'pages' }],
+    }),
     'application/deployment': nginxDeployment('1.14.2', 2),
     'application/deployment-update': nginxDeployment('1.16.1', 2),
     'application/deployment-scale': nginxDeployment('1.16.1', 4),
@@ -109,7 +121,10 @@ const examples = new Map(
     'application/job/cronjob': makeObject('batch/v1 CronJob', 'hello', {
       schedule: '* * * * *',
       jobTemplate: {
-        spec: makeJobSpec({ name: 'hello', ...scriptContainer('echo "Hello, $HOSTNAME ran on schedule"') }, 'OnFailure'),
+        spec: makeJobSpec(
+          { name: 'hello', ...scriptContainer('echo "Hello, $HOSTNAME ran on schedule"') },
+          'OnFailure',
+        ),
       },
     }),
     'application/php-apache': [
@@ -132,9 +147,15 @@ const examples = new Map(
         volumeClaimTemplates: [{ metadata: { name: 'www' }, spec: pvcSpec('1Gi') }],
       }),
     ],
-    'service/networking/run-my-nginx': makeWorkload('Deployment', 'my-nginx', { run: 'my-nginx' }, nginxContainer(), {
-      replicas: 2,
-    }),
+    'service/networking/run-my-nginx': makeWorkload(
+      'Deployment',
+      'my-nginx',
+      { run: 'my-nginx' },
+      nginxContainer(),
+      {
+        replicas: 2,
+      },
+    ),
     'service/networking/nginx-svc': makeService('my-nginx', { run: 'my-nginx' }),
     'service/networking/nginx-policy': makeObject('networking.k8s.io/v1 NetworkPolicy', 'access-nginx', {
       podSelector: { matchLabels: { app: 'nginx' } },

@@ -39,7 +39,9 @@ const urlsHelp = `Nothing is downloaded. 'kubectl apply -f URL' emulates these e
 
 ${exampleUrls().join('\n')}`;
 
-export const helpTopics: ReadonlyMap<string, string> = new Map(Object.entries({ images: imagesHelp, shell: shellHelp, urls: urlsHelp }));
+export const helpTopics: ReadonlyMap<string, string> = new Map(
+  Object.entries({ images: imagesHelp, shell: shellHelp, urls: urlsHelp }),
+);
 
 export const help: Program = (task, [topic = '', ...rest]) => {
   if (topic === 'kubectl' || topic === 'kubelab') return runProgram(task, [topic, 'help', ...rest]);

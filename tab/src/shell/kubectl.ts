@@ -1,18 +1,24 @@
-import { builtInKubectl, KubectlError, type ServerConnection, createFileReader, type Verb } from '@kubelab/kubectl';
+import {
+  builtInKubectl,
+  createFileReader,
+  KubectlError,
+  type ServerConnection,
+  type Verb,
+} from '@kubelab/kubectl';
 import type { Terminal } from '@kubelab/terminal';
 import { dialWire, type WireContext } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
 import type { ShellContext } from '../contract.js';
 import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
-import { fork, runKillable, onAbort, resolvePath, terminatedCode } from '../pods/system/task.js';
+import { fork, onAbort, resolvePath, runKillable, terminatedCode } from '../pods/system/task.js';
 import { Tty } from '../pods/system/tty.js';
 import { createApiTransport } from './api-transport.js';
 import { createCommandWorld } from './command-world.js';
 import { loadDocumentedExample } from './documented-examples.js';
-import { defaultServer, Kubeconfig, adminUser } from './kubeconfig.js';
+import { adminUser, defaultServer, Kubeconfig } from './kubeconfig.js';
 import { runPodCommand } from './pod-command.js';
-import { type Session, readStdinBytes, createTaskTerminal } from './session.js';
+import { createTaskTerminal, readStdinBytes, type Session } from './session.js';
 import { tabVerbs } from './verbs/index.js';
 
 /**
@@ -25,7 +31,9 @@ export async function kubectl(session: Session, task: Task, args: readonly strin
       !word.startsWith('-') && !/^(-n|--(namespace|context|kubeconfig|as))$/.test(args[at - 1] ?? ''),
   );
   const work = (child: Task) =>
-    runKillable(child, new AbortController(), terminatedCode, (killableTask) => runKubectl(session, killableTask, args, verb));
+    runKillable(child, new AbortController(), terminatedCode, (killableTask) =>
+      runKubectl(session, killableTask, args, verb),
+    );
   const opensLocalPort =
     (verb === 'proxy' || verb === 'port-forward') && !args.some((word) => /^(-h|--help)$/.test(word));
   return opensLocalPort && task.stdin instanceof Tty ? runInBackground(session, task, work) : work(task);
@@ -47,7 +55,9 @@ async function runInBackground(
   };
   const job = jobs.start({ ...task, stdout }, task.title ?? '', (child) => fork(child, 'kubectl', work));
   const removeAbortListener = onAbort(task.signal, () => job.killer.abort());
-  const code = await Promise.race([job.exited, waitForAbort(firstOutput.signal)]).finally(removeAbortListener);
+  const code = await Promise.race([job.exited, waitForAbort(firstOutput.signal)]).finally(
+    removeAbortListener,
+  );
   if (typeof code === 'number') return code;
   task.stderr(
     `Running in the background, so you can use curl in this terminal. To stop it, run 'kill %${job.number}'.\n`,
@@ -87,7 +97,8 @@ function resolveContext(task: Task, contextName: string | undefined) {
   const config = new Kubeconfig(task);
   const name = contextName ?? config.currentContext;
   const contextEntry = config.entries('context').get(name);
-  if (contextEntry === undefined) throw new ProgramError(`the context "${name}" does not exist in ${config.path}`);
+  if (contextEntry === undefined)
+    throw new ProgramError(`the context "${name}" does not exist in ${config.path}`);
   const { server = defaultServer } = config.entries('cluster').get(String(contextEntry.cluster)) ?? {};
   const [, claims = ''] = String(config.entries('user').get(String(contextEntry.user))?.token).split('.');
   const user = /"sub":"([^"]+)"/.exec(Buffer.from(claims, 'base64url').toString())?.[1] ?? contextEntry.user;
@@ -155,6 +166,7 @@ function createServerLink(
     transport: createApiTransport(wire, addresses, tls),
     server: server ?? defaultServer,
     inputIsTerminal: task.stdin instanceof Tty,
-    openStream: (request) => runPodCommand(task, dialWire(wire, { addresses, tls, to: 'apiserver' }), request),
+    openStream: (request) =>
+      runPodCommand(task, dialWire(wire, { addresses, tls, to: 'apiserver' }), request),
   };
 }

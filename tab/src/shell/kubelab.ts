@@ -5,7 +5,7 @@ import { linesOf } from '../pods/system/pipe.js';
 import { onAbort, resolvePath } from '../pods/system/task.js';
 import { createCommandWorld } from './command-world.js';
 import { kubectl } from './kubectl.js';
-import { type Session, type ShellEnvironment, readStdinBytes, createTaskTerminal } from './session.js';
+import { createTaskTerminal, readStdinBytes, type Session, type ShellEnvironment } from './session.js';
 
 /** After Ctrl+C, a command has this long to clean up, for example to heal the faults that it injected. */
 const cleanupMsMax = 10_000;
@@ -21,7 +21,11 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   const interruptHandlers: (() => Promise<void>)[] = [];
   const host = createTabHost(session.context, world, { ...task, signal: stopController.signal });
   const execution = kubelabInTab(
-    { ...host, namespace: session.settings.namespace, onInterrupt: (handler) => interruptHandlers.push(handler) },
+    {
+      ...host,
+      namespace: session.settings.namespace,
+      onInterrupt: (handler) => interruptHandlers.push(handler),
+    },
     args,
   );
   const removeAbortListener = onAbort(task.signal, () => {

@@ -34,7 +34,8 @@ export class LocalPorts {
       ip: client.ip,
       nameservers: client.nameservers,
       lookup: (...args) => client.lookup(...args),
-      connect: async (target, connectOptions) => findListener(target) ?? client.connect(target, connectOptions),
+      connect: async (target, connectOptions) =>
+        findListener(target) ?? client.connect(target, connectOptions),
       request: (target, request, connectOptions) => {
         const listener = findListener(target);
         if (listener === undefined) return client.request(target, request, connectOptions);

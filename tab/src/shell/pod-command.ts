@@ -1,4 +1,4 @@
-import { parseChannelHeader, channels, isObject, type Status } from '@kubelab/api';
+import { channels, isObject, parseChannelHeader, type Status } from '@kubelab/api';
 import { ConnectionError, isStatus, type StreamRequest, upgradeError } from '@kubelab/kubectl';
 import { noBytes, type WireClient, WireError, type WireStream } from '@kubelab/wire';
 import type { Task } from '../pods/system/contract.js';

@@ -1,5 +1,5 @@
 import type { Session as KubectlSession, Verb } from '@kubelab/kubectl';
-import { type Terminal, renderLine } from '@kubelab/terminal';
+import { renderLine, type Terminal } from '@kubelab/terminal';
 import type { CommandIo, ShellContext } from '../contract.js';
 import type { SimulatedPods } from '../pods/index.js';
 import type { Jobs } from '../pods/sh/jobs.js';

@@ -10,10 +10,10 @@ import { Pipe } from '../pods/system/pipe.js';
 import {
   exitCodeIfKilled,
   interruptedCode,
-  runKillable,
   notFoundCode,
-  resolvePath,
   printLines,
+  resolvePath,
+  runKillable,
   runProgram,
 } from '../pods/system/task.js';
 import { complete } from './complete.js';

@@ -93,7 +93,9 @@ export class DashboardServer {
       case 'call': {
         const { name, args } = message;
         const value =
-          name === 'stopReplay' ? undefined : await Reflect.apply(createWorkerCalls(activeRun)[name], undefined, args);
+          name === 'stopReplay'
+            ? undefined
+            : await Reflect.apply(createWorkerCalls(activeRun)[name], undefined, args);
         return exchange.reply({ type: 'end', value });
       }
       case 'request':
@@ -119,7 +121,8 @@ export class DashboardServer {
     const { run } = startedRun;
     this.#streamHistory(startedRun);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
-      onTimeChanged: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
+      onTimeChanged: (time, rate) =>
+        this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
       onTimeLimit: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
       onError: (error) => this.#fail(error),
     });

@@ -1,4 +1,4 @@
-import { parseCall, isReadOnlyMethod, type SocketHandler } from '@kubelab/dashboard';
+import { isReadOnlyMethod, parseCall, type SocketHandler } from '@kubelab/dashboard';
 import type { OpenStream, PageRequest } from '@kubelab/dashboard/tab';
 import { waitForAbort } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -51,7 +51,9 @@ export async function serveRequest(
   const rpcCall = path === `${dashboardPrefix}call` ? parseCall(body) : undefined;
   if (rpcCall === undefined || isReadOnlyMethod(rpcCall.method))
     return replyJson(reply, () => viewer.handleRequest(path.slice(dashboardPrefix.length), body));
-  await player.runExclusive(() => run.apply({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply));
+  await player.runExclusive(() =>
+    run.apply({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply),
+  );
 }
 
 export async function serveSocket(activeRun: ActiveRun, url: string, exchange: Exchange): Promise<void> {

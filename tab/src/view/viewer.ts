@@ -1,7 +1,12 @@
 import { newestVersion } from '@kubelab/api';
 import { createInProcessTransport, serveApiserver } from '@kubelab/apiserver';
 import type { ApiTransport } from '@kubelab/client';
-import { createComponentClients, createLiveData, type LiveData, handleDashboardRequest } from '@kubelab/dashboard';
+import {
+  createComponentClients,
+  createLiveData,
+  handleDashboardRequest,
+  type LiveData,
+} from '@kubelab/dashboard';
 import { simulatedApiserverConfig, tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { groups } from '@kubelab/topology';
@@ -23,7 +28,11 @@ export interface Viewer {
 
 export async function startViewer(cluster: Cluster, timers: Timers): Promise<Viewer> {
   const world = { kubernetesVersion: newestVersion, ...createViewerWorld(cluster, timers) };
-  const context = { world, telemetry: silentTelemetry(world, 'dashboard', dashboardName), links: createLinks() };
+  const context = {
+    world,
+    telemetry: silentTelemetry(world, 'dashboard', dashboardName),
+    links: createLinks(),
+  };
   // The viewer joins the apiservers' group, because kubelets serve logs and usage only to that group.
   const tls = tlsOf(dashboardName, [groups.operators, groups.apiservers]);
   const store = cluster.storeMirror.createReadOnlyStore();
@@ -38,7 +47,10 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   const calls = createComponentClients(context, tls, cluster.user.components);
   const live = createLiveData(context, calls, () => undefined);
   const userIdentity = cluster.user.tls.identity;
-  const user = { name: userIdentity.commonName, groups: [...userIdentity.organizations, 'system:authenticated'] };
+  const user = {
+    name: userIdentity.commonName,
+    groups: [...userIdentity.organizations, 'system:authenticated'],
+  };
   const mintToken = () => {
     throw new WireError('unimplemented', 'a cluster in a browser tab has no sign-in');
   };

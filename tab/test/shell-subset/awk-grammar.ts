@@ -61,11 +61,13 @@ class AwkGrammar {
       () => `if (${this.#randomCondition(1)}) ${choose.oneOf(jumpStatement, jumpStatement, 'exit 3')}`,
     ];
     if (depth === 0) return choose.oneOf(...simpleChoices);
-    const body = (innerJump: string) => `{ ${choose.repeat(1, 2, () => this.#randomStatement(depth - 1, innerJump), '; ')} }`;
+    const body = (innerJump: string) =>
+      `{ ${choose.repeat(1, 2, () => this.#randomStatement(depth - 1, innerJump), '; ')} }`;
     const counter = `i${depth}`;
     return choose.oneOf(
       ...simpleChoices,
-      () => `if (${this.#randomCondition(1)}) ${body(jumpStatement)}${choose.maybe(` else ${body(jumpStatement)}`)}`,
+      () =>
+        `if (${this.#randomCondition(1)}) ${body(jumpStatement)}${choose.maybe(` else ${body(jumpStatement)}`)}`,
       () => `if (${this.#randomCondition(1)}) print "yes"; else print "no"`,
       () => `for (${counter} = 1; ${counter} <= 2; ${counter}++) ${body(choose.word('break continue'))}`,
       () => `{ ${counter} = 2; while (${counter}-- > 0) ${body(choose.word('break continue'))} }`,
@@ -133,7 +135,8 @@ class AwkGrammar {
     const choose = this.#choose;
     const simpleChoices = [
       () => `${this.#randomValue(depth)} ${choose.word('== != < <= > >=')} ${this.#randomValue(0)}`,
-      () => `${this.#randomField()} ${choose.word('~ !~')} ${choose.oneOf(() => this.#randomRegex(), '"^a"')}`,
+      () =>
+        `${this.#randomField()} ${choose.word('~ !~')} ${choose.oneOf(() => this.#randomRegex(), '"^a"')}`,
       () =>
         `${choose.maybe('!')}${choose.oneOf(
           () => this.#randomField(),

@@ -10,9 +10,12 @@ import { randomConversion, randomDecimal } from './text-grammar.js';
  * may be missing.
  */
 function formatAndArguments(choose: Chooser, conversionLetters: string): string[] {
-  const conversions = Array.from({ length: choose.integer(1, 3) }, () => randomConversion(choose, conversionLetters));
+  const conversions = Array.from({ length: choose.integer(1, 3) }, () =>
+    randomConversion(choose, conversionLetters),
+  );
   const randomArgument = (specifier: string): string => {
-    if (/[sbc]$/.test(specifier)) return choose.oneOf('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
+    if (/[sbc]$/.test(specifier))
+      return choose.oneOf('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
     if (/[feEgG]$/.test(specifier)) return choose.maybe('-') + randomDecimal(choose);
     return choose.oneOf(
       () => String(choose.integer(-300, 70_000)),

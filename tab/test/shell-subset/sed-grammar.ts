@@ -2,7 +2,7 @@
 
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { randomInputName, type RegexDialect, randomRegex } from './text-grammar.js';
+import { type RegexDialect, randomInputName, randomRegex } from './text-grammar.js';
 
 function randomProgram(choose: Chooser, dialect: RegexDialect): string {
   const lineAddress = () => String(choose.integer(1, 5));
@@ -33,10 +33,12 @@ function randomProgram(choose: Chooser, dialect: RegexDialect): string {
     const selector = choose.oneOf('', () => choose.oneOf(address, range) + choose.oneOf('', '', '', '!'));
     const block = () => (depth > 1 ? 'p;' : `{${choose.repeat(1, 3, () => command(depth + 1))}};`);
     const simpleCommand = () =>
-      choose.oneOf(substitution, substitution, () => choose.word('p p d = n N')) + choose.oneOf(';', '\n', ' ; ');
+      choose.oneOf(substitution, substitution, () => choose.word('p p d = n N')) +
+      choose.oneOf(';', '\n', ' ; ');
     return choose.integer(0, 15) === 0
       ? `${address()}q;`
-      : selector + choose.oneOf(simpleCommand, simpleCommand, simpleCommand, simpleCommand, textCommand, block);
+      : selector +
+          choose.oneOf(simpleCommand, simpleCommand, simpleCommand, simpleCommand, textCommand, block);
   };
   return choose.repeat(1, 3, () => command(0));
 }

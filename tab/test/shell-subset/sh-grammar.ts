@@ -79,7 +79,8 @@ function randomWord(choose: Chooser): string {
       () => randomExpansion(choose),
       () => randomExpansion(choose),
       quotedWord,
-      () => choose.oneOf('x', 'a', '\\ ', "'a  $b'", "''", "$'a\\tb\\''", '*.txt', 'in[0-2]', '?', '=', '"$@"'),
+      () =>
+        choose.oneOf('x', 'a', '\\ ', "'a  $b'", "''", "$'a\\tb\\''", '*.txt', 'in[0-2]', '?', '=', '"$@"'),
     );
   const braces = () =>
     choose.word(
@@ -177,7 +178,8 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
     () => `for ((${counter} = 0; ${counter} < 2; ${counter}++)); ${body()}`,
     () =>
       `${counter}=0; ${choose.oneOf(`while ((${counter}++ < 2))`, `until [ $((${counter} += 1)) -gt 2 ]`)}; ${body()}`,
-    () => `case $a in ${randomPattern(choose)} | x) ${list(jumps)} ;; (${randomPattern(choose)}) ;; *) p other; esac`,
+    () =>
+      `case $a in ${randomPattern(choose)} | x) ${list(jumps)} ;; (${randomPattern(choose)}) ;; *) p other; esac`,
     () => `( ${list([])} )`,
     () => `p "$( ${list([])} )"`,
     () => `{ ${list([])}; } | ${choose.oneOf('cat', 'while read -r b; do p "$b"; done', '{ cat; false; }')}`,

@@ -8,7 +8,8 @@ const inputCount = 6;
 export function randomInputFiles(choose: Chooser): Record<string, string> {
   const word = () =>
     choose.word('a b ab abc aab ba Abc c cab 0 1 2 10 1.1 1.10 -3 07 1e2 2.5 10m a.b a,b a:b:c a::1 x*');
-  const line = () => choose.maybe(' ') + choose.repeat(0, 4, word, choose.oneOf(' ', ' ', '  ', '\t', ':', ','));
+  const line = () =>
+    choose.maybe(' ') + choose.repeat(0, 4, word, choose.oneOf(' ', ' ', '  ', '\t', ':', ','));
   const inputs = Array.from({ length: inputCount }, (_, index) => [
     `in${index}`,
     choose.repeat(index === 0 ? 0 : 2, 7, line, '\n') + (index % 3 === 0 ? '' : '\n'),
@@ -31,7 +32,8 @@ export type RegexDialect = 'basic' | 'extended' | 'awk';
 export function randomRegex(choose: Chooser, dialect: RegexDialect, { repeatsGroups = true } = {}): string {
   const escapeOperator = (text: string) => (dialect === 'basic' ? text.replace(/[(){}|+?]/g, '\\$&') : text);
   // Before 2023, mawk had no intervals.
-  const repetition = () => escapeOperator(choose.word(dialect === 'awk' ? '* + ?' : '* * + ? {2} {1,} {0,2}'));
+  const repetition = () =>
+    escapeOperator(choose.word(dialect === 'awk' ? '* + ?' : '* * + ? {2} {1,} {0,2}'));
   const character = () =>
     choose.oneOf(
       () => choose.word('a a b b c 1 0 : , .'),
@@ -39,7 +41,8 @@ export function randomRegex(choose: Chooser, dialect: RegexDialect, { repeatsGro
         choose.word(
           String.raw`. \. \* \t [ab] [^a] [a-c] [0-9] [^,:] []a] [a-] [[:alpha:]] [[:space:]] [^[:digit:]b]`,
         ),
-      () => (dialect === 'awk' ? choose.oneOf(' ', '[ \\t]', '\\/') : choose.word(String.raw`\w \s \S \W a b`)),
+      () =>
+        dialect === 'awk' ? choose.oneOf(' ', '[ \\t]', '\\/') : choose.word(String.raw`\w \s \S \W a b`),
     );
   const sequence = () => choose.repeat(1, 2, () => character() + choose.maybe(repetition()));
   const group = () =>
@@ -57,7 +60,9 @@ export function randomRegex(choose: Chooser, dialect: RegexDialect, { repeatsGro
 /** Returns a random printf conversion, such as `%-5d`, that ends with one of `letters`. */
 export function randomConversion(choose: Chooser, letters: string): string {
   const letter = choose.oneOf(...letters);
-  const flags = 'sbc'.includes(letter) ? choose.maybe('-') : choose.repeat(0, 2, () => choose.oneOf(...'-+ 0'));
+  const flags = 'sbc'.includes(letter)
+    ? choose.maybe('-')
+    : choose.repeat(0, 2, () => choose.oneOf(...'-+ 0'));
   const precision = letter === 'c' ? '' : choose.maybe(`.${choose.integer(0, 7)}`);
   return `%${flags}${choose.oneOf('', String(choose.integer(1, 12)))}${precision}${letter}`;
 }

@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { stateDirectory } from '../../cluster/data-directory.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { dashboardLink, createLinkFromKubeconfig } from '../../features/access/dashboard-link.js';
+import { createLinkFromKubeconfig, dashboardLink } from '../../features/access/dashboard-link.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export interface DashboardOptions {
@@ -37,7 +37,8 @@ export async function printDashboardLink(
     return host.terminal.progress(
       'this command runs in a container, which cannot start your browser; open the link above yourself',
     );
-  const browserCommand = host.env.BROWSER ?? (host.env.WSL_DISTRO_NAME === undefined ? 'xdg-open' : 'wslview');
+  const browserCommand =
+    host.env.BROWSER ?? (host.env.WSL_DISTRO_NAME === undefined ? 'xdg-open' : 'wslview');
   const environment = Object.entries(host.env).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value]],
   );

@@ -1,5 +1,5 @@
 import type { Server } from '@kubelab/kubectl';
-import { builtInKubectl, createHttpsLink, createFileReader } from '@kubelab/kubectl';
+import { builtInKubectl, createFileReader, createHttpsLink } from '@kubelab/kubectl';
 import {
   clusterPaths,
   type KnownCluster,
@@ -25,7 +25,8 @@ export async function kubectl(
 ): Promise<number> {
   const knownCluster = await requireCluster(host.world, dataDirectory);
   const exitCode = await runKubectl(host, knownCluster, args);
-  if (exitCode !== 0 && knownCluster.cluster.containers === true) await explainEndpointDown(host, knownCluster);
+  if (exitCode !== 0 && knownCluster.cluster.containers === true)
+    await explainEndpointDown(host, knownCluster);
   return exitCode;
 }
 

@@ -4,7 +4,7 @@ import { ingressKind, ingressServiceKey } from '@kubelab/cloud-controller-manage
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import { columns, UsageError } from '@kubelab/terminal';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
-import { formatEmptyServices, findEmptyServices } from '../../cluster/empty-services.js';
+import { findEmptyServices, formatEmptyServices } from '../../cluster/empty-services.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { type ServiceUrl, serviceUrls } from '../../features/access/service-urls.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -34,10 +34,18 @@ export async function printServiceUrls(
     ingresses: clusterObjects.ingresses.filter(isRequested),
   };
   const ingressService = clusterObjects.services.find((service) => keyOf(service) === ingressServiceKey);
-  const urls = serviceUrls({ ...requestedObjects, ingressService, inContainers: clusterObjects.inContainers });
+  const urls = serviceUrls({
+    ...requestedObjects,
+    ingressService,
+    inContainers: clusterObjects.inContainers,
+  });
   const scopeText = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
-  const withoutEndpoints = requestedObjects.services.map(keyOf).filter((service) => clusterObjects.withoutEndpoints.includes(service));
-  const warnings = formatEmptyServices(withoutEndpoints).map((line) => adaptQuotedCommands(host, dataDirectory, line));
+  const withoutEndpoints = requestedObjects.services
+    .map(keyOf)
+    .filter((service) => clusterObjects.withoutEndpoints.includes(service));
+  const warnings = formatEmptyServices(withoutEndpoints).map((line) =>
+    adaptQuotedCommands(host, dataDirectory, line),
+  );
   if (name !== undefined && urls.length === 0) {
     for (const line of warnings) host.terminal.progress(line);
     if (requestedObjects.services.length > 0)

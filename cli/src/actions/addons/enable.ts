@@ -17,7 +17,7 @@ import {
   waitForAddon,
   withAddonLabel,
 } from '../../features/addons/install.js';
-import { belongsToAddon, titleOf, explainNoImageSupport } from '../../features/addons/state.js';
+import { belongsToAddon, explainNoImageSupport, titleOf } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Applies an add-on. All preconditions are checked before the first object is written. */
@@ -34,7 +34,9 @@ export async function enable(
     const imageProblem = explainNoImageSupport((await client.for<Node>(nodeKind).list()).items, inContainers);
     if (imageProblem !== undefined) throw new UsageError(imageProblem);
     const addonObjects = await readAddonObjects(host.world.disk, host.root, name);
-    const conflictingObject = (await fetchExisting(client, addonObjects)).find((object) => !belongsToAddon(name, object));
+    const conflictingObject = (await fetchExisting(client, addonObjects)).find(
+      (object) => !belongsToAddon(name, object),
+    );
     if (conflictingObject !== undefined)
       throw new UsageError(
         `${titleOf(conflictingObject)} already exists and is not part of the add-on. Delete it, or label it ${addonLabel}=${name}`,

@@ -3,13 +3,17 @@ import { columns } from '@kubelab/terminal';
 import { fetchExisting, listAddonPods, withApi } from '../../features/addons/api.js';
 import { addonCatalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../../features/addons/contract.js';
-import { belongsToAddon, isWorkload, computeAddonState } from '../../features/addons/state.js';
+import { belongsToAddon, computeAddonState, isWorkload } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
  * Implements `kubelab addons list`: prints each add-on's state, and whether it has been tested on kubelab.
  */
-export function listAddons(host: CommandHost, dataDirectory: string, output: 'table' | 'json'): Promise<void> {
+export function listAddons(
+  host: CommandHost,
+  dataDirectory: string,
+  output: 'table' | 'json',
+): Promise<void> {
   return withApi(host, dataDirectory, async (client) => {
     const addons = await Promise.all(addonNames.map((name) => describeAddon(host, client, name)));
     if (output === 'json') return host.terminal.print(JSON.stringify(addons, undefined, 2));
@@ -32,8 +36,12 @@ export function listAddons(host: CommandHost, dataDirectory: string, output: 'ta
 async function describeAddon({ world, root }: CommandHost, client: Client, name: AddonName) {
   const { description, ranWith = null } = addonCatalogue[name];
   const addonObjects = await readAddonObjects(world.disk, root, name);
-  const installedObjects = (await fetchExisting(client, addonObjects)).filter((object) => belongsToAddon(name, object));
-  const containers = addonObjects.filter(isWorkload).flatMap(({ spec }) => spec?.template.spec?.containers ?? []);
+  const installedObjects = (await fetchExisting(client, addonObjects)).filter((object) =>
+    belongsToAddon(name, object),
+  );
+  const containers = addonObjects
+    .filter(isWorkload)
+    .flatMap(({ spec }) => spec?.template.spec?.containers ?? []);
   return {
     name,
     description,

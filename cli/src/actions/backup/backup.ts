@@ -8,10 +8,10 @@ import { ComponentCaller } from '../../features/backup/component-caller.js';
 import { writeAtomically } from '../../features/backup/files.adapter.js';
 import {
   type BackupSource,
-  resolveBackupPath,
+  findRespondingNodes,
   listVolumes,
   openSnapshot,
-  findRespondingNodes,
+  resolveBackupPath,
 } from '../../features/backup/sources.js';
 import { VolumeSaver } from '../../features/backup/volume-saver.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -45,11 +45,16 @@ export async function backup(
       const isComplete = await withInterruptSignal((interruptSignal) => {
         // On Ctrl-C or loss of the lock, closes the connections. The pending call then fails, and the
         // unfinished file is removed.
-        for (const signal of [interruptSignal, lostSignal]) signal?.addEventListener('abort', () => void caller.close());
-        return writeBackup({ host, knownCluster, caller }, { path, file }, options).catch((error: unknown) => {
-          lostSignal?.throwIfAborted();
-          throw interruptSignal.aborted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
-        });
+        for (const signal of [interruptSignal, lostSignal])
+          signal?.addEventListener('abort', () => void caller.close());
+        return writeBackup({ host, knownCluster, caller }, { path, file }, options).catch(
+          (error: unknown) => {
+            lostSignal?.throwIfAborted();
+            throw interruptSignal.aborted
+              ? new UsageError(`interrupted; ${file} was not written`, 130)
+              : error;
+          },
+        );
       }).finally(() => caller.close());
       if (!isComplete)
         throw new UsageError(
@@ -88,7 +93,9 @@ async function writeBackup(
   for (const note of saver.notes.toArray()) terminal.progress(`note: ${note}`);
   for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
   const volumesText = options.volumes ? ` and ${counted(saver.savedPaths.size, 'volume')}` : '';
-  terminal.print(`saved revision ${revision}${volumesText} in ${file} (${(archiveBytes / 2 ** 20).toFixed(1)} MiB)`);
+  terminal.print(
+    `saved revision ${revision}${volumesText} in ${file} (${(archiveBytes / 2 ** 20).toFixed(1)} MiB)`,
+  );
   if (!options.volumes && allVolumes.length > 0)
     terminal.progress(
       `the data of ${counted(allVolumes.length, 'volume')} is not included; add --volumes to include it`,

@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
-import { selectCluster, isSupervisorRunning } from '../../cluster/running-cluster.js';
+import { isSupervisorRunning, selectCluster } from '../../cluster/running-cluster.js';
 import { readChunks } from '../../features/backup/archive.js';
 import {
   hasTerminal,
@@ -12,12 +12,12 @@ import {
   openFile,
   writeAtomically,
 } from '../../features/backup/files.adapter.js';
+import { pendingBackupPaths } from '../../features/backup/pending-backup.js';
 import { type Backup, describeBackup, loadBackup, planRestore } from '../../features/backup/plan.js';
+import { runRestore } from '../../features/backup/run-restore.js';
 import { RunningClusterDriver } from '../../features/backup/running-cluster-driver.js';
 import { resolveBackupPath } from '../../features/backup/sources.js';
-import { runRestore } from '../../features/backup/run-restore.js';
 import { createStoppedDriver } from '../../features/backup/stopped-cluster-driver.js';
-import { pendingBackupPaths } from '../../features/backup/pending-backup.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
 

@@ -1,8 +1,8 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
 import { UsageError } from '@kubelab/terminal';
-import { requireRunningKind, withApi } from '../../features/by-hand/observe.js';
 import { firstNode } from '../../features/by-hand/layout.js';
+import { requireRunningKind, withApi } from '../../features/by-hand/observe.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**

@@ -10,8 +10,13 @@ import { columns, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError } from '@kubelab/world';
 import { changeCluster, readByHandCluster } from '../../features/by-hand/data-directory.js';
+import {
+  emptyCluster,
+  possibleInstances,
+  shortPath,
+  withAllComponents,
+} from '../../features/by-hand/layout.js';
 import { findTakenPort } from '../../features/by-hand/observe.js';
-import { withAllComponents, emptyCluster, possibleInstances, shortPath } from '../../features/by-hand/layout.js';
 import { chooseNewClusterPort } from '../../features/lifecycle/named-clusters.js';
 import { isPortInUse } from '../../features/machine/port.adapter.js';
 import { requireUsableOptions } from '../../features/machine/preflight.js';
@@ -29,7 +34,8 @@ export async function createCertificates(host: CommandHost, directory: string, p
       `this cluster already uses port ${existingCluster.port}, which determines its addresses; run 'kubelab down --wipe' to start over`,
     );
   const cluster =
-    existingCluster ?? (await createClusterDirectory(host, emptyCluster(port ?? (await chooseNewClusterPort(host)), directory)));
+    existingCluster ??
+    (await createClusterDirectory(host, emptyCluster(port ?? (await chooseNewClusterPort(host)), directory)));
   const { pki } = clusterPaths(directory);
   const certificateRequests = certificateRequestsOf(withAllComponents(cluster));
   await ensurePki(host.world, pki, certificateRequests).catch((error: Error) => {

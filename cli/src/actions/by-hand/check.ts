@@ -1,8 +1,8 @@
 import { columns, styled } from '@kubelab/terminal';
 import type { ComponentFacts } from '../../features/by-hand/contract.js';
 import { requireByHandCluster } from '../../features/by-hand/data-directory.js';
-import { observeCluster } from '../../features/by-hand/observe.js';
 import { firstNode } from '../../features/by-hand/layout.js';
+import { observeCluster } from '../../features/by-hand/observe.js';
 import { findProblems } from '../../features/by-hand/problems.js';
 import { findTutorialProgress } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -25,7 +25,10 @@ export async function check(host: CommandHost, directory: string): Promise<numbe
     printHint(host, cluster, `${styled(terminal, 'red', 'problem:')} ${problem}`);
   if (problems.length > 0) return 1;
   const { nextStep } = findTutorialProgress(facts);
-  const nextStepHint = nextStep === undefined ? '' : ` Next is step ${nextStep.number} (${nextStep.title}): '${nextStep.command}'`;
+  const nextStepHint =
+    nextStep === undefined
+      ? ''
+      : ` Next is step ${nextStep.number} (${nextStep.title}): '${nextStep.command}'`;
   printHint(host, cluster, `${styled(terminal, 'green', 'All is well.')}${nextStepHint}`);
   return 0;
 }

@@ -40,7 +40,9 @@ export function formatAnnotatedCommand(
   descriptions: ReadonlyMap<string, string>,
 ): string[] {
   const flagTexts = flags.map(formatFlag);
-  const width = Math.max(...flagTexts.map(({ length }) => length).filter((length) => length <= columnWidthMax));
+  const width = Math.max(
+    ...flagTexts.map(({ length }) => length).filter((length) => length <= columnWidthMax),
+  );
   return [
     `node ${programPathOf(description.kind)}`,
     ...flags.map(
@@ -51,7 +53,11 @@ export function formatAnnotatedCommand(
 }
 
 /** Returns the lines of a command that can be pasted into a shell in any working directory. */
-export function formatShellCommand(root: string, { description }: Instance, flags: readonly Flag[]): string[] {
+export function formatShellCommand(
+  root: string,
+  { description }: Instance,
+  flags: readonly Flag[],
+): string[] {
   const lines = [
     `cd ${shellQuote(root)} && node ${programPathOf(description.kind)}`,
     ...flags.map((flag) => `  ${shellQuote(formatFlag(flag))}`),

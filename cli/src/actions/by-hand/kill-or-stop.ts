@@ -17,14 +17,18 @@ export async function killOrStop(
 ): Promise<void> {
   const cluster = await requireByHandCluster(host, directory);
   for (const name of componentNames) requireInstance(cluster, name);
-  const runningProcesses = (await findComponentProcesses(directory)).filter(({ name }) => componentNames.includes(name));
+  const runningProcesses = (await findComponentProcesses(directory)).filter(({ name }) =>
+    componentNames.includes(name),
+  );
   const staticPodProcess = runningProcesses.find(({ isInPod }) => isInPod);
   if (action === 'stop' && staticPodProcess !== undefined)
     throw new UsageError(
       `${staticPodProcess.name} is a static pod, so its kubelet would restart it; to stop it, remove ${shortPath(host.root, manifestPath(cluster, staticPodProcess.name))}`,
     );
   await Promise.all(
-    runningProcesses.map((target) => terminateProcess(host.world, target, action === 'kill' ? 0 : stopGraceMs)),
+    runningProcesses.map((target) =>
+      terminateProcess(host.world, target, action === 'kill' ? 0 : stopGraceMs),
+    ),
   );
   for (const name of new Set(componentNames)) {
     const target = runningProcesses.find((candidate) => candidate.name === name);

@@ -1,6 +1,6 @@
 import { formatLogLine } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
-import { readLines, logPaths, requireByHandCluster } from '../../features/by-hand/data-directory.js';
+import { logPaths, readLines, requireByHandCluster } from '../../features/by-hand/data-directory.js';
 import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/layout.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -8,7 +8,12 @@ import type { CommandHost } from '../../host/command-host.js';
  * Implements `kubelab by-hand log`: prints the last `tail` lines of a component's log file followed by its
  * stdout and stderr.
  */
-export async function printLog(host: CommandHost, directory: string, name: string, tail: number): Promise<void> {
+export async function printLog(
+  host: CommandHost,
+  directory: string,
+  name: string,
+  tail: number,
+): Promise<void> {
   const cluster = await requireByHandCluster(host, directory);
   requireInstance(cluster, name);
   if (await host.world.disk.exists(manifestPath(cluster, name)))
@@ -20,5 +25,6 @@ export async function printLog(host: CommandHost, directory: string, name: strin
   if (lines.length === 0)
     throw new UsageError(`${name} has no log: it has not run yet, or it writes to your terminal`);
   for (const line of lines.slice(-tail))
-    for (const outputLine of formatLogLine(line, { colour: false }).split('\n')) host.terminal.print(outputLine);
+    for (const outputLine of formatLogLine(line, { colour: false }).split('\n'))
+      host.terminal.print(outputLine);
 }

@@ -2,15 +2,15 @@ import { addressText, type ClusterOptions, components } from '@kubelab/superviso
 import {
   connectMembers,
   type MembershipClient,
-  withPhase,
   withoutEtcdBootstrap,
+  withPhase,
 } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import type { Instance } from '@kubelab/topology';
 import { WireError } from '@kubelab/wire';
 import { changeCluster } from '../../features/by-hand/data-directory.js';
-import { loadAdminTls, observeMachine, requireRunningKind } from '../../features/by-hand/observe.js';
 import { isAdded, requireInstance, withInstance } from '../../features/by-hand/layout.js';
+import { loadAdminTls, observeMachine, requireRunningKind } from '../../features/by-hand/observe.js';
 import { factsOf } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -35,7 +35,8 @@ export async function addLearner(host: CommandHost, directory: string, name: str
     throw new UsageError(
       `etcd accepts one learner at a time; first run 'kubelab by-hand promote ${learner.name}'`,
     );
-  if (isAdded(originalCluster, name) && learner === undefined) throw new UsageError(`${name} is already a member`);
+  if (isAdded(originalCluster, name) && learner === undefined)
+    throw new UsageError(`${name} is already a member`);
   const withJoiningMember = (cluster: ClusterOptions) =>
     withoutEtcdBootstrap(withPhase(withInstance(cluster, member), name, 'joining'));
   const newMemberSpecs = components(withJoiningMember(originalCluster)).filter((spec) => spec.name === name);
@@ -91,7 +92,11 @@ async function changeMembers<T>(
   const deadlineAtMs = clock.monotonicMs() + retryTimeoutMs;
   for (; ; await timers.sleep(retryMs)) {
     // A new client for each attempt, because the leader may have changed.
-    const membersApi = connectMembers(host.createWireContext('kubelab'), await loadAdminTls(host, cluster), memberSpecs);
+    const membersApi = connectMembers(
+      host.createWireContext('kubelab'),
+      await loadAdminTls(host, cluster),
+      memberSpecs,
+    );
     try {
       return await change(membersApi);
     } catch (error) {

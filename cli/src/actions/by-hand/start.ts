@@ -3,21 +3,26 @@ import { environmentOf } from '@kubelab/supervisor/processes';
 import { styled, UsageError } from '@kubelab/terminal';
 import { type Instance, programPathOf } from '@kubelab/topology';
 import type { ClusterFacts } from '../../features/by-hand/contract.js';
-import { changeCluster, readLines, logPaths, requireByHandCluster } from '../../features/by-hand/data-directory.js';
-import { observeMachine, queryInstance } from '../../features/by-hand/observe.js';
 import {
+  changeCluster,
+  logPaths,
+  readLines,
+  requireByHandCluster,
+} from '../../features/by-hand/data-directory.js';
+import {
+  buildComponentFlags,
   type Flag,
   firstNode,
-  buildComponentFlags,
   formatFlag,
   requireInstance,
   shortPath,
   withInstance,
 } from '../../features/by-hand/layout.js';
+import { observeMachine, queryInstance } from '../../features/by-hand/observe.js';
 import { factsOf, findQuorumProblem, findStartProblem } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { formatAnnotatedCommand, readFlagDescriptions, formatShellCommand } from './command-line.js';
+import { formatAnnotatedCommand, formatShellCommand, readFlagDescriptions } from './command-line.js';
 import { printHint } from './hint.js';
 
 const readyTimeoutMs = 120_000;
@@ -28,7 +33,11 @@ const pollMs = 100;
  * Implements `kubelab by-hand start`. Starts the components one after the other, each as a process that
  * outlives this command.
  */
-export async function start(host: CommandHost, directory: string, componentNames: readonly string[]): Promise<void> {
+export async function start(
+  host: CommandHost,
+  directory: string,
+  componentNames: readonly string[],
+): Promise<void> {
   const cluster = await requireByHandCluster(host, directory);
   for (const instance of componentNames.map((name) => requireInstance(cluster, name)))
     await startComponent(host, await requireByHandCluster(host, directory), instance);
@@ -53,12 +62,21 @@ async function registerComponent(
 ) {
   const problem = findStartProblem(facts, factsOf(facts, instance.name));
   if (problem !== undefined) throw new UsageError(problem);
-  const cluster = await changeCluster(host, originalCluster.dataDirectory, (latestCluster) => withInstance(latestCluster, instance));
-  const flags = buildComponentFlags(cluster, instance, { root: host.root, dashboardHost: host.env.KUBELAB_PAGE_HOST });
+  const cluster = await changeCluster(host, originalCluster.dataDirectory, (latestCluster) =>
+    withInstance(latestCluster, instance),
+  );
+  const flags = buildComponentFlags(cluster, instance, {
+    root: host.root,
+    dashboardHost: host.env.KUBELAB_PAGE_HOST,
+  });
   return { cluster, flags };
 }
 
-async function startComponent(host: CommandHost, originalCluster: ClusterOptions, instance: Instance): Promise<void> {
+async function startComponent(
+  host: CommandHost,
+  originalCluster: ClusterOptions,
+  instance: Instance,
+): Promise<void> {
   const { world, terminal } = host;
   const { name, description } = instance;
   const facts = await observeMachine(host, originalCluster);
@@ -68,7 +86,9 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
       `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNode)}'`,
     );
   if (pid !== undefined) {
-    await changeCluster(host, originalCluster.dataDirectory, (latestCluster) => withInstance(latestCluster, instance));
+    await changeCluster(host, originalCluster.dataDirectory, (latestCluster) =>
+      withInstance(latestCluster, instance),
+    );
     return terminal.print(`${name} is already running (pid ${pid})`);
   }
   const { cluster, flags: baseFlags } = await registerComponent(host, originalCluster, instance, facts);
@@ -90,7 +110,12 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
   // Flags are explained only at a component's first start.
   if (!isAdded || isLearner) {
     terminal.print(styled(terminal, 'bold', `${name}: ${description.about}`));
-    for (const line of formatAnnotatedCommand(terminal, instance, flags, await readFlagDescriptions(host, instance)))
+    for (const line of formatAnnotatedCommand(
+      terminal,
+      instance,
+      flags,
+      await readFlagDescriptions(host, instance),
+    ))
       terminal.print(line);
   }
   const quorumLoss =

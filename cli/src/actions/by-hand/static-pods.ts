@@ -4,7 +4,6 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { styled, UsageError } from '@kubelab/terminal';
 import { flagsOf, type Instance } from '@kubelab/topology';
 import { requireByHandCluster } from '../../features/by-hand/data-directory.js';
-import { observeMachine } from '../../features/by-hand/observe.js';
 import {
   addedInstances,
   controlPlaneKinds,
@@ -16,6 +15,7 @@ import {
   requireInstance,
   shortPath,
 } from '../../features/by-hand/layout.js';
+import { observeMachine } from '../../features/by-hand/observe.js';
 import { factsOf, findStaticPodProblem } from '../../features/by-hand/problems.js';
 import { stopComponents } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';

@@ -2,7 +2,7 @@ import { components, supervisorAddress } from '@kubelab/supervisor/cluster';
 import { connectSupervisor } from '@kubelab/supervisor/control';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { formatCheckReport } from '../../features/check/report.js';
-import { ConsistencyCheck, type CheckRequest, requireMembersReady } from '../../features/check/run.js';
+import { type CheckRequest, ConsistencyCheck, requireMembersReady } from '../../features/check/run.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**

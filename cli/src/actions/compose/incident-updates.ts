@@ -37,12 +37,14 @@ export class IncidentUpdates {
       state === 'ongoing' || !isNewPhase
         ? []
         : [effect === undefined ? 'The cluster has recovered.' : effect.noticed];
-    const resolutionLines = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
+    const resolutionLines =
+      state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
     const lines = [effect?.failure ?? title, ...impactLines, ...remedies, ...resolutionLines]
       .map((text) => `Incident ${id}: ${printable(text)}`)
       .filter((line) => !this.#printedKeys.has(deduplicationKey(line)));
     for (const line of lines) this.#printedKeys.add(deduplicationKey(line));
-    for (const key of this.#printedKeys) if (this.#printedKeys.size > printedKeysMax) this.#printedKeys.delete(key);
+    for (const key of this.#printedKeys)
+      if (this.#printedKeys.size > printedKeysMax) this.#printedKeys.delete(key);
     return lines;
   }
 }

@@ -14,7 +14,8 @@ export async function chooseRuntime(
   { runtime: requestedRuntime, proxyMode, nodesFolder }: NodeOptions,
 ): Promise<RuntimeName> {
   const recordedRuntime = (await readCluster(world, dataDirectory))?.runtime;
-  const runtime = requestedRuntime || recordedRuntime || (nodesFolder === undefined ? 'process' : 'namespace');
+  const runtime =
+    requestedRuntime || recordedRuntime || (nodesFolder === undefined ? 'process' : 'namespace');
   if (proxyMode === 'nftables' && runtime !== 'namespace')
     throw new UsageError(
       'KUBELAB_PROXY_MODE=nftables needs KUBELAB_RUNTIME=namespace, because pods need a network of their own (docs/tasks/runtimes.md). Without KUBELAB_PROXY_MODE, Services work with both runtimes',

@@ -97,7 +97,12 @@ export async function setUpContainers(
   }
   await lock.release();
   const server = apiUrl(cluster);
-  const kubeconfigText = kubeconfig({ ...adminCredentials, server, clusterName: 'kubelab', userName: 'kubernetes-admin' });
+  const kubeconfigText = kubeconfig({
+    ...adminCredentials,
+    server,
+    clusterName: 'kubelab',
+    userName: 'kubernetes-admin',
+  });
   const writtenPaths = await writeHostFiles(host.world, cluster, options.kubeconfigPath, kubeconfigText);
   if (options.ownerOf !== undefined) {
     const registryConfig = registryConfigPath(dirname(options.kubeconfigPath));
@@ -120,7 +125,8 @@ async function chooseKubernetesVersion(
   const existingCluster = await readCluster(world, dataDirectory);
   // Applies no default version here: with Docker Swarm, the volumes may hold an older cluster although this
   // folder is new, and Compose files of kubelab 0.12 and earlier do not pass a version.
-  if (existingCluster === undefined && (options.anyAddress || env[versionVariable] === undefined)) return requestedVersion;
+  if (existingCluster === undefined && (options.anyAddress || env[versionVariable] === undefined))
+    return requestedVersion;
   const deletionHint = options.anyAddress ? "'s volumes and folder" : " with 'docker compose down --volumes'";
   return chooseVersion(requestedVersion, existingCluster, {
     remedy: `Unset ${versionVariable}, or delete the cluster${deletionHint}`,

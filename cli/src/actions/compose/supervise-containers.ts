@@ -7,8 +7,8 @@ import {
   supervisorContainerAddress,
 } from '@kubelab/supervisor/cluster';
 import {
-  createContainerDriver,
   copyKeys,
+  createContainerDriver,
   hasAddressChanged,
   isReconfigured,
   renewContainerCertificate,
@@ -90,22 +90,33 @@ export async function superviseContainers(
       return reconfigurer;
     },
   });
-  if (components(cluster).some(({ name }) => !mountedIdentities.includes(name))) terminal.print(missingContainersMessage);
+  if (components(cluster).some(({ name }) => !mountedIdentities.includes(name)))
+    terminal.print(missingContainersMessage);
   const interruption = new Promise<'interrupted'>((resolve) =>
     host.onInterrupt(async () => resolve('interrupted')),
   );
   const describeSlowStart = createSlowStartReporter();
   const slowStartTimer = world.timers.setInterval(async () => {
-    for (const line of describeSlowStart(await supervisor.status(), await describeOverload(world))) terminal.print(line);
+    for (const line of describeSlowStart(await supervisor.status(), await describeOverload(world)))
+      terminal.print(line);
   }, reportIntervalMs);
   terminal.print('kubelab is starting; a dashboard link will follow');
   if ((await Promise.race([interruption, supervisor.waitUntilReady()])) !== 'interrupted') {
     slowStartTimer.cancel();
-    await printComposeWelcome(host, knownCluster, world.clock.nowMs() - (await resolveStartTimeMs(host, knownCluster, sinceMs)));
+    await printComposeWelcome(
+      host,
+      knownCluster,
+      world.clock.nowMs() - (await resolveStartTimeMs(host, knownCluster, sinceMs)),
+    );
     const healthDirectory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
     if (healthDirectory !== undefined)
-      maintainHealthFiles({ directory: healthDirectory, name: supervisorContainerAddress.host, running: { ready: () => true }, log });
+      maintainHealthFiles({
+        directory: healthDirectory,
+        name: supervisorContainerAddress.host,
+        running: { ready: () => true },
+        log,
+      });
     const abortController = new AbortController();
     await Promise.race([
       interruption,
@@ -128,7 +139,9 @@ async function resolveStartTimeMs(
 ) {
   const { startedAtMs = supervisorStartMs, dataDirectory } = cluster;
   const markerPath = `${dataDirectory}/reported-start`;
-  const reportedStart = (await disk.exists(markerPath)) ? new TextDecoder().decode(await disk.readFile(markerPath)) : '';
+  const reportedStart = (await disk.exists(markerPath))
+    ? new TextDecoder().decode(await disk.readFile(markerPath))
+    : '';
   if (reportedStart === String(startedAtMs) || supervisorStartMs - startedAtMs > setUpAgeMsMax)
     return supervisorStartMs;
   await disk.writeFileAtomic(markerPath, String(startedAtMs));
@@ -145,10 +158,13 @@ export function createSlowStartReporter(): (status: ClusterStatus, overload?: st
   return (status, overload) => {
     const pendingNames = status.components.flatMap(({ ready, name }) => (ready ? [] : name)).join(', ');
     if (pendingNames === '' || hasAdvised) return [];
-    if (overload !== undefined) return [`kubelab is starting slowly: ${overload}. Waiting for ${pendingNames}`];
+    if (overload !== undefined)
+      return [`kubelab is starting slowly: ${overload}. Waiting for ${pendingNames}`];
     hasAdvised = pendingNames === previousNames;
     previousNames = pendingNames;
-    return hasAdvised ? formatStallAdvice(status) : [`kubelab is still starting; waiting for ${pendingNames}`];
+    return hasAdvised
+      ? formatStallAdvice(status)
+      : [`kubelab is still starting; waiting for ${pendingNames}`];
   };
 }
 
@@ -166,7 +182,11 @@ function formatStallAdvice({ components: allComponents }: ClusterStatus): string
   ];
 }
 
-function printComposeWelcome(host: CommandHost, knownCluster: KnownCluster, startupMs: number): Promise<void> {
+function printComposeWelcome(
+  host: CommandHost,
+  knownCluster: KnownCluster,
+  startupMs: number,
+): Promise<void> {
   const kubelab = './kubelab';
   const suggestions: SuggestedCommand[] = [
     [

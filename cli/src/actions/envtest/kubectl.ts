@@ -13,8 +13,10 @@ export async function runEnvtestKubectl(host: CommandHost, args: readonly string
   const flagIndex = remainingArgs.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));
   let kubeconfigPath = host.env.KUBECONFIG;
   if (remainingArgs[flagIndex] === '--kubeconfig') kubeconfigPath = remainingArgs.splice(flagIndex, 2)[1];
-  else if (remainingArgs[flagIndex]?.includes('=')) kubeconfigPath = remainingArgs.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
-  if (kubeconfigPath === undefined || kubeconfigPath === '') throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
+  else if (remainingArgs[flagIndex]?.includes('='))
+    kubeconfigPath = remainingArgs.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
+  if (kubeconfigPath === undefined || kubeconfigPath === '')
+    throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
   const { server, tls, contextCount } = await readKubeconfig(host, kubeconfigPath);
   if (contextCount > 1)
     throw new UsageError(

@@ -7,7 +7,7 @@ import { noBytes, type WireClient } from '@kubelab/wire';
 import { withWrapper } from '../../cluster/data-directory.js';
 import { callChaos, withEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { formatGoalResults, formatExerciseTable, wrapParagraphs } from './lines.js';
+import { formatExerciseTable, formatGoalResults, wrapParagraphs } from './lines.js';
 
 const checkEveryMs = 1_000;
 
@@ -45,7 +45,9 @@ export async function checkExercise(
   { output, wait = 0 }: OutputOptions & { readonly wait?: number },
 ): Promise<number> {
   const { terminal } = host;
-  const exercise = await withEngine(host, dataDirectory, {}, (client) => checkUntilPassed(host, client, wait));
+  const exercise = await withEngine(host, dataDirectory, {}, (client) =>
+    checkUntilPassed(host, client, wait),
+  );
   const { passed = false, goals = [] } = exercise.check ?? {};
   const conclusionLines = passed
     ? ['', styled(terminal, 'bold', 'Solved.'), ...wrapParagraphs(terminal, exercise.explanation ?? '')]

@@ -36,7 +36,8 @@ export async function openExercise(
     call: (method, head) => callChaos(engine, method, head),
     stream: (method, head) => streamSetUpEvents(engine, method, head),
     patch: createPatcher(api),
-    onStep: (step, stepCount) => progressLine.show(step === 0 ? 'cleaning up' : `setting up: step ${step} of ${stepCount}`),
+    onStep: (step, stepCount) =>
+      progressLine.show(step === 0 ? 'cleaning up' : `setting up: step ${step} of ${stepCount}`),
     backup:
       backup &&
       ((file) => {
@@ -75,7 +76,11 @@ async function readSource(host: CommandHost, nameOrPath: string): Promise<Exerci
   }
 }
 
-async function* streamSetUpEvents(engine: WireClient, method: string, head: object): AsyncGenerator<SetUpEvent> {
+async function* streamSetUpEvents(
+  engine: WireClient,
+  method: string,
+  head: object,
+): AsyncGenerator<SetUpEvent> {
   const options = { deadlineMs: Number.POSITIVE_INFINITY };
   for await (const message of engine.openStream(method, { head, payload: noBytes }, options)) {
     if (!isSetUpEvent(message.head)) throw new Error('chaos-0 sent a malformed set-up step');

@@ -13,12 +13,12 @@ import { withInterruptSignal } from '../../host/signals.adapter.js';
 import { appArguments, resolveSourcePath, writePlan } from './app.js';
 import {
   applyFlags,
-  formatCommandLine,
   createProgressPrinter,
-  rethrowWithExitCode,
   type FailoverFlags,
+  formatCommandLine,
   publishReport,
   readSource,
+  rethrowWithExitCode,
 } from './command.js';
 
 /** These flags override the fields of the same names in the scenario file's `cluster` section. */
@@ -78,7 +78,12 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
         cluster.start(configuredTest, { parent, cache, signal, progress, warn }),
       );
       const exitCode = await publishReport(host, report, testRun, flags);
-      if (flags.keep && exitCode !== exitCodes.passed && !signal.aborted && cluster.dataDirectory !== undefined) {
+      if (
+        flags.keep &&
+        exitCode !== exitCodes.passed &&
+        !signal.aborted &&
+        cluster.dataDirectory !== undefined
+      ) {
         progress(
           `the cluster runs until you press Ctrl-C: ${formatCommandLine(host, ['--data', cluster.dataDirectory, 'dashboard'])}`,
         );

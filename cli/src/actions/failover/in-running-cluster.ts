@@ -10,12 +10,12 @@ import { isLabName, runScenario, type ScenarioOptions } from '../faults/scenario
 import { appArguments, writePlan } from './app.js';
 import {
   applyFlags,
-  formatCommandLine,
   createProgressPrinter,
-  rethrowWithExitCode,
   type FailoverFlags,
+  formatCommandLine,
   publishReport,
   readSource,
+  rethrowWithExitCode,
 } from './command.js';
 
 /**

@@ -69,7 +69,9 @@ export async function chaosList(
     }
     const nowMs = host.world.clock.nowMs();
     const formatAge = (atMs: number | undefined) =>
-      atMs === undefined ? '-' : `${formatDuration(Math.max(0, Math.round((nowMs - atMs) / 1_000)) * 1_000)} ago`;
+      atMs === undefined
+        ? '-'
+        : `${formatDuration(Math.max(0, Math.round((nowMs - atMs) / 1_000)) * 1_000)} ago`;
     const rows = faults.map((record) => [
       record.id,
       record.state,

@@ -75,14 +75,21 @@ export async function control(
         ? client.control(killReport?.request ?? request)
         : controlEach(host, client, request, names),
     );
-    const unchangedComponents = affectedComponents.filter(({ before: previousState }) => isNoOp(request, previousState));
-    const changedNames = affectedComponents.filter((target) => !unchangedComponents.includes(target)).map(({ name }) => name);
-    if (changedNames.length > 0) host.terminal.print(`${changedNames.join(' and ')} ${pastTense[request.action]}`);
+    const unchangedComponents = affectedComponents.filter(({ before: previousState }) =>
+      isNoOp(request, previousState),
+    );
+    const changedNames = affectedComponents
+      .filter((target) => !unchangedComponents.includes(target))
+      .map(({ name }) => name);
+    if (changedNames.length > 0)
+      host.terminal.print(`${changedNames.join(' and ')} ${pastTense[request.action]}`);
     for (const target of unchangedComponents)
       host.terminal.print(adaptQuotedCommands(host, dataDirectory, noOpMessage(request.action, target)));
     if (changedNames.length === 0) return;
     const lines =
-      killReport === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', killReport.awaitReportLines());
+      killReport === undefined
+        ? []
+        : await withWaitNotice(host, 'the cluster to recover', killReport.awaitReportLines());
     for (const line of lines) host.terminal.progress(line);
     if (request.action === 'kill' && wait && killReport === undefined)
       host.terminal.progress("'kubelab incidents last --follow' shows how the cluster responds");
@@ -122,7 +129,10 @@ function isNoOp({ action, wholeNode }: ControlRequest, previousState: string): b
   return noOpStates[action]?.some((state) => state === previousState) === true;
 }
 
-export function noOpMessage(action: ControlAction, { name, before: previousState }: AffectedComponent): string {
+export function noOpMessage(
+  action: ControlAction,
+  { name, before: previousState }: AffectedComponent,
+): string {
   if (action === 'start' && previousState === 'paused')
     return `${name} is paused, not stopped; use 'kubelab resume ${name}'`;
   if (action === 'resume' && previousState === 'stopped')
@@ -158,14 +168,21 @@ async function prepareKillReport(
   knownCluster: KnownCluster,
   client: SupervisorClient,
   request: ControlRequest,
-): Promise<{ readonly request: ControlRequest; readonly awaitReportLines: () => Promise<string[]> } | undefined> {
+): Promise<
+  { readonly request: ControlRequest; readonly awaitReportLines: () => Promise<string[]> } | undefined
+> {
   if (request.wholeNode) return undefined;
   const components = await listComponentsAfterElection(host, client, request.name);
   const [name, ...otherNames] = resolveTargets(request.name, components);
   const victim = otherNames.length === 0 ? components.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
   // The leader may change in the meantime, so the request names the instance.
-  const awaitReportLines = await prepareReport(host, dataDirectory, { known: knownCluster, supervisor: client }, victim);
+  const awaitReportLines = await prepareReport(
+    host,
+    dataDirectory,
+    { known: knownCluster, supervisor: client },
+    victim,
+  );
   return { request: { ...request, name: victim.name }, awaitReportLines };
 }
 

@@ -173,7 +173,10 @@ interface ScenarioInput {
  */
 export async function isLabName(host: CommandHost, nameOrPath: string): Promise<boolean> {
   if (/^[a-z0-9-]+$/.test(nameOrPath)) return true;
-  return !/[/\\]|\.(ya?ml|json)$/i.test(nameOrPath) && !(await host.world.disk.exists(host.resolvePath(nameOrPath)));
+  return (
+    !/[/\\]|\.(ya?ml|json)$/i.test(nameOrPath) &&
+    !(await host.world.disk.exists(host.resolvePath(nameOrPath)))
+  );
 }
 
 async function readScenario(host: CommandHost, options: ScenarioOptions): Promise<ScenarioInput> {

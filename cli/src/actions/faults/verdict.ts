@@ -1,4 +1,4 @@
-import { liveMethods, describeOutage, type VerdictReport } from '@kubelab/chaos';
+import { describeOutage, liveMethods, type VerdictReport } from '@kubelab/chaos';
 import { LiveLine, styled, type Terminal } from '@kubelab/terminal';
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { type EngineOptions, withEngine } from '../../features/faults/engine.js';
@@ -30,7 +30,9 @@ export function verdict(host: CommandHost, dataDirectory: string, options: Verdi
     const method =
       action === 'start' ? liveMethods.start : action === 'stop' ? liveMethods.stop : liveMethods.status;
     const head = clients === undefined ? {} : { clients };
-    let report = parseVerdictReport((await client.request(method, { head, payload: noBytes }, { deadlineMs })).head);
+    let report = parseVerdictReport(
+      (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head,
+    );
     if (options.follow && action !== 'stop') report = await followVerdict(host, client, options, report);
     else printVerdict(host.terminal, report, options.output);
     await writeCounterexampleDiagram(host, report, options.picture);
@@ -66,7 +68,10 @@ async function followVerdict(
     else {
       liveLine.clear();
       terminal.print(
-        statusLine(host, report).replace(report.state, styled(terminal, stateColours[report.state], report.state)),
+        statusLine(host, report).replace(
+          report.state,
+          styled(terminal, stateColours[report.state], report.state),
+        ),
       );
     }
     shownState = report.state;

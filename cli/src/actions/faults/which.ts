@@ -16,7 +16,9 @@ export async function which(
   targets: readonly string[],
 ): Promise<void> {
   try {
-    const componentNames = await Promise.all(targets.map((target) => resolveComponentNames(host, dataDirectory, target)));
+    const componentNames = await Promise.all(
+      targets.map((target) => resolveComponentNames(host, dataDirectory, target)),
+    );
     for (const name of new Set(componentNames.flat())) host.terminal.print(name);
   } catch (error) {
     if (host.terminal.columns === undefined) host.terminal.print('no-such-component');
@@ -24,7 +26,11 @@ export async function which(
   }
 }
 
-async function resolveComponentNames(host: CommandHost, dataDirectory: string, target: string): Promise<string[]> {
+async function resolveComponentNames(
+  host: CommandHost,
+  dataDirectory: string,
+  target: string,
+): Promise<string[]> {
   if (!isTarget(target)) throw new UsageError(`'${target}' is not ${targetSyntaxHelp}`, 2);
   const { components } = await fetchClusterStatus(host, await clusterOf(host, dataDirectory));
   const componentNames = resolveTargets(target, components);

@@ -37,7 +37,13 @@ export async function listImages(
       .replace(/:[^:/]*$/, '');
     return [repository, tag, manifest.digest.slice(7, 19), formatMB(sizeBytes), source];
   });
-  const pullRows = pulls.map((pull) => [familiarName(pull.name), '', '', formatProgress(pull), 'in progress']);
+  const pullRows = pulls.map((pull) => [
+    familiarName(pull.name),
+    '',
+    '',
+    formatProgress(pull),
+    'in progress',
+  ]);
   const [headerLine = '', ...lines] = columns([
     ['REPOSITORY', 'TAG', 'DIGEST', 'SIZE', 'FROM'],
     ...rows,
@@ -65,7 +71,11 @@ export async function loadImageFile(
 }
 
 /** Fetches an image before pods need it. Uses the credentials of `docker login`, if there are any. */
-export async function pullImageByName(host: CommandHost, dataDirectory: string, reference: string): Promise<void> {
+export async function pullImageByName(
+  host: CommandHost,
+  dataDirectory: string,
+  reference: string,
+): Promise<void> {
   const { world, terminal } = host;
   const name = await withImages(host, dataDirectory, async (images) => {
     const progressLine = new LiveLine(terminal);

@@ -62,12 +62,14 @@ export async function incidents(
       return;
     }
     if (savePath !== undefined && !follow) return;
-    const formatCommand = (args: string) => adaptQuotedCommands(host, dataDirectory, `'kubelab ${args}`).slice(1);
+    const formatCommand = (args: string) =>
+      adaptQuotedCommands(host, dataDirectory, `'kubelab ${args}`).slice(1);
     const summary = ['', ...summaryLines(terminal, incident, formatCommand)];
     const report = follow
       ? summary
       : [titleLine(terminal, incident), ...summary, '', ...timelineLines(terminal, incident, { all })];
-    for (const line of [...report, '', ...closingLines(terminal, incident, formatCommand)]) terminal.print(line);
+    for (const line of [...report, '', ...closingLines(terminal, incident, formatCommand)])
+      terminal.print(line);
   };
   await withHistory(host, dataDirectory, queryAndPrint, waitWhileBusy);
 }
@@ -83,7 +85,11 @@ function printWarnings(terminal: Terminal, freshness: Freshness | undefined, out
   }
 }
 
-async function listIncidents({ terminal }: CommandHost, history: HistoryClient, output: string): Promise<void> {
+async function listIncidents(
+  { terminal }: CommandHost,
+  history: HistoryClient,
+  output: string,
+): Promise<void> {
   const response = await history.query<IncidentList>('incidents');
   const { freshness } = response;
   printWarnings(terminal, freshness, output);

@@ -2,13 +2,13 @@
 
 import { summaryOf } from '@kubelab/history/incident-summary';
 import {
-  pluralize,
   dateText,
   foldedText,
   hasRelapsed,
   inferenceText,
   offsetText,
   overlapText,
+  pluralize,
   recoveryLabel,
   recoveryText,
   settingText,
@@ -49,7 +49,10 @@ export function formatIncidentList(terminal: Terminal, incidents: readonly Incid
     String(incident.stepCount),
     failureText(incident),
   ]);
-  const [headerLine = '', ...lines] = columns([['ID', 'BEGAN', 'STATE', 'RECOVERY', 'STEPS', 'FAILURE'], ...rows]);
+  const [headerLine = '', ...lines] = columns([
+    ['ID', 'BEGAN', 'STATE', 'RECOVERY', 'STEPS', 'FAILURE'],
+    ...rows,
+  ]);
   const styledLines = incidents.map(({ state }, index) =>
     (lines[index] ?? '').replace(state, styled(terminal, stateStyles[state], state)),
   );
@@ -59,7 +62,9 @@ export function formatIncidentList(terminal: Terminal, incidents: readonly Incid
 function failureText({ title, open }: IncidentSummary): string {
   const openProblems = open.filter((text) => text !== title);
   const overflowText = openProblems.length > 2 ? `; ${openProblems.length - 2} more` : '';
-  return openProblems.length === 0 ? title : `${title}; open: ${openProblems.slice(0, 2).join('; ')}${overflowText}`;
+  return openProblems.length === 0
+    ? title
+    : `${title}; open: ${openProblems.slice(0, 2).join('; ')}${overflowText}`;
 }
 
 export function titleLine(terminal: Terminal, { id, title, startMs }: Incident): string {
@@ -70,7 +75,11 @@ export function titleLine(terminal: Terminal, { id, title, startMs }: Incident):
 type CommandFormatter = (args: string) => string;
 
 /** Returns the impact, cause, recovery and next step. */
-export function summaryLines(terminal: Terminal, incident: Incident, formatCommand: CommandFormatter): string[] {
+export function summaryLines(
+  terminal: Terminal,
+  incident: Incident,
+  formatCommand: CommandFormatter,
+): string[] {
   const availableWidth = (terminal.columns ?? 0) - headingWidth - 1;
   const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
   const overlapTexts = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
@@ -155,7 +164,11 @@ export function stepLines(
   ];
 }
 
-export function closingLines(terminal: Terminal, incident: Incident, formatCommand: CommandFormatter): string[] {
+export function closingLines(
+  terminal: Terminal,
+  incident: Incident,
+  formatCommand: CommandFormatter,
+): string[] {
   return [
     styled(terminal, 'dim', 'To see more:'),
     ...furtherCommands(incident).map((args) => `  ${formatCommand(args)}`),
@@ -178,7 +191,9 @@ function furtherCommands(incident: Incident): string[] {
     ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
     ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),
     `logs ${periodFlags}`,
-    ...(podArgs === undefined ? [] : [`logs ${podArgs} --since ${formatTimestamp(sinceMs - podLogLookbackMs)}`]),
+    ...(podArgs === undefined
+      ? []
+      : [`logs ${podArgs} --since ${formatTimestamp(sinceMs - podLogLookbackMs)}`]),
     ...(podArgs === undefined ? [] : [`trace ${podArgs}`]),
     `incidents ${id} --save incident-${id}.html`,
   ];

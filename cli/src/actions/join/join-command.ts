@@ -3,16 +3,16 @@ import { ApiError, type Node, nodeKind } from '@kubelab/api';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import { type Terminal, UsageError } from '@kubelab/terminal';
 import { requireCluster, requireRunning } from '../../cluster/running-cluster.js';
+import { type JoinNetwork, networkCommands } from '../../features/join/join-network.js';
 import { type BootstrapToken, buildTokenSecret } from '../../features/join/objects.js';
 import {
   clientFor,
   discoverComposeJoinNetwork,
-  requireProcessJoinNetwork,
   newToken,
   prepare,
+  requireProcessJoinNetwork,
   waitForSignature,
 } from '../../features/join/prepare.js';
-import { type JoinNetwork, networkCommands } from '../../features/join/join-network.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export interface JoinOptions {

@@ -1,6 +1,6 @@
 import { clusterPaths } from '@kubelab/supervisor/cluster';
 import { columns, styled } from '@kubelab/terminal';
-import { listClusterDirectories, describeCluster, nameOf } from '../../features/lifecycle/named-clusters.js';
+import { describeCluster, listClusterDirectories, nameOf } from '../../features/lifecycle/named-clusters.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Lists the default cluster, the named clusters and the cluster in the `--data` directory. */

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/supervisor/cluster';
 import { stopWithDockerAdvice, wipeWithDockerAdvice } from '@kubelab/supervisor/control';
 import { unblockRanges } from '@kubelab/supervisor/processes';
-import { removeImageFiles, removeStaleCgroup, removeContainerFiles } from '@kubelab/supervisor/rootless';
+import { removeContainerFiles, removeImageFiles, removeStaleCgroup } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
@@ -104,7 +104,9 @@ async function stopCluster(
     await removeImageFiles(host, imageStorePath(dataDirectory), placement);
     for (const path of isComposeRunning ? await listNonComposePaths(host, dataDirectory) : [dataDirectory])
       await removeContainerFiles(host, path, placement);
-    terminal.print(`removed ${dataDirectory}${isComposeRunning ? ', except for the Docker Compose files' : ''}`);
+    terminal.print(
+      `removed ${dataDirectory}${isComposeRunning ? ', except for the Docker Compose files' : ''}`,
+    );
   } finally {
     await lock.release();
   }

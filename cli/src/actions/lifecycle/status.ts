@@ -18,14 +18,21 @@ export async function status(
   const { terminal } = host;
   const knownCluster = await clusterOf(host, dataDirectory);
   const statusPromise = fetchClusterStatus(host, knownCluster);
-  const [currentStatus, emptyServices] = await Promise.all([statusPromise, probeApi(host, knownCluster, statusPromise)]);
+  const [currentStatus, emptyServices] = await Promise.all([
+    statusPromise,
+    probeApi(host, knownCluster, statusPromise),
+  ]);
   const { health, text: healthText } = assessHealth(currentStatus, emptyServices !== undefined);
   if (output === 'json') {
-    terminal.print(JSON.stringify({ ...currentStatus, health, servicesWithoutEndpoints: emptyServices }, null, 2));
+    terminal.print(
+      JSON.stringify({ ...currentStatus, health, servicesWithoutEndpoints: emptyServices }, null, 2),
+    );
   } else {
     for (const line of formatStatusTable(terminal, currentStatus.components)) terminal.print(line);
     terminal.print('');
-    const pendingChangeLines = (await hasPendingWork(host.world, knownCluster.cluster)) ? [unfinishedChangeAdvice] : [];
+    const pendingChangeLines = (await hasPendingWork(host.world, knownCluster.cluster))
+      ? [unfinishedChangeAdvice]
+      : [];
     for (const line of new Set([...remediesOf(currentStatus.components), ...pendingChangeLines]))
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
     for (const line of [...formatEmptyServices(emptyServices ?? []), `${currentStatus.api} ${healthText}`])

@@ -67,7 +67,8 @@ async function watchStartup(
     const unreadyComponents = components.filter((component) => !isFullyReady(component));
     const blockingComponents = unreadyComponents.filter((component) => !isOptional(component, components));
     const crashingComponent = blockingComponents.find(isCrashLooping);
-    if (crashingComponent !== undefined) throw new UsageError(`${crashingComponent.name} cannot start: ${lastErrorOf(crashingComponent)}`);
+    if (crashingComponent !== undefined)
+      throw new UsageError(`${crashingComponent.name} cannot start: ${lastErrorOf(crashingComponent)}`);
     if (blockingComponents.length > 0 || unreadyComponents.length === 0) lastBlockedAtMs = readElapsedMs();
     else if (unreadyComponents.every(isCrashLooping) || readElapsedMs() - lastBlockedAtMs > optionalGraceMs) {
       for (const component of unreadyComponents) terminal.progress(formatUnreadyWarning(component));

@@ -25,7 +25,7 @@ import { restorePendingBackup } from '../../features/backup/pending-backup.js';
 import { readUnhealedFaults } from '../../features/faults/stored-faults.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../../features/kubeconfig/user-kubeconfig.js';
 import { type Lifetime, stopOnProcessExit } from '../../features/lifecycle/lifetime.js';
-import { reserveSubnet, requireFreePorts, requireUnusedPodRange } from '../../features/machine/preflight.js';
+import { requireFreePorts, requireUnusedPodRange, reserveSubnet } from '../../features/machine/preflight.js';
 import { tuningArguments } from '../../features/settings/tuning.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { invokedCommand } from '../../host/invoked-command.js';
@@ -91,7 +91,13 @@ export async function up(
     const listFaults = () => readUnhealedFaults(world, cluster.dataDirectory);
     await Promise.race([
       earlyExit,
-      waitUntilReady(world, terminal, (readyCount) => runningCluster.progress(readyCount), startedAtMs, listFaults),
+      waitUntilReady(
+        world,
+        terminal,
+        (readyCount) => runningCluster.progress(readyCount),
+        startedAtMs,
+        listFaults,
+      ),
     ]);
   } catch (error) {
     await runningCluster.shutdown();
@@ -137,7 +143,10 @@ async function prepareStart(
       "Use 'kubelab status' to inspect it or 'kubelab down' to stop it. For a second cluster, use --name NAME",
   });
   // Check before writing the kubeconfig, which a docker compose cluster on these ports would still need.
-  await requireFreePorts(cluster, async () => (await findRunningComposeCluster(world, dataDirectory)) !== undefined);
+  await requireFreePorts(
+    cluster,
+    async () => (await findRunningComposeCluster(world, dataDirectory)) !== undefined,
+  );
   const existingTls = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
   const tls = existingTls ?? (await preparePki(world, cluster));
   // Takes the command lock, because a `kubelab restore` can outlive a killed supervisor and still be writing
@@ -147,7 +156,11 @@ async function prepareStart(
       restorePendingBackup(host, cluster, tls.caPem),
     );
   const addressClaim = await reserveSubnet(world, cluster, tls);
-  if (addressClaim === undefined && cluster.runtime === 'namespace' && placementOf(host, cluster) === 'machine')
+  if (
+    addressClaim === undefined &&
+    cluster.runtime === 'namespace' &&
+    placementOf(host, cluster) === 'machine'
+  )
     await requireUnusedPodRange(world, cluster);
   if (addressClaim === undefined)
     terminal.progress(
@@ -236,7 +249,10 @@ export async function upDetached(
   } finally {
     await client.close();
   }
-  const unavailableFeatures = [...options.unavailableFeatures, ...(await readUnavailableFeatures(world, outputPath))];
+  const unavailableFeatures = [
+    ...options.unavailableFeatures,
+    ...(await readUnavailableFeatures(world, outputPath)),
+  ];
   const tookMs = world.clock.monotonicMs() - startedAtMs;
   await printUpWelcome(host, { cluster, tls }, { ...options, unavailableFeatures, tookMs, detached: true });
 }
@@ -296,7 +312,12 @@ async function printUpWelcome(
   const stopHint = options.detached
     ? `The cluster is running in the background. Check it with '${kubelab} status', stop it with '${kubelab} down'.`
     : 'Ctrl-C stops the cluster and keeps its state.';
-  await printWelcome(host.terminal, knownCluster, { startupMs: options.tookMs, kubeconfigCommand, suggestions, stopHint });
+  await printWelcome(host.terminal, knownCluster, {
+    startupMs: options.tookMs,
+    kubeconfigCommand,
+    suggestions,
+    stopHint,
+  });
   if (options.unavailableFeatures.length > 0)
     host.terminal.progress(
       `note: not available here: ${options.unavailableFeatures.join(', ')}. Run '${kubelab} doctor' for details.`,

@@ -1,4 +1,4 @@
-import { SeenGaps, mergeLinesAndGaps } from '@kubelab/history/log-gaps';
+import { mergeLinesAndGaps, SeenGaps } from '@kubelab/history/log-gaps';
 import type { LogFilter, LogResponse } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
 import { components } from '@kubelab/supervisor/cluster';
@@ -92,7 +92,10 @@ export async function printLogs(
   }
   if (!follow) return;
   const note = (text: string) => printer.printNotice(text);
-  for await (const { lines, gaps } of followPages(queryLogs, filter, position, { timers: world.timers, note }))
+  for await (const { lines, gaps } of followPages(queryLogs, filter, position, {
+    timers: world.timers,
+    note,
+  }))
     await printer.print(mergeLinesAndGaps(lines, seenGaps.add(gaps)));
 }
 

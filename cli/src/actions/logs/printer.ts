@@ -1,7 +1,7 @@
 import { gapText, type LogEntry } from '@kubelab/history/log-gaps';
 import type { LogLine } from '@kubelab/history/logs';
 import { formatLogLine, printable } from '@kubelab/telemetry';
-import { styled, type Terminal, renderLine } from '@kubelab/terminal';
+import { renderLine, styled, type Terminal } from '@kubelab/terminal';
 
 export type LogFormat = 'text' | 'raw' | 'json';
 
@@ -68,7 +68,11 @@ export class LogPrinter {
     if (line.component !== undefined) return formatLogLine(line.text, { colour: terminal.colour });
     const { namespace, pod = '', container } = line;
     const nameHash = [...pod].reduce((total, letter) => total + letter.charCodeAt(0), 0);
-    const source = styled(terminal, podColours[nameHash % podColours.length] ?? 'green', `${namespace}/${pod}`);
+    const source = styled(
+      terminal,
+      podColours[nameHash % podColours.length] ?? 'green',
+      `${namespace}/${pod}`,
+    );
     const prefix = `${styled(terminal, 'dim', timeOfDay(line.timeMs))} ${source} ${styled(terminal, 'dim', `${container}`)}`;
     return `${renderLine(prefix)} ${printable(line.text)}${line.partial ? ' [continues]' : ''}`;
   }

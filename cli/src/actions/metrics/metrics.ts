@@ -17,7 +17,9 @@ export async function metrics(host: CommandHost, dataDirectory: string, name: st
     );
   const context = host.createWireContext('kubelab');
   if (spec.kind === 'apiserver' || spec.kind === 'kubelet') {
-    const apiserverAddresses = allComponents.filter(({ kind }) => kind === 'apiserver').map(({ listen }) => listen);
+    const apiserverAddresses = allComponents
+      .filter(({ kind }) => kind === 'apiserver')
+      .map(({ listen }) => listen);
     const targetAddresses = spec.kind === 'apiserver' ? [spec.listen] : apiserverAddresses;
     const transport = connectApiserver(context, { addresses: targetAddresses, tls });
     const path = spec.kind === 'apiserver' ? '/metrics' : `/api/v1/nodes/${name}/proxy/metrics`;

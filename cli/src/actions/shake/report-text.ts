@@ -23,7 +23,8 @@ import { counted } from '../../host/words.js';
 
 function formatSection(title: string, lines: readonly string[], linesMax = listLinesMax): string[] {
   if (lines.length === 0) return [];
-  const overflowLines = lines.length > linesMax ? [`and ${lines.length - linesMax} more (use -o json for all)`] : [];
+  const overflowLines =
+    lines.length > linesMax ? [`and ${lines.length - linesMax} more (use -o json for all)`] : [];
   return [`${title}:`, ...[...lines.slice(0, linesMax), ...overflowLines].map((line) => `  ${line}`)];
 }
 

@@ -105,7 +105,8 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   );
   if (flags.output === 'json') terminal.print(JSON.stringify(report, undefined, 2));
   else for (const line of ['', ...formatReport(report)]) terminal.print(line);
-  if (junitPath !== undefined) await world.disk.writeFileAtomic(junitPath, formatJunitXml(report), { mode: 0o644 });
+  if (junitPath !== undefined)
+    await world.disk.writeFileAtomic(junitPath, formatJunitXml(report), { mode: 0o644 });
   return exitCodeOf(report);
 }
 
@@ -120,7 +121,8 @@ async function createClusterStarter(
     manifests: flags.manifests?.map(resolvePath) ?? [],
   };
   // Operators scaffolded by kubebuilder disable their webhook server when ENABLE_WEBHOOKS=false.
-  const areWebhooksDisabled = env.ENABLE_WEBHOOKS === 'false' || operatorCommand.includes('ENABLE_WEBHOOKS=false');
+  const areWebhooksDisabled =
+    env.ENABLE_WEBHOOKS === 'false' || operatorCommand.includes('ENABLE_WEBHOOKS=false');
   const objects = areWebhooksDisabled
     ? undefined
     : await readWithWebhooks(world, paths, (text) => terminal.progress(`warning: ${text}`));

@@ -63,7 +63,11 @@ export async function ensureWorker(host: CommandHost): Promise<void> {
   // The build writes this file last.
   if (await host.world.disk.exists(join(host.root, workerFolder, 'texts.json'))) return;
   host.terminal.progress('building the cluster for the browser ...');
-  const exitCode = await host.runForeground(host.node, [join(host.root, 'scripts/build/tab.mjs')], host.childEnv);
+  const exitCode = await host.runForeground(
+    host.node,
+    [join(host.root, 'scripts/build/tab.mjs')],
+    host.childEnv,
+  );
   if (exitCode !== 0) throw new UsageError("cannot build the cluster for the browser; try 'npm run build'");
 }
 
@@ -72,7 +76,11 @@ interface SiteContent extends Pick<CustomFolders, 'onlyOwn'> {
   readonly assets: Map<string, string | Uint8Array>;
 }
 
-async function writeSiteFiles(host: SiteHost, folder: string, { build, assets, onlyOwn }: SiteContent): Promise<void> {
+async function writeSiteFiles(
+  host: SiteHost,
+  folder: string,
+  { build, assets, onlyOwn }: SiteContent,
+): Promise<void> {
   const { disk } = host.world;
   const dashboardFolder = join(host.root, 'services/dashboard/dist/site');
   for (const name of await disk.list(join(dashboardFolder, 'assets')))

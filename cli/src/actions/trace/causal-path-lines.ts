@@ -21,5 +21,11 @@ export function formatCausalPath(terminal: Terminal, title: string, path: readon
     return `${times}  ${bar}  ${formatComponentName(terminal, span.instance, nameWidth)}  ${name} ${subject}`.trimEnd();
   });
   const heading = `${title}: ${totalMs.toFixed(0)} ms in ${path.length} steps`;
-  return [styled(terminal, 'bold', heading), '', ...lines, '', `Time spent: ${formatTimeShares(path, totalMs)}`];
+  return [
+    styled(terminal, 'bold', heading),
+    '',
+    ...lines,
+    '',
+    `Time spent: ${formatTimeShares(path, totalMs)}`,
+  ];
 }

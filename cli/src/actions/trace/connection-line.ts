@@ -2,9 +2,9 @@
 
 import {
   type ConnectionRecord,
+  explainConnection,
   hasFailed,
   lastHop,
-  explainConnection,
   resultOf,
   routeNamesOf,
   shortKey,

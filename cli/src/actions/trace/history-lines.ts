@@ -44,6 +44,9 @@ function summaryOf({ type, changes }: ObjectRevision, isFirst: boolean): string 
   if (type !== 'updated') return type;
   if (isFirst) return 'the oldest known state';
   const omittedCount = changes.length - changesShownMax;
-  const shownChanges = [...changes.slice(0, changesShownMax), ...(omittedCount > 0 ? [`${omittedCount} more fields`] : [])];
+  const shownChanges = [
+    ...changes.slice(0, changesShownMax),
+    ...(omittedCount > 0 ? [`${omittedCount} more fields`] : []),
+  ];
   return shownChanges.join('; ') || 'no significant change';
 }

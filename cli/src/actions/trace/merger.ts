@@ -2,9 +2,9 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import { ConnectionJoiner } from '@kubelab/telemetry/connections';
 import { connectionMatches, unrecordedConnectionsHint } from '../../features/trace/connection-filter.js';
 import { matchesFilter, type TraceFilter } from '../../features/trace/message-filter.js';
-import { SeenMessageKinds } from '../../features/trace/seen-message-kinds.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
 import { RoutineMessages, routineDescription } from '../../features/trace/routine-messages.js';
+import { SeenMessageKinds } from '../../features/trace/seen-message-kinds.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { BodyPrinter, formatRecord } from './message-lines.js';
 
@@ -106,10 +106,11 @@ export class TraceMerger {
       if (connectionMatches(record, this.#filter)) this.#pendingRecords.push(record);
     if (this.#wantsLatest) {
       if (!flushesAll) return;
-      this.#pendingRecords = sortByTime(this.#pendingRecords.filter((record) => this.#isVisible(record))).slice(
-        -(this.#filter.limit ?? 0),
-      );
-      if (this.#pendingRecords.length === this.#filter.limit) this.shownSinceMs = this.#pendingRecords[0]?.timeMs ?? 0;
+      this.#pendingRecords = sortByTime(
+        this.#pendingRecords.filter((record) => this.#isVisible(record)),
+      ).slice(-(this.#filter.limit ?? 0));
+      if (this.#pendingRecords.length === this.#filter.limit)
+        this.shownSinceMs = this.#pendingRecords[0]?.timeMs ?? 0;
     }
     const cutoffMs = flushesAll
       ? Number.POSITIVE_INFINITY
@@ -123,7 +124,9 @@ export class TraceMerger {
       const { terminal } = this.#host;
       const { output } = this.#filter;
       const lines = this.#bodyPrinter.formatMessage(terminal, record, output) ?? [
-        output === 'json' ? JSON.stringify(record) : this.#datePrefix(record) + formatRecord(terminal, record),
+        output === 'json'
+          ? JSON.stringify(record)
+          : this.#datePrefix(record) + formatRecord(terminal, record),
       ];
       if (lines.length === 0) continue;
       for (const line of lines) terminal.print(line);

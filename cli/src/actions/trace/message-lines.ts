@@ -1,7 +1,7 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import {
-  formatBodyLines,
   type CapturedRecord,
+  formatBodyLines,
   type ListedMessage,
   MessageArchive,
   type OpenedMessage,
@@ -75,7 +75,8 @@ function formatMessageDetails(terminal: Terminal, message: OpenedMessage): strin
     `  ${styled(terminal, 'bold', title)}`,
     ...lines.map((line) => `    ${line}`),
   ];
-  const contentOf = ({ body }: OpenedPart) => (body === undefined ? ['(not captured)'] : formatBodyLines(body));
+  const contentOf = ({ body }: OpenedPart) =>
+    body === undefined ? ['(not captured)'] : formatBodyLines(body);
   return [
     formatRecord(terminal, message),
     `  ${styled(terminal, 'dim', purpose)}`,

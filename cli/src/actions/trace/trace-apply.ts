@@ -6,16 +6,16 @@ import { clusterOf } from '../../cluster/running-cluster.js';
 import {
   type ApplyContext,
   applyTarget,
-  type Target,
   resolveTarget,
+  type Target,
   waitUntilServing,
 } from '../../features/trace/apply-objects.js';
-import { type CollectedSpans, collectSpans } from '../../features/trace/collect-spans.js';
 import { causalPathTo, findLastEffect } from '../../features/trace/causal-path.js';
+import { type CollectedSpans, collectSpans } from '../../features/trace/collect-spans.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
-import { formatSpanTree } from './trace-spans.js';
 import { formatCausalPath } from './causal-path-lines.js';
+import { formatSpanTree } from './trace-spans.js';
 
 /**
  * The wait before spans are collected, because some spans end after all objects are ready: the last watch
@@ -76,15 +76,23 @@ export async function traceApply(
   const traceId = root.slice(3, 35);
   const collectedSpans = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
   printTrace(host, collectedSpans, options);
-  for (const objectName of unreadyObjects) host.terminal.progress(`${objectName} was not ready within ${options.timeoutMs} ms`);
+  for (const objectName of unreadyObjects)
+    host.terminal.progress(`${objectName} was not ready within ${options.timeoutMs} ms`);
   return unreadyObjects.length === 0 ? 0 : 1;
 }
 
-function printTrace(host: CommandHost, collectedSpans: CollectedSpans, { output, all: showsAllSpans }: TraceApplyOptions): void {
+function printTrace(
+  host: CommandHost,
+  collectedSpans: CollectedSpans,
+  { output, all: showsAllSpans }: TraceApplyOptions,
+): void {
   if (output === 'json' && collectedSpans.unresponsiveNames.length > 0)
-    host.terminal.progress(`the trace may be incomplete: no response from ${collectedSpans.unresponsiveNames.join(', ')}`);
+    host.terminal.progress(
+      `the trace may be incomplete: no response from ${collectedSpans.unresponsiveNames.join(', ')}`,
+    );
   if (output === 'json') host.terminal.print(JSON.stringify(collectedSpans.spans, null, 2));
-  else for (const line of formatTrace(host.terminal, collectedSpans, showsAllSpans)) host.terminal.print(line);
+  else
+    for (const line of formatTrace(host.terminal, collectedSpans, showsAllSpans)) host.terminal.print(line);
 }
 
 /** Formats the causal path from the apply to its final effect, then the tree of spans. */
@@ -96,5 +104,9 @@ function formatTrace(terminal: Terminal, collectedSpans: CollectedSpans, showsAl
     effect === undefined
       ? []
       : formatCausalPath(terminal, `From the apply to ${effectLabel}`, causalPathTo(spans, effect));
-  return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...formatSpanTree(terminal, collectedSpans, showsAllSpans)];
+  return [
+    ...pathLines,
+    ...(pathLines.length === 0 ? [] : ['']),
+    ...formatSpanTree(terminal, collectedSpans, showsAllSpans),
+  ];
 }

@@ -29,8 +29,8 @@ interface FollowOptions {
 }
 
 /**
- * Implements `kubelab trace --follow`: prints new messages between components until `abortController` aborts, or the
- * cluster stops.
+ * Implements `kubelab trace --follow`: prints new messages between components until `abortController` aborts,
+ * or the cluster stops.
  */
 export async function followMessages(
   host: CommandHost,

@@ -4,6 +4,7 @@ import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { NoHistoryError, withHistory } from '../../cluster/history-client.js';
 import { parseObjectName } from '../../cluster/named-object.js';
 import { clusterOf, isClusterListening } from '../../cluster/running-cluster.js';
+import { causalPathTo } from '../../features/trace/causal-path.js';
 import { describeRevisions, writeSpanOf } from '../../features/trace/object-history.js';
 import type { StoredState } from '../../features/trace/object-states.js';
 import {
@@ -12,11 +13,10 @@ import {
   traceIdsOf,
   tracesMax,
 } from '../../features/trace/object-timeline.js';
-import { causalPathTo } from '../../features/trace/causal-path.js';
 import type { CommandHost } from '../../host/command-host.js';
+import { formatCausalPath } from './causal-path-lines.js';
 import { formatObjectHistory } from './history-lines.js';
 import { formatSpanTree } from './trace-spans.js';
-import { formatCausalPath } from './causal-path-lines.js';
 
 /**
  * Implements `kubelab trace KIND/NAME`. Prints an object's history: each known revision with its changes, its
@@ -42,7 +42,11 @@ export async function traceObject(
     );
     return readTimeline({ host, cluster, options, history: undefined });
   });
-  const revisions = describeRevisions(states, spans, location.group === '' && location.resource === 'secrets');
+  const revisions = describeRevisions(
+    states,
+    spans,
+    location.group === '' && location.resource === 'secrets',
+  );
   const traces = traceIdsOf(states)
     .slice(0, tracesMax)
     .map((id) => spans.filter(({ traceId }) => traceId === id));
@@ -79,7 +83,11 @@ export function explainLatestRevision(
     : 'Later revisions were not traced.';
   if (lastTracedState !== undefined && writeSpan !== undefined)
     return [
-      ...formatCausalPath(terminal, `What led to revision ${lastTracedState.revision}`, causalPathTo(spans, writeSpan)),
+      ...formatCausalPath(
+        terminal,
+        `What led to revision ${lastTracedState.revision}`,
+        causalPathTo(spans, writeSpan),
+      ),
       ...(lastTracedState.revision === revision ? [] : [untracedNote]),
       styled(terminal, 'dim', '--all prints everything that followed from the same causes'),
     ];

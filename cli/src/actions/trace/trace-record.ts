@@ -43,10 +43,14 @@ export async function traceRecord(
   const supervisor = connectSupervisor(context, cluster, tls);
   const recorder = new Recorder({ host, specs, clients, supervisor, startedAtMs, writer, stopController });
   terminal.progress(`recording to ${options.path}; ${stopHint(options)}`);
-  if (options.durationMs !== undefined) world.timers.setTimeout(() => stopController.abort(), options.durationMs);
+  if (options.durationMs !== undefined)
+    world.timers.setTimeout(() => stopController.abort(), options.durationMs);
   let elapsedSeconds = 0;
   try {
-    await Promise.all([...recorder.startReaders(), flushPeriodically(host, recorder, file, stopController.signal)]);
+    await Promise.all([
+      ...recorder.startReaders(),
+      flushPeriodically(host, recorder, file, stopController.signal),
+    ]);
     elapsedSeconds = (world.clock.nowMs() - startedAtMs) / 1_000;
     for (const entry of await incidentsSince(host, dataDirectory, startedAtMs)) recorder.add(entry);
     recorder.flush(true);

@@ -91,7 +91,10 @@ class EntryFormatter {
     if ('span' in entry) return [];
     if ('fault' in entry) {
       const { id, state, text, error } = entry.fault;
-      return this.#emitIfChanged(id, `fault ${id} ${state}: ${text}${error === undefined ? '' : ` (${error})`}`);
+      return this.#emitIfChanged(
+        id,
+        `fault ${id} ${state}: ${text}${error === undefined ? '' : ` (${error})`}`,
+      );
     }
     if ('status' in entry)
       return entry.status.flatMap(({ name, state, role }) =>

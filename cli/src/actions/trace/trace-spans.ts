@@ -1,7 +1,7 @@
 import { buildTraceTree, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
-import type { CollectedSpans } from '../../features/trace/collect-spans.js';
 import { spanSubject } from '../../features/trace/causal-path.js';
+import type { CollectedSpans } from '../../features/trace/collect-spans.js';
 import { formatComponentName } from '../component-text.js';
 
 /** Limit of printed lines of a tree. `-o json` has no limit. */
@@ -21,7 +21,8 @@ class TraceCondenser {
       const noteBefore = this.#lastNote;
       const annotatedSpan = this.#withRaftNote(span, children);
       const condensedChildren = this.condense(children);
-      if (condensedChildren.length > 0 || !/^(watch|reconcile) /.test(span.name)) return [{ span: annotatedSpan, children: condensedChildren }];
+      if (condensedChildren.length > 0 || !/^(watch|reconcile) /.test(span.name))
+        return [{ span: annotatedSpan, children: condensedChildren }];
       this.#lastNote = noteBefore;
       return [];
     });
@@ -43,7 +44,11 @@ class TraceCondenser {
  * Formats a trace's spans as a tree for `kubelab trace`, with each span's start, duration, component and
  * name.
  */
-export function formatSpanTree(terminal: Terminal, { spans, unresponsiveNames }: CollectedSpans, showsAll: boolean): string[] {
+export function formatSpanTree(
+  terminal: Terminal,
+  { spans, unresponsiveNames }: CollectedSpans,
+  showsAll: boolean,
+): string[] {
   const tree = buildTraceTree(spans);
   const condenser = new TraceCondenser();
   const selectVisible = (nodes: readonly TraceNode[]) => (showsAll ? nodes : condenser.condense(nodes));
@@ -55,7 +60,9 @@ export function formatSpanTree(terminal: Terminal, { spans, unresponsiveNames }:
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
   const lines: string[] = [];
   const visit = (node: TraceNode, treePrefix: string, branch: string, childIndent: string) => {
-    lines.push(formatSpan(terminal, node.span, { startMs, width, treePrefix: `${treePrefix}${branch}`, showsAll }));
+    lines.push(
+      formatSpan(terminal, node.span, { startMs, width, treePrefix: `${treePrefix}${branch}`, showsAll }),
+    );
     node.children.forEach((child, index) => {
       const isLastChild = index === node.children.length - 1;
       visit(child, `${treePrefix}${childIndent}`, isLastChild ? '└ ' : '├ ', isLastChild ? '  ' : '│ ');
@@ -94,7 +101,12 @@ function formatSpan(
     width,
     treePrefix,
     showsAll,
-  }: { readonly startMs: number; readonly width: number; readonly treePrefix: string; readonly showsAll: boolean },
+  }: {
+    readonly startMs: number;
+    readonly width: number;
+    readonly treePrefix: string;
+    readonly showsAll: boolean;
+  },
 ): string {
   const offsetText = `${(span.startMs - startMs).toFixed(1)}`.padStart(8);
   const durationText = `${(span.endMs - span.startMs).toFixed(1)}`.padStart(8);

@@ -32,19 +32,27 @@ export async function trace(
   if (follow || object !== undefined) await requireRunning(host.world, knownCluster);
   const context = host.createWireContext('kubelab-trace');
   const targetObject =
-    object === undefined ? undefined : await resolveNamedObject(context, knownCluster, { text: object, namespace });
+    object === undefined
+      ? undefined
+      : await resolveNamedObject(context, knownCluster, { text: object, namespace });
   const filter: TraceFilter = { ...flags, about: targetObject, follow };
   const abortController = new AbortController();
   const { signal } = abortController;
   const merger = new TraceMerger(host, filter, () => abortController.abort());
   const warn = (text: string) => host.terminal.progress(text);
   await withQueries(context, knownCluster, async (queries) => {
-    const pod = targetObject?.kind.kind === 'Pod' && !filter.bodies ? `${targetObject.namespace}/${targetObject.name}` : undefined;
+    const pod =
+      targetObject?.kind.kind === 'Pod' && !filter.bodies
+        ? `${targetObject.namespace}/${targetObject.name}`
+        : undefined;
     const onRecord = merger.add.bind(merger);
     const trafficReader =
-      pod && readPodTraffic({ context, knownCluster, queries, pod, follow: follow, signal, onRecord, warn });
+      pod && readPodTraffic({ context, knownCluster, queries, pod, follow, signal, onRecord, warn });
     if (follow) {
-      await Promise.all([followMessages(host, { context, knownCluster, filter, merger, abortController }), trafficReader]);
+      await Promise.all([
+        followMessages(host, { context, knownCluster, filter, merger, abortController }),
+        trafficReader,
+      ]);
       return;
     }
     const [storedMessages] = await Promise.all([readPastMessages(queries, specs, filter), trafficReader]);

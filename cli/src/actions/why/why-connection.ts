@@ -50,8 +50,10 @@ export function formatConnectionReport(terminal: Terminal, report: ConnectionRep
       : styled(terminal, style, `${from} ${verbPhrase} ${to}`),
   ];
   if (problem !== undefined) lines.push(`  ${printable(problem)}`);
-  for (const result of destinations.slice(0, endpointsShownMax)) lines.push(...formatDestination(terminal, from, result));
-  if (destinations.length > endpointsShownMax) lines.push(`  and ${destinations.length - endpointsShownMax} more endpoints`);
+  for (const result of destinations.slice(0, endpointsShownMax))
+    lines.push(...formatDestination(terminal, from, result));
+  if (destinations.length > endpointsShownMax)
+    lines.push(`  and ${destinations.length - endpointsShownMax} more endpoints`);
   for (const node of unfilteredNodes)
     lines.push(
       `  ${node} does not filter packets between pods, so this works here, but not where policies are enforced`,

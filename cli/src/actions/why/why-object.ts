@@ -1,6 +1,6 @@
 import {
-  formatAction,
   type Finding,
+  formatAction,
   formatFieldChanges,
   isProblem,
   nameOf,
@@ -33,9 +33,14 @@ export function formatDiagnosis(terminal: Terminal, diagnosis: Diagnosis): strin
       detailLines.unshift(
         `  failed connections: at least ${failures.count}, most recently at ${formatTime(failures.toMs)}`,
       );
-    return [...(index > 0 ? [''] : []), styled(terminal, stateStyles[finding.state], symptom), ...detailLines];
+    return [
+      ...(index > 0 ? [''] : []),
+      styled(terminal, stateStyles[finding.state], symptom),
+      ...detailLines,
+    ];
   });
-  const isLastChangeIrrelevant = findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
+  const isLastChangeIrrelevant =
+    findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
   for (const change of configurationChanges)
     lines.push(...formatChange('Configuration change (may be unrelated)', change).map(printable));
   if (

@@ -1,17 +1,17 @@
 import { ApiError, findResourceByName } from '@kubelab/api';
 import { diagnosedKinds, type Evidence, get, type Target } from '@kubelab/history-service/diagnosis';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
+import { findServicePort, parseTarget } from '../../features/why/connection-target.js';
 import { extractPod } from '../../features/why/decisions.js';
 import { diagnoseObject } from '../../features/why/diagnose-object.js';
 import type { WhyConnectionOptions } from '../../features/why/explain-connection.js';
 import { historyNotes } from '../../features/why/notes.js';
 import { type LiveEvidence, type WhySession, withSession } from '../../features/why/read-evidence.js';
-import { findServicePort, parseTarget } from '../../features/why/connection-target.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
-import { type WhyOptions, predictScheduling, explainScheduling } from './why-scheduled.js';
 import { formatConnectionReport, whyConnection } from './why-connection.js';
 import { formatDiagnosis, formatNotes, formatOutage } from './why-object.js';
+import { explainScheduling, predictScheduling, type WhyOptions } from './why-scheduled.js';
 
 export interface WhyQuery extends WhyOptions {
   /** KIND/NAME, or a pod as NAME or NAMESPACE/NAME. */

@@ -7,8 +7,8 @@ import {
   querySchedulerDecisions,
   queryWhatIfDecision,
 } from '../../features/why/decisions.js';
-import type { WhySession } from '../../features/why/read-evidence.js';
 import { describeBinding, readBindingEvidence } from '../../features/why/pod-binding.js';
+import type { WhySession } from '../../features/why/read-evidence.js';
 import { explainVolumes } from './why-volumes.js';
 
 export interface WhyOptions {
@@ -66,7 +66,10 @@ function printDecisions(
           ),
         ]
       : decisions
-          .flatMap((record) => ['', ...formatDecision(terminal, record, isWhatIf, lastKnown && 'last known state')])
+          .flatMap((record) => [
+            '',
+            ...formatDecision(terminal, record, isWhatIf, lastKnown && 'last known state'),
+          ])
           .slice(1);
   for (const line of lines) terminal.print(line);
 }
@@ -117,7 +120,8 @@ export function formatDecision(
     refusal.reasons.join(', '),
     nodeListText(refusal.nodes, refusal.more),
   ]);
-  if (rejectionRows.length > 0) lines.push('', ...columns([['REFUSED BY', 'WHY', 'NODES'], ...rejectionRows]));
+  if (rejectionRows.length > 0)
+    lines.push('', ...columns([['REFUSED BY', 'WHY', 'NODES'], ...rejectionRows]));
   return [...lines, ...formatScores(terminal, record)];
 }
 
@@ -133,7 +137,9 @@ function nodeListText(nodes: readonly string[], omittedCount: number): string {
 function formatScores(terminal: Terminal, { scores, node }: DecisionRecord): string[] {
   const [firstScore] = scores;
   if (firstScore === undefined) return [];
-  const pluginHeaders = firstScore.plugins.map(({ name, weight }) => (weight === 1 ? name : `${name} x${weight}`));
+  const pluginHeaders = firstScore.plugins.map(({ name, weight }) =>
+    weight === 1 ? name : `${name} x${weight}`,
+  );
   const rows = scores.map((score) => [
     score.node,
     String(score.total),

@@ -56,7 +56,8 @@ async function describeVolumes(client: Client, podKey: string): Promise<string[]
   const warningLines = pendingObjects.flatMap(({ metadata }) =>
     events.items
       .filter(
-        ({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && volumeEventReasons.includes(reason),
+        ({ involvedObject, reason = '' }) =>
+          involvedObject.uid === metadata.uid && volumeEventReasons.includes(reason),
       )
       .sort((a, b) => (a.lastTimestamp ?? '').localeCompare(b.lastTimestamp ?? ''))
       .slice(-1)

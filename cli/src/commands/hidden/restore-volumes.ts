@@ -11,7 +11,9 @@ export const addRestoreVolumesCommand: AddCommand = (program, _host, getDataDire
     .argument('<step>')
     .argument('<volume>')
     .action(async (step: string, volume: string) => {
-      const { runStepInUserNamespace } = await import('../../features/backup/user-namespace-volumes.adapter.js');
+      const { runStepInUserNamespace } = await import(
+        '../../features/backup/user-namespace-volumes.adapter.js'
+      );
       await runStepInUserNamespace(getDataDirectory(), step, volume);
     });
 };

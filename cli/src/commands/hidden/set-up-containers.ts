@@ -4,7 +4,10 @@ import type { ContainerOptions } from '../../features/compose/set-up-files.js';
 import type { AddCommand } from '../../flags/add-command.js';
 import { parseWholeNumber } from '../../host/option-values.js';
 
-function collectPortMapping(text: string, mappings: Readonly<Record<string, number>>): Record<string, number> {
+function collectPortMapping(
+  text: string,
+  mappings: Readonly<Record<string, number>>,
+): Record<string, number> {
   const [defaultPort = '', hostPort = ''] = text.split('=');
   return { ...mappings, [parseWholeNumber(defaultPort)]: parseWholeNumber(hostPort) };
 }

@@ -10,7 +10,7 @@ import { UsageError } from '@kubelab/terminal';
 import { descriptionOf } from '@kubelab/topology';
 import type { CommandHost } from '../../host/command-host.js';
 import { readKubeconfig } from '../kubeconfig/read.js';
-import { requestDashboardToken, hasHttpDashboard } from './dashboard-token.adapter.js';
+import { hasHttpDashboard, requestDashboardToken } from './dashboard-token.adapter.js';
 
 /** Returns a one-time sign-in link to the dashboard. */
 export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<string> {

@@ -26,7 +26,9 @@ export function requestDashboardToken(
       key,
       agent: false,
     });
-    tokenRequest.setTimeout(timeoutMs, () => tokenRequest.destroy(new Error(`no response within ${timeoutMs} ms`)));
+    tokenRequest.setTimeout(timeoutMs, () =>
+      tokenRequest.destroy(new Error(`no response within ${timeoutMs} ms`)),
+    );
     tokenRequest.on('error', (error) => fail(error.message));
     tokenRequest.on('response', (response) => {
       let responseText = '';

@@ -11,9 +11,13 @@ export async function editInTerminal(host: CommandHost, fileName: string, text: 
   const { env, world } = host;
   const isWindows = host.platform === 'win32';
   const editor = env.KUBE_EDITOR || env.EDITOR || (isWindows ? 'notepad' : 'vi');
-  const tempFolder = host.resolvePath(`${env.TMPDIR || env.TEMP || '/tmp'}/kubectl-edit-${world.random.uuid()}`);
+  const tempFolder = host.resolvePath(
+    `${env.TMPDIR || env.TEMP || '/tmp'}/kubectl-edit-${world.random.uuid()}`,
+  );
   const path = `${tempFolder}/${fileName}`;
-  const envEntries = Object.entries(env).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+  const envEntries = Object.entries(env).flatMap(([key, value]) =>
+    value === undefined ? [] : [[key, value]],
+  );
   const [shell, args] = isWindows
     ? ['cmd', ['/c', ...editor.split(' '), path]]
     : ['/bin/sh', ['-c', `${editor} "$1"`, 'sh', path]];

@@ -44,7 +44,9 @@ function urlsOfService(service: Service, inContainers: boolean): ServiceUrl[] {
     // If only some ports have a NodePort, the others are not meant to be reached from outside.
     if (inContainers && hasNodePorts && port.nodePort === undefined) return [];
     const row = { namespace, name, type, port: `${port.port}/${port.protocol ?? 'TCP'}` };
-    const urls = reachableAddresses(service, port, inContainers).map((address) => `${guessScheme(port)}://${address}`);
+    const urls = reachableAddresses(service, port, inContainers).map(
+      (address) => `${guessScheme(port)}://${address}`,
+    );
     return urls.length === 0 ? [row] : urls.map((url) => ({ ...row, url }));
   });
 }

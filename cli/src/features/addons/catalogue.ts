@@ -59,7 +59,8 @@ export async function readAddonObjects(disk: Disk, root: string, name: AddonName
   const configMaps: ConfigMap[] = [];
   for (const [configMapName, paths] of Object.entries(addonCatalogue[name].configMaps ?? {})) {
     const data: Record<string, string> = {};
-    for (const path of paths) data[path.slice(path.lastIndexOf('/') + 1)] = await readDeployFile(path, String);
+    for (const path of paths)
+      data[path.slice(path.lastIndexOf('/') + 1)] = await readDeployFile(path, String);
     const metadata = { name: configMapName, namespace: addonNamespace, labels: { [addonLabel]: name } };
     configMaps.push({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
   }

@@ -24,7 +24,9 @@ const reportAfterMs = 2_000;
  */
 export async function loadMissingCrds(host: CommandHost, client: Client, file: string | undefined) {
   const { items } = await client.for(crdKind).list();
-  const missingNames = gatewayCrdNames.filter((name) => !items.some(({ metadata }) => metadata.name === name));
+  const missingNames = gatewayCrdNames.filter(
+    (name) => !items.some(({ metadata }) => metadata.name === name),
+  );
   if (file !== undefined) return selectCrds(await readManifestFile(host, file), missingNames);
   const http = createHttp({ proxies: proxySettings(host.env) });
   try {
@@ -40,7 +42,11 @@ export function withAddonLabel(object: KubeObject, name: AddonName): KubeObject 
   return { ...object, metadata: { ...object.metadata, labels } };
 }
 
-export function applyObjects(host: CommandHost, client: Client, objects: readonly KubeObject[]): Promise<void> {
+export function applyObjects(
+  host: CommandHost,
+  client: Client,
+  objects: readonly KubeObject[],
+): Promise<void> {
   const until = async (description: string, condition: () => Promise<boolean>) => {
     if (!(await pollUntil(host, controllerTimeoutMs, condition)))
       throw new UsageError(`timed out waiting until ${description}; see 'kubelab status'`);
@@ -52,7 +58,11 @@ export function applyObjects(host: CommandHost, client: Client, objects: readonl
 export async function waitForAddon(
   host: CommandHost,
   client: Client,
-  addon: { readonly name: AddonName; readonly addonObjects: readonly KubeObject[]; readonly timeoutMs: number },
+  addon: {
+    readonly name: AddonName;
+    readonly addonObjects: readonly KubeObject[];
+    readonly timeoutMs: number;
+  },
 ): Promise<void> {
   const { name, timeoutMs } = addon;
   const { clock } = host.world;

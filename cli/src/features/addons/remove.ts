@@ -62,6 +62,7 @@ export async function listCustomResources(
 }
 
 export function formatObjectList(objects: readonly KubeObject[]): string {
-  const overflowText = objects.length > listedObjectsMax ? ` and ${objects.length - listedObjectsMax} more` : '';
+  const overflowText =
+    objects.length > listedObjectsMax ? ` and ${objects.length - listedObjectsMax} more` : '';
   return `${objects.slice(0, listedObjectsMax).map(titleOf).join(', ')}${overflowText}`;
 }

@@ -76,7 +76,9 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     if (metadata.name === 'kubernetes' && spec !== undefined) spec.cidrs = network.serviceCidr.split(',');
     return undefined;
   });
-  return movedCount === 0 ? [] : [`${counted(movedCount, 'Service')} with new addresses in ${network.serviceCidr}`];
+  return movedCount === 0
+    ? []
+    : [`${counted(movedCount, 'Service')} with new addresses in ${network.serviceCidr}`];
 }
 
 function moveLoadBalancer({ spec, status }: Service, ranges: readonly Cidr[]): void {

@@ -71,7 +71,11 @@ function resetStatus(pod: Pod): void {
   const { qosClass, conditions = [] } = pod.status ?? {};
   const retainedConditions =
     pod.spec?.nodeName === undefined ? [] : conditions.filter(({ type }) => type === 'PodScheduled');
-  pod.status = { phase: 'Pending', conditions: retainedConditions, ...(qosClass === undefined ? {} : { qosClass }) };
+  pod.status = {
+    phase: 'Pending',
+    conditions: retainedConditions,
+    ...(qosClass === undefined ? {} : { qosClass }),
+  };
 }
 
 /**

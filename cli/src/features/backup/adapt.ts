@@ -13,7 +13,9 @@ export const storedMinorVersion = (keys: BackupKeys, name = 'the backup'): numbe
   kubernetesMinorInRecord(name, keys.list('/kubelab/format')[0]?.value);
 
 export const isFromOtherCluster = (keys: BackupKeys, caPem: string): boolean =>
-  listStoredObjects<ConfigMap>(keys, 'core/configmaps/').some((configMap) => containsOtherCa(configMap, caPem));
+  listStoredObjects<ConfigMap>(keys, 'core/configmaps/').some((configMap) =>
+    containsOtherCa(configMap, caPem),
+  );
 
 const containsOtherCa = ({ metadata, data }: ConfigMap, caPem: string) =>
   metadata.name === rootCaName && data?.['ca.crt'] !== caPem;

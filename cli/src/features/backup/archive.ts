@@ -62,7 +62,10 @@ function buildFileHeader(path: string, sizeBytes: number, mtimeSeconds: number):
 
 function buildTrailer(digest: string): Buffer {
   const digestLine = Buffer.from(`${digest}\n`);
-  return Buffer.concat([buildFileHeader(entryNames.checksum, digestLine.length, 0), digestLine], trailerBytes);
+  return Buffer.concat(
+    [buildFileHeader(entryNames.checksum, digestLine.length, 0), digestLine],
+    trailerBytes,
+  );
 }
 
 export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array> {
@@ -74,10 +77,19 @@ export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uin
   yield buildTrailer(hash.digest('hex'));
 }
 
-async function* generateEntries({ manifest, snapshot, volumes, gaps }: ArchiveContent): AsyncGenerator<Uint8Array> {
+async function* generateEntries({
+  manifest,
+  snapshot,
+  volumes,
+  gaps,
+}: ArchiveContent): AsyncGenerator<Uint8Array> {
   const manifestBytes = Buffer.from(encodeDocument(formatVersion, manifest, 2));
   const mtimeSeconds = Date.parse(manifest.created) / 1_000;
-  yield Buffer.concat([buildFileHeader(entryNames.manifest, manifestBytes.length, mtimeSeconds), manifestBytes, padding(manifestBytes.length)]);
+  yield Buffer.concat([
+    buildFileHeader(entryNames.manifest, manifestBytes.length, mtimeSeconds),
+    manifestBytes,
+    padding(manifestBytes.length),
+  ]);
   yield buildFileHeader(entryNames.snapshot, snapshot.bytes, mtimeSeconds);
   yield* snapshot.chunks;
   yield padding(snapshot.bytes);
@@ -88,7 +100,11 @@ async function* generateEntries({ manifest, snapshot, volumes, gaps }: ArchiveCo
       .join(''),
   );
   if (gapsContent.length > 0)
-    yield Buffer.concat([buildFileHeader(entryNames.gaps, gapsContent.length, mtimeSeconds), gapsContent, padding(gapsContent.length)]);
+    yield Buffer.concat([
+      buildFileHeader(entryNames.gaps, gapsContent.length, mtimeSeconds),
+      gapsContent,
+      padding(gapsContent.length),
+    ]);
 }
 
 /** Reads and checks the whole file, except for the content of its snapshot. Rejects with UsageError. */
@@ -97,7 +113,10 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
   if (sizeBytes === 0) throw new UsageError(`${path} is empty`);
   const firstBlock = Buffer.from(await file.read(0, blockBytes));
   try {
-    if (firstBlock.length >= boltMagic.offset + 4 && firstBlock.readUInt32LE(boltMagic.offset) === boltMagic.value)
+    if (
+      firstBlock.length >= boltMagic.offset + 4 &&
+      firstBlock.readUInt32LE(boltMagic.offset) === boltMagic.value
+    )
       return {
         manifest: undefined,
         snapshot: createSnapshotSource(file, { from: 0, to: sizeBytes }),
@@ -163,7 +182,9 @@ async function verifyChecksum(file: OpenFile): Promise<void> {
 async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   const volumeRanges = new Map<string, ByteRange>();
   let snapshot: ByteRange | undefined;
-  let currentVolume: { readonly volume: string; readonly span: ByteRange; readonly order: EntryOrder } | undefined;
+  let currentVolume:
+    | { readonly volume: string; readonly span: ByteRange; readonly order: EntryOrder }
+    | undefined;
   let gaps: string[] = [];
   let position = 0;
   for await (const part of readTar(readChunks(file, { from: 0, to: file.sizeBytes - trailerBytes }), {

@@ -1,7 +1,7 @@
 import type { Versioned } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { withInterruptSignal, deferSignals } from '../../host/signals.adapter.js';
+import { deferSignals, withInterruptSignal } from '../../host/signals.adapter.js';
 import { storedMinorVersion } from './adapt.js';
 import { openFile } from './files.adapter.js';
 import { describeBackup, loadBackup, type PlanOptions, planRestore } from './plan.js';

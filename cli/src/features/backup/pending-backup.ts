@@ -34,6 +34,7 @@ export async function pendingBackupVersion(
   dataDirectory: string,
 ): Promise<Versioned | undefined> {
   for (const path of Object.values(pendingBackupPaths(dataDirectory)))
-    if (await world.disk.exists(path)) return (await import('./first-start.js')).readBackupVersion(world, path);
+    if (await world.disk.exists(path))
+      return (await import('./first-start.js')).readBackupVersion(world, path);
   return undefined;
 }

@@ -19,7 +19,9 @@ export function archivePathOf(volume: PersistentVolume): string | undefined {
   const isInManagedFolder =
     annotations?.[inDefaultFolderAnnotation] === 'true' ||
     volume.spec?.hostPath?.path.endsWith(`/volumes/${name}`);
-  return isLocallyProvisioned(volume) && isInManagedFolder === true ? validPathOrUndefined(`volumes/${name}`) : undefined;
+  return isLocallyProvisioned(volume) && isInManagedFolder === true
+    ? validPathOrUndefined(`volumes/${name}`)
+    : undefined;
 }
 
 const validPathOrUndefined = (path: string) => (isVolumePath(path) ? path : undefined);

@@ -56,7 +56,10 @@ const revisionMargin = 1_000_000;
  * cannot report their last revision. So the clock sets a lower bound.
  */
 export function nextRevision(highestRevision: number, nowMs: number): number {
-  return Math.max(highestRevision + revisionMargin, Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond);
+  return Math.max(
+    highestRevision + revisionMargin,
+    Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond,
+  );
 }
 
 export interface RestoreContext {

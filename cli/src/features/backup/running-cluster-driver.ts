@@ -72,7 +72,10 @@ export class RunningClusterDriver implements RestoreDriver {
     this.#members = members
       .filter((member) => remainingMembers.includes(member.name) || !this.#hasContainers || !isDown(member))
       .map(({ name }) => name);
-    const requiredComponents = [...(this.#hasContainers ? this.#members : []), ...(needsNodes ? this.#nodes : [])];
+    const requiredComponents = [
+      ...(this.#hasContainers ? this.#members : []),
+      ...(needsNodes ? this.#nodes : []),
+    ];
     const statuses = await this.#fetchStatuses(requiredComponents);
     const dockerHints = new Set(
       statuses.flatMap(({ state, needsDocker }) => (state === 'restarting' ? [] : (needsDocker ?? []))),
@@ -128,11 +131,15 @@ export class RunningClusterDriver implements RestoreDriver {
     );
     const apiservers = liveComponents.filter(({ kind }) => kind === 'apiserver').map(({ name }) => name);
     // Restarts leader-elected components, which cache old state, such as a ReplicaSet's expected pods.
-    const leaderElectedNames = liveComponents.filter(({ kind }) => descriptionOf(kind).usesLeaderElection).map(({ name }) => name);
+    const leaderElectedNames = liveComponents
+      .filter(({ kind }) => descriptionOf(kind).usesLeaderElection)
+      .map(({ name }) => name);
     // A backup of another version also restarts the apiservers, which create their built-in objects at start.
     const { isFromThisRelease, minors } = this.#backup;
     const namesToRestart =
-      isFromThisRelease && minors.backupMinor === minors.newMinor ? leaderElectedNames : [...apiservers, ...leaderElectedNames];
+      isFromThisRelease && minors.backupMinor === minors.newMinor
+        ? leaderElectedNames
+        : [...apiservers, ...leaderElectedNames];
     this.#componentsToAwait = [...apiservers, ...leaderElectedNames, ...(killsPods ? this.#nodes : [])];
     await Promise.all([
       this.#controlComponents('restart', namesToRestart, {
@@ -178,7 +185,8 @@ export class RunningClusterDriver implements RestoreDriver {
   async #admitMembers(names: readonly string[]): Promise<void> {
     if (!this.#hasContainers) return;
     await this.#controlComponents('admit', names, { text: `admits ${names.join(', ')} for a restore` });
-    const isResponding = async (name: string) => (await this.#caller.query(name, 'debug.ready')) !== undefined;
+    const isResponding = async (name: string) =>
+      (await this.#caller.query(name, 'debug.ready')) !== undefined;
     // A timeout is ignored here: prepare() checks the member's status next, and reports what to do.
     await runAllToCompletion(names, (name) => this.#pollUntil(admitTimeoutMs, () => isResponding(name)));
   }
@@ -190,7 +198,9 @@ export class RunningClusterDriver implements RestoreDriver {
   async #changeVersion(minor: number): Promise<void> {
     const { cluster } = this.#knownCluster;
     const version = { minor, isStrict: false };
-    const apiservers = instanceNames(cluster, 'apiserver').filter((name) => this.#componentsToAwait.includes(name));
+    const apiservers = instanceNames(cluster, 'apiserver').filter((name) =>
+      this.#componentsToAwait.includes(name),
+    );
     const startTimes = new Map<string, string | undefined>();
     await runAllToCompletion(apiservers, (name) =>
       this.#waitForStatus(name, 'answer', ({ startTime }) => {
@@ -224,7 +234,12 @@ export class RunningClusterDriver implements RestoreDriver {
     details: { readonly text: string; readonly wholeNode?: boolean; readonly settles?: boolean },
   ): Promise<void> {
     if (names.length > 0)
-      await this.#caller.request('supervisor', restoreMethod, { id: this.#restoreId, action, names, ...details });
+      await this.#caller.request('supervisor', restoreMethod, {
+        id: this.#restoreId,
+        action,
+        names,
+        ...details,
+      });
   }
 
   async #fetchStatuses(names: readonly string[]): Promise<ComponentStatus[]> {

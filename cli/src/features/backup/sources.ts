@@ -75,7 +75,8 @@ async function downloadSnapshot(caller: ComponentCaller, member: string, seriali
       receivedBytes += payload.byteLength;
       yield payload;
     }
-    if (receivedBytes !== bytes) throw new CallFailed(`${member} sent ${receivedBytes} of ${bytes} bytes; try again`);
+    if (receivedBytes !== bytes)
+      throw new CallFailed(`${member} sent ${receivedBytes} of ${bytes} bytes; try again`);
   }
   const damagedError = () => new CallFailed(`${member} sent a damaged snapshot; try again`);
   return { member, revision, bytes, chunks: verifyTrailingHash(readChunks(), damagedError) };

@@ -24,13 +24,20 @@ export function createLocalMember(
 ): RestorableMember {
   const { world } = host;
   const directory = `${dataDirectory}/${name}`;
-  const folder = new MemberFolder(world, { name, directory, log: host.createWireContext('kubelab').telemetry.log });
+  const folder = new MemberFolder(world, {
+    name,
+    directory,
+    log: host.createWireContext('kubelab').telemetry.log,
+  });
   return {
     stage: (id, snapshot) => folder.stage(id, snapshot),
     unstage: (id) => folder.unstage(id),
     fence: (id) => folder.fence(id),
     install: async (id, store) => {
-      const lock = await world.disk.lock(directory, { holder: "'kubelab restore'", waitMs: memberExitTimeoutMs });
+      const lock = await world.disk.lock(directory, {
+        holder: "'kubelab restore'",
+        waitMs: memberExitTimeoutMs,
+      });
       await folder.install(id, store).finally(() => lock.release());
     },
   };

@@ -54,7 +54,11 @@ export function volumesInUserNamespace(
 }
 
 /** Runs one step in the child process in the user namespace. */
-export async function runStepInUserNamespace(dataDirectory: string, step: string, volume: string): Promise<void> {
+export async function runStepInUserNamespace(
+  dataDirectory: string,
+  step: string,
+  volume: string,
+): Promise<void> {
   if (process.send === undefined) throw new UsageError("'kubelab restore' starts this command", 2);
   const send = (message: object) =>
     new Promise((onSent) => process.send?.(message, undefined, undefined, onSent));

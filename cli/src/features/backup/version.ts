@@ -9,8 +9,8 @@ import { isFromOtherCluster, storedMinorVersion } from './adapt.js';
 import type { BackupKeys } from './stored-objects.js';
 
 /**
- * Kubernetes minor versions in a restore: the backup's (`backupMinor`), and the cluster's before and after the
- * restore.
+ * Kubernetes minor versions in a restore: the backup's (`backupMinor`), and the cluster's before and after
+ * the restore.
  */
 export interface MinorVersions {
   readonly backupMinor: number;
@@ -37,11 +37,16 @@ export function restoredMinorVersions(
   }
   // `isStrict` is false if the user has not chosen a version explicitly.
   const mayAdoptVersion = cluster.containers === true && cluster.kubernetesVersion?.isStrict === false;
-  return { backupMinor, oldMinor, newMinor: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? backupMinor : oldMinor };
+  return {
+    backupMinor,
+    oldMinor,
+    newMinor: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? backupMinor : oldMinor,
+  };
 }
 
 export function versionNotes({ backupMinor, oldMinor, newMinor }: MinorVersions): string[] {
-  if (backupMinor < newMinor) return [`the objects are upgraded from Kubernetes 1.${backupMinor} to 1.${newMinor}`];
+  if (backupMinor < newMinor)
+    return [`the objects are upgraded from Kubernetes 1.${backupMinor} to 1.${newMinor}`];
   if (newMinor === oldMinor) return [];
   return [
     `this cluster switches to the backup's Kubernetes 1.${backupMinor}; ` +

@@ -2,8 +2,8 @@ import { isLocallyProvisioned, type PersistentVolume } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import type { Message } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import { archivePathOf, volumeNodeOf } from './persistent-volumes.js';
 import { BoundedLines } from './bounded-lines.js';
+import { archivePathOf, volumeNodeOf } from './persistent-volumes.js';
 
 export interface VolumeSource {
   readonly nodes: readonly string[];
@@ -52,7 +52,9 @@ export class VolumeSaver {
     const remainingNames = new Set(remainingVolumes.map(({ metadata }) => metadata.name));
     for (const volume of volumes)
       if (!isBeingDeleted(volume) && !remainingNames.has(volume.metadata.name))
-        this.gaps.add(`${describeVolume(volume)}: it was deleted during the backup, so its data may be missing`);
+        this.gaps.add(
+          `${describeVolume(volume)}: it was deleted during the backup, so its data may be missing`,
+        );
   }
 
   async *#readVolume(volume: PersistentVolume): AsyncGenerator<Uint8Array> {

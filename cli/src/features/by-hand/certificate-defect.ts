@@ -15,19 +15,24 @@ export function findCertificateDefect(
   nowMs: number,
 ): string | undefined {
   const { name, commonName, sharedKeys = [] } = request;
-  const missingFile = ['ca.crt', `${name}.crt`, `${name}.key`, ...sharedKeys].find((file) => !files.has(file));
+  const missingFile = ['ca.crt', `${name}.crt`, `${name}.key`, ...sharedKeys].find(
+    (file) => !files.has(file),
+  );
   if (missingFile !== undefined) return `pki/${missingFile} is missing`;
   const caCertificate = tryParse(() => new X509Certificate(files.get('ca.crt') ?? ''));
   if (caCertificate === undefined) return 'pki/ca.crt is not a certificate';
   const certificate = tryParse(() => new X509Certificate(files.get(`${name}.crt`) ?? ''));
   if (certificate === undefined) return `pki/${name}.crt is not a certificate`;
-  if (!certificate.verify(caCertificate.publicKey)) return `pki/${name}.crt is not signed by the cluster's CA`;
+  if (!certificate.verify(caCertificate.publicKey))
+    return `pki/${name}.crt is not signed by the cluster's CA`;
   const expiry = new Date(certificate.validTo);
   if (expiry.getTime() < nowMs) return `pki/${name}.crt expired at ${expiry.toISOString()}`;
   const identity = identityOf(certificate.toString());
   if (identity.commonName !== commonName)
     return `pki/${name}.crt is for the user ${identity.commonName} instead of ${commonName}`;
-  const missingGroup = request.organizations.find((requiredGroup) => !identity.organizations.includes(requiredGroup));
+  const missingGroup = request.organizations.find(
+    (requiredGroup) => !identity.organizations.includes(requiredGroup),
+  );
   if (missingGroup !== undefined) return `pki/${name}.crt lacks the group ${missingGroup}`;
   if (certificate.checkHost(name) === undefined) return `pki/${name}.crt is not valid for the host ${name}`;
   const key = tryParse(() => createPrivateKey(files.get(`${name}.key`) ?? ''));

@@ -60,7 +60,11 @@ export function withInstance(
 
 export function layoutOf(cluster: ClusterOptions): ClusterLayout {
   const defaultLayout = processDeployment(cluster);
-  return { ...defaultLayout, peerFlagsMode: 'flagsAndFile', settings: { ...defaultLayout.settings, supervisor: undefined } };
+  return {
+    ...defaultLayout,
+    peerFlagsMode: 'flagsAndFile',
+    settings: { ...defaultLayout.settings, supervisor: undefined },
+  };
 }
 
 export type Flag = readonly [name: string, value: string | true];
@@ -80,7 +84,11 @@ export function shortPath(root: string, path: string): string {
 }
 
 /** Returns the flags for a process that is started in `root`. */
-export function buildComponentFlags(cluster: ClusterOptions, instance: Instance, options: LaunchOptions): Flag[] {
+export function buildComponentFlags(
+  cluster: ClusterOptions,
+  instance: Instance,
+  options: LaunchOptions,
+): Flag[] {
   const defaultLayout = layoutOf(cluster);
   const layout: ClusterLayout = {
     ...defaultLayout,
@@ -89,7 +97,9 @@ export function buildComponentFlags(cluster: ClusterOptions, instance: Instance,
     listen: (component, port) => {
       const address = defaultLayout.listen(component, port);
       const isDashboardHttp = component.description.kind === 'dashboard' && port === 'plain';
-      return isDashboardHttp && options.dashboardHost ? address.replace('127.0.0.1', options.dashboardHost) : address;
+      return isDashboardHttp && options.dashboardHost
+        ? address.replace('127.0.0.1', options.dashboardHost)
+        : address;
     },
   };
   return flagsOf(layout, instance);

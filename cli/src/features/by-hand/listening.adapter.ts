@@ -18,6 +18,9 @@ export function isListening(address: Address): Promise<boolean> {
       socket.destroy();
       resolve(isInUse);
     };
-    socket.once('connect', resolveWith(true)).once('timeout', resolveWith(true)).on('error', resolveWith(false));
+    socket
+      .once('connect', resolveWith(true))
+      .once('timeout', resolveWith(true))
+      .on('error', resolveWith(false));
   });
 }

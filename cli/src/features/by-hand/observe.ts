@@ -1,4 +1,5 @@
-// Collects the current state (`ClusterFacts`) of a cluster that the user assembles manually with `kubelab by-hand`.
+// Collects the current state (`ClusterFacts`) of a cluster that the user assembles manually with `kubelab
+// by-hand`.
 
 import { ApiError, deploymentKind, nodeKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
@@ -9,20 +10,20 @@ import {
   certificateRequestsOf,
   clusterPaths,
   local,
-  readOperatorTls,
   reachableAddress,
+  readOperatorTls,
 } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
-import { type Instance, parseInstanceName, localPort } from '@kubelab/topology';
+import { type Instance, localPort, parseInstanceName } from '@kubelab/topology';
 import { dialWire, noBytes, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { findCertificateDefect } from './certificate-defect.js';
-import type { ComponentFacts, ClusterFacts, ReportedStatus } from './contract.js';
-import { readLines, logPaths, requireByHandCluster } from './data-directory.js';
+import type { ClusterFacts, ComponentFacts, ReportedStatus } from './contract.js';
+import { logPaths, readLines, requireByHandCluster } from './data-directory.js';
+import { isAdded, manifestPath, possibleInstances, requireInstance, withAllComponents } from './layout.js';
 import { isListening } from './listening.adapter.js';
-import { withAllComponents, isAdded, manifestPath, possibleInstances, requireInstance } from './layout.js';
 import { findDependencyProblem, findProblems } from './problems.js';
 import { findComponentProcesses } from './processes.adapter.js';
 
@@ -45,7 +46,8 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
     const { name } = instance;
     const pid = processes.find((candidate) => candidate.name === name)?.pid;
     const isStatic = await host.world.disk.exists(manifestPath(cluster, name));
-    const errorLines = pid === undefined && !isStatic ? await readLines(host, logPaths(cluster, name).errors) : [];
+    const errorLines =
+      pid === undefined && !isStatic ? await readLines(host, logPaths(cluster, name).errors) : [];
     return {
       name,
       kind: instance.description.kind,
@@ -68,7 +70,10 @@ export async function observeCluster(host: CommandHost, cluster: ClusterOptions)
   const components = await Promise.all(
     facts.components.map(async (component) => {
       if (component.pid === undefined) return component;
-      return { ...component, status: await queryInstance(host, cluster, requireInstance(cluster, component.name)) };
+      return {
+        ...component,
+        status: await queryInstance(host, cluster, requireInstance(cluster, component.name)),
+      };
     }),
   );
   const hasApi = components.some(({ kind, status }) => kind === 'apiserver' && status?.ready === true);
@@ -158,8 +163,12 @@ function observeObjects(host: CommandHost, cluster: ClusterOptions): Promise<Clu
   const callOptions = { deadlineMs: responseTimeoutMs };
   return withApi(host, cluster, async (client) => {
     try {
-      const deployments = await client.for(deploymentKind).list({ ...cacheOptions, namespace: 'default' }, callOptions);
-      const pods = await client.for<Pod>(podKind).list({ ...cacheOptions, namespace: 'default' }, callOptions);
+      const deployments = await client
+        .for(deploymentKind)
+        .list({ ...cacheOptions, namespace: 'default' }, callOptions);
+      const pods = await client
+        .for<Pod>(podKind)
+        .list({ ...cacheOptions, namespace: 'default' }, callOptions);
       const nodes = await client.for(nodeKind).list(cacheOptions, callOptions);
       const hasBoundPod = pods.items.some(({ spec }) => spec?.nodeName);
       return { hasDeployment: deployments.items.length > 0, hasNode: nodes.items.length > 0, hasBoundPod };

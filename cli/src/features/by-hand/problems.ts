@@ -2,7 +2,7 @@
 // for the user that includes the fix.
 
 import { dependenciesOf, descriptionOf } from '@kubelab/topology';
-import type { ComponentFacts, ClusterFacts } from './contract.js';
+import type { ClusterFacts, ComponentFacts } from './contract.js';
 import { controlPlaneKinds, firstMember, firstNode } from './layout.js';
 import { findTutorialProgress, startCommand } from './steps.js';
 
@@ -53,7 +53,10 @@ export function findStartProblem(facts: ClusterFacts, component: ComponentFacts)
 }
 
 /** Returns the reason why these components would not become ready as static pods. */
-export function findStaticPodProblem(facts: ClusterFacts, selectedComponents: readonly ComponentFacts[]): string | undefined {
+export function findStaticPodProblem(
+  facts: ClusterFacts,
+  selectedComponents: readonly ComponentFacts[],
+): string | undefined {
   const nonControlPlane = selectedComponents.find(({ kind }) => !controlPlaneKinds.includes(kind));
   if (nonControlPlane !== undefined)
     return `${nonControlPlane.name} is not a control plane component (${controlPlaneKinds.join(', ')})`;
@@ -63,8 +66,12 @@ export function findStaticPodProblem(facts: ClusterFacts, selectedComponents: re
   if (!facts.components.some((component) => component.name === firstNode && isRunning(component)))
     return `static pods need a kubelet, and ${firstNode} is not running: '${startCommand(firstNode)}'`;
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
-  const components = facts.components.map((candidate) => (selectedComponents.includes(candidate) ? { ...candidate, pid: 0 } : candidate));
-  const problems = selectedComponents.map((component) => findStartProblem({ ...facts, components }, component));
+  const components = facts.components.map((candidate) =>
+    selectedComponents.includes(candidate) ? { ...candidate, pid: 0 } : candidate,
+  );
+  const problems = selectedComponents.map((component) =>
+    findStartProblem({ ...facts, components }, component),
+  );
   return problems.find((problem) => problem !== undefined) ?? findQuorumProblem({ components });
 }
 

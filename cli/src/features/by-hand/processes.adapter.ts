@@ -40,7 +40,9 @@ async function identifyProcess(
 ): Promise<ComponentProcess | undefined> {
   const [, ...args] = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
   const splitArgs = args.flatMap((word) => word.split(/(?<=^--cert-file)=/));
-  const certificatePath = splitArgs.includes('--cert-file') ? splitArgs[splitArgs.indexOf('--cert-file') + 1] : undefined;
+  const certificatePath = splitArgs.includes('--cert-file')
+    ? splitArgs[splitArgs.indexOf('--cert-file') + 1]
+    : undefined;
   const instance = parseInstanceName(basename(certificatePath ?? '', '.crt'));
   if (certificatePath === undefined || instance === undefined) return undefined;
   // Checks the first argument to skip a pod's shim, whose command line also contains the program.

@@ -19,7 +19,9 @@ const pendingStart =
   (...names: readonly string[]): Step['nextCommand'] =>
   ({ components }) => {
     const missingComponents = components.filter(({ name, isAdded }) => names.includes(name) && !isAdded);
-    return missingComponents.length === 0 ? undefined : startCommand(...missingComponents.map(({ name }) => name));
+    return missingComponents.length === 0
+      ? undefined
+      : startCommand(...missingComponents.map(({ name }) => name));
   };
 
 function pendingBinding({ objects }: ClusterFacts): string | undefined {
@@ -47,7 +49,11 @@ function pendingStaticPods({ components }: ClusterFacts): string | undefined {
 export const steps: readonly Step[] = [
   // Always done: the facts can only be collected once the certificates exist.
   { title: 'Certificates', nextCommand: () => undefined },
-  { title: 'The store', nextCommand: pendingStart('etcd-raft-0'), effectIfSkipped: 'no object can be stored' },
+  {
+    title: 'The store',
+    nextCommand: pendingStart('etcd-raft-0'),
+    effectIfSkipped: 'no object can be stored',
+  },
   { title: 'An apiserver', nextCommand: pendingStart('apiserver-0'), effectIfSkipped: 'there is no API' },
   { title: 'The dashboard', nextCommand: pendingStart('dashboard-0') },
   {
@@ -61,7 +67,11 @@ export const steps: readonly Step[] = [
     effectIfSkipped: 'Deployments get no pods',
   },
   { title: 'A Binding', nextCommand: pendingBinding },
-  { title: 'The scheduler', nextCommand: pendingStart('scheduler-0'), effectIfSkipped: 'pods are not scheduled' },
+  {
+    title: 'The scheduler',
+    nextCommand: pendingStart('scheduler-0'),
+    effectIfSkipped: 'pods are not scheduled',
+  },
   { title: 'A kubelet', nextCommand: pendingStart('node-1'), effectIfSkipped: 'no pod runs' },
   {
     title: 'kube-proxy',
@@ -69,7 +79,11 @@ export const steps: readonly Step[] = [
     effectIfSkipped: 'connections to Services are refused',
   },
   { title: 'DNS', nextCommand: pendingStart('dns-0'), effectIfSkipped: 'pods cannot resolve Service names' },
-  { title: 'Three members', nextCommand: pendingMemberChange, effectIfSkipped: 'etcd fails if a single member fails' },
+  {
+    title: 'Three members',
+    nextCommand: pendingMemberChange,
+    effectIfSkipped: 'etcd fails if a single member fails',
+  },
   {
     title: 'Two apiservers',
     nextCommand: pendingStart('apiserver-1', 'endpoint-0'),
@@ -102,6 +116,8 @@ export function findTutorialProgress(facts: ClusterFacts): {
   });
   return {
     nextStep: pendingSteps.find(({ number }) => number > lastDoneNumber),
-    skippedSteps: pendingSteps.filter(({ number, effectIfSkipped }) => number < lastDoneNumber && effectIfSkipped !== undefined),
+    skippedSteps: pendingSteps.filter(
+      ({ number, effectIfSkipped }) => number < lastDoneNumber && effectIfSkipped !== undefined,
+    ),
   };
 }

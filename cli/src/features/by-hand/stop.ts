@@ -20,7 +20,8 @@ export async function stopComponents(
 ): Promise<boolean> {
   const runningProcesses = await findComponentProcesses(directory);
   const targets = runningProcesses.filter(({ name, isInPod }) => !isInPod && shouldStop(name));
-  const stageOf = ({ name }: ComponentProcess) => stopStageOf(parseInstanceName(name)?.description.kind ?? '');
+  const stageOf = ({ name }: ComponentProcess) =>
+    stopStageOf(parseInstanceName(name)?.description.kind ?? '');
   for (const stage of [...new Set(targets.map(stageOf))].sort((a, b) => a - b))
     await Promise.all(
       targets

@@ -121,7 +121,11 @@ export function findLongestOutage(
   const fault = faults.find(
     (candidate) => candidate.atMs <= longestGap.atMs + longestGap.ms && candidate.untilMs >= longestGap.atMs,
   );
-  return { ms: roundToTenth(longestGap.ms), atMs: roundToTenth(longestGap.atMs), during: fault?.what ?? 'no fault' };
+  return {
+    ms: roundToTenth(longestGap.ms),
+    atMs: roundToTenth(longestGap.atMs),
+    during: fault?.what ?? 'no fault',
+  };
 }
 
 export function formatCheckReport(report: CheckReport): string[] {

@@ -15,8 +15,8 @@ import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
 import { type Address, createSimulation, type TlsMaterial, type World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { type CheckReport, type InjectedFault, buildCheckReport } from './report.js';
-import { resolveFault, type FaultKind, type PlannedFault, planFaults } from './plan.js';
+import { type FaultKind, type PlannedFault, planFaults, resolveFault } from './plan.js';
+import { buildCheckReport, type CheckReport, type InjectedFault } from './report.js';
 
 const leaseClientCount = 2;
 const leaseTtlSeconds = 2;
@@ -231,8 +231,17 @@ export class ConsistencyCheck {
       startRevision: header.revision + 1,
       stopSignal,
     };
-    const startWatcher = (name: string, overrides: { watchedPrefix?: string; disconnectAfterMsMax?: number }) =>
-      runWatcher({ ...dependencies, watchedPrefix: this.#prefix, ...overrides, name, store: this.#connectStore(name) });
+    const startWatcher = (
+      name: string,
+      overrides: { watchedPrefix?: string; disconnectAfterMsMax?: number },
+    ) =>
+      runWatcher({
+        ...dependencies,
+        watchedPrefix: this.#prefix,
+        ...overrides,
+        name,
+        store: this.#connectStore(name),
+      });
     return [
       startWatcher('watcher-0', {}),
       startWatcher('watcher-1', { disconnectAfterMsMax: 2_000 }),
@@ -261,7 +270,8 @@ export class ConsistencyCheck {
         'liveness',
         `no write was acknowledged within ${settleMs / 1000} s after all faults were healed`,
       );
-    const laggingWatches = () => this.#recorder.watches.filter((watch) => watch.completeRevision < (revision ?? 0));
+    const laggingWatches = () =>
+      this.#recorder.watches.filter((watch) => watch.completeRevision < (revision ?? 0));
     // A watch that a compaction ended is not late: its watcher continues with a new watch.
     while (laggingWatches().length > 0 && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
     const lateWatches = laggingWatches().filter((watch) => watch.compactRevision === undefined);

@@ -42,7 +42,11 @@ export class CheckoutFiles {
       if (!(await disk.exists(`${this.#checkout}/${path}`))) await this.write(path, emptyTopologyFile);
     if (this.#shellComposeFiles() !== '') return;
     const fileNames = await disk.list(this.#checkout);
-    const envLines = envTextToAppend(await this.#readOrEmpty('.env'), await this.#readPathSeparator(), fileNames);
+    const envLines = envTextToAppend(
+      await this.#readOrEmpty('.env'),
+      await this.#readPathSeparator(),
+      fileNames,
+    );
     if (envLines === '') return;
     // Appending, unlike replacing, preserves the file's owner, mode and links.
     const file = await disk.open(`${this.#checkout}/.env`, { create: true, mode: 0o644 });

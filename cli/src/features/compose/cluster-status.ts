@@ -8,10 +8,10 @@ import {
 import {
   type ClusterStatus,
   type ComponentStatus,
-  queryComponentStatus,
   connectSupervisor,
   containersDownAdvice,
   NoSupervisor,
+  queryComponentStatus,
   supervisorDownAdvice,
   supervisorMethods,
 } from '@kubelab/supervisor/control';
@@ -29,7 +29,10 @@ const supervisorTimeoutMs = 400;
  * Fetches the cluster's status from the supervisor, and translates PIDs and addresses to those visible to the
  * user. If a Compose cluster's supervisor is down, queries the containers directly.
  */
-export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownCluster): Promise<ClusterStatus> {
+export async function fetchClusterStatus(
+  host: CommandHost,
+  knownCluster: KnownCluster,
+): Promise<ClusterStatus> {
   const { cluster, tls } = knownCluster;
   const client = connectSupervisor(host.createWireContext('kubelab'), cluster, tls);
   try {
@@ -45,7 +48,9 @@ export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownC
   } catch (error) {
     if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
     const statuses = await queryContainersDirectly(host, knownCluster);
-    const isAnyAlive = statuses.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
+    const isAnyAlive = statuses.some(
+      ({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy,
+    );
     if (!isAnyAlive) throw new UsageError(containersDownAdvice);
     host.terminal.progress(`warning: ${supervisorDownAdvice}`);
     return { ready: statuses.every(({ ready }) => ready), api: apiUrl(cluster), components: statuses };

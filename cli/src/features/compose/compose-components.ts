@@ -44,9 +44,12 @@ const settings = {
 export function buildComponentServices(topology: Topology): ComposeService[] {
   const layout = composeDeployment(topology, settings);
   const instances = instancesOf(topology);
-  const instancesOn = (node: number | undefined) => instances.filter((instance) => machineOf(instance) === node);
+  const instancesOn = (node: number | undefined) =>
+    instances.filter((instance) => machineOf(instance) === node);
   const serviceOf = (instance: Instance) => buildComponentService(layout, instance);
-  const nodeNumbers = [...new Set(instances.flatMap((instance) => machineOf(instance) ?? []))].sort((a, b) => a - b);
+  const nodeNumbers = [...new Set(instances.flatMap((instance) => machineOf(instance) ?? []))].sort(
+    (a, b) => a - b,
+  );
   return [
     ...instancesOn(undefined).map(serviceOf),
     ...nodeNumbers.flatMap((node) => [

@@ -51,15 +51,18 @@ export function findEnvSetting(text: string, name: string): { value: string; lin
 
 /**
  * Returns the text to append to .env, which is empty if Compose reads the topology file already. The last
- * assignment of a variable wins, so existing lines need no editing. `checkoutFiles` lists the file names in the
- * checkout's root.
+ * assignment of a variable wins, so existing lines need no editing. `checkoutFiles` lists the file names in
+ * the checkout's root.
  */
 export function envTextToAppend(text: string, separator: string, checkoutFiles: readonly string[]): string {
   const setting = findEnvSetting(text, 'COMPOSE_FILE');
-  const existingDefaults = defaultFiles.flatMap((candidates) => candidates.find((name) => checkoutFiles.includes(name)) ?? []);
+  const existingDefaults = defaultFiles.flatMap(
+    (candidates) => candidates.find((name) => checkoutFiles.includes(name)) ?? [],
+  );
   const addTopologyFile = (files: string) => withTopologyFile(files, separator, topologyFileExpression);
   // Recomputes a line that kubelab wrote for the main file alone: the user may have added an override file.
-  const isDefault = setting === undefined || ['', addTopologyFile(existingDefaults[0] ?? '')].includes(setting.value);
+  const isDefault =
+    setting === undefined || ['', addTopologyFile(existingDefaults[0] ?? '')].includes(setting.value);
   const value = addTopologyFile(isDefault ? existingDefaults.join(separator) : setting.value);
   // A line in .env can only refer to variables that are defined above it.
   const prefixLine = findEnvSetting(text, 'KUBELAB_PORT_PREFIX')?.line ?? -1;

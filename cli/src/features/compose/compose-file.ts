@@ -65,7 +65,11 @@ x-completed: &completed { condition: service_completed_successfully }
 
 /** Returns docker-compose.yml for a cluster of this topology. Its paths are relative to the checkout. */
 export function composeFile(topology: FileTopology): string {
-  const services = [...buildToolServices(topology), ...buildComponentServices(topologyOfFile(topology)), ...profileServices];
+  const services = [
+    ...buildToolServices(topology),
+    ...buildComponentServices(topologyOfFile(topology)),
+    ...profileServices,
+  ];
   return `${fileHeader}
 ${yamlAnchors}
 services:

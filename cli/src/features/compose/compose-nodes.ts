@@ -52,8 +52,8 @@ export const nodeSettings = {
 } satisfies Partial<Settings>;
 
 /**
- * Returns a node's machine-N service. `networkFields` contains the Compose fields for its IP address and published
- * ports.
+ * Returns a node's machine-N service. `networkFields` contains the Compose fields for its IP address and
+ * published ports.
  */
 export function machineService(nodeNumber: number, networkFields: ComposeService['fields']): ComposeService {
   return {
@@ -64,7 +64,11 @@ export function machineService(nodeNumber: number, networkFields: ComposeService
     ],
     fields: {
       '<<': '*component',
-      entrypoint: [`${scriptsFolder}/machine.sh`, lockPathOf(nodeNumber), machineIp(netExpression, nodeNumber)],
+      entrypoint: [
+        `${scriptsFolder}/machine.sh`,
+        lockPathOf(nodeNumber),
+        machineIp(netExpression, nodeNumber),
+      ],
       stop_grace_period: '0s',
       // A change of the runtime makes Compose recreate the machine, which clears the addresses of old pods.
       environment: { KUBELAB_RUNTIME: runtimeExpression },
@@ -87,7 +91,11 @@ export function machineService(nodeNumber: number, networkFields: ComposeService
  * Returns the fields of a component that shares the network of a node. `volumes` lists the component's
  * existing mounts.
  */
-export function fieldsOnMachine(nodeNumber: number, { name, description }: Instance, volumes: readonly string[]) {
+export function fieldsOnMachine(
+  nodeNumber: number,
+  { name, description }: Instance,
+  volumes: readonly string[],
+) {
   const machineWrapper = [`${scriptsFolder}/on-machine.sh`, lockPathOf(nodeNumber)];
   const commonFields = {
     entrypoint: [...machineWrapper, ...admissionEntrypoint(name)],

@@ -2,7 +2,9 @@ import { portExpression } from '@kubelab/supervisor/cluster';
 import { hostMountSecurityOptions } from './compose-nodes.js';
 import type { ComposeService } from './yaml-text.js';
 
-const loopbackPortMapping = (port: number, variable: string) => [`127.0.0.1:${portExpression(port, variable)}:${port}`];
+const loopbackPortMapping = (port: number, variable: string) => [
+  `127.0.0.1:${portExpression(port, variable)}:${port}`,
+];
 
 /**
  * The optional third-party services of the generated docker-compose.yml. Each starts only if its Compose

@@ -9,8 +9,8 @@ import {
   type FileTopology,
   fileTopologyVariable,
   identityFiles,
-  topologyOfFile,
   serializeTopology,
+  topologyOfFile,
 } from '@kubelab/supervisor/containers';
 import { instancesOf, localPort, programPathOf, type Topology } from '@kubelab/topology';
 import { mountPoint } from '../../host/shared-directory.js';

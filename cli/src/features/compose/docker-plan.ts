@@ -2,20 +2,25 @@
 
 import { machineName, supervisorContainerAddress } from '@kubelab/supervisor/cluster';
 import type { InstanceOptions } from '@kubelab/supervisor/containers';
-import { parseInstanceName, machineOf, instanceNamesOnNode } from '@kubelab/topology';
+import { instanceNamesOnNode, machineOf, parseInstanceName } from '@kubelab/topology';
 import type { PendingDockerWork } from './pending-docker-work.js';
 
 /**
- * Extends the pending work: services that are only in `newServices` must be started, and services that are only in
- * `oldServices` must be removed.
+ * Extends the pending work: services that are only in `newServices` must be started, and services that are
+ * only in `oldServices` must be removed.
  */
 export function extendPendingWork(
   pendingWork: PendingDockerWork,
-  { oldServices, newServices }: { readonly oldServices: readonly string[]; readonly newServices: readonly string[] },
+  {
+    oldServices,
+    newServices,
+  }: { readonly oldServices: readonly string[]; readonly newServices: readonly string[] },
 ): PendingDockerWork {
   return {
     start: newServices.filter((name) => pendingWork.start.includes(name) || !oldServices.includes(name)),
-    remove: [...new Set([...pendingWork.remove, ...oldServices])].filter((name) => !newServices.includes(name)),
+    remove: [...new Set([...pendingWork.remove, ...oldServices])].filter(
+      (name) => !newServices.includes(name),
+    ),
   };
 }
 
@@ -48,7 +53,9 @@ export function isLeaving({ own: instanceSettings = {} }: InstanceOptions, servi
  * same name empties its volume.
  */
 export function dockerCommands({ start, remove }: PendingDockerWork, project: string | undefined): string[] {
-  const statefulServices = remove.filter((name) => parseInstanceName(name)?.description.container.hasDataVolume);
+  const statefulServices = remove.filter(
+    (name) => parseInstanceName(name)?.description.container.hasDataVolume,
+  );
   const volumes = project === undefined ? [] : statefulServices.map((name) => `${project}_${name}`);
   // Includes the supervisor, which Compose must recreate to mount a new instance's certificate volume.
   const servicesToStart = start.length === 0 ? [] : [...new Set([supervisorContainerAddress.host, ...start])];

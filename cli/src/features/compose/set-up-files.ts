@@ -105,12 +105,13 @@ export async function writeHostFiles(
 }
 
 /**
- * Reports whether a kubeconfig has the server, certificates and key of `newKubeconfig`. Every `docker compose start`
- * reruns set-up, and overwriting such a file would discard the user's namespace and contexts.
+ * Reports whether a kubeconfig has the server, certificates and key of `newKubeconfig`. Every `docker compose
+ * start` reruns set-up, and overwriting such a file would discard the user's namespace and contexts.
  */
 async function hasSameCredentials({ disk }: World, path: string, newKubeconfig: string): Promise<boolean> {
   if (!(await disk.exists(path))) return false;
-  const extractCredentials = (config: string): string[] => config.match(/https:[^\s"']+|[\w+/=]{100,}/g) ?? [];
+  const extractCredentials = (config: string): string[] =>
+    config.match(/https:[^\s"']+|[\w+/=]{100,}/g) ?? [];
   const existingValues = extractCredentials(new TextDecoder().decode(await disk.readFile(path)));
   return extractCredentials(newKubeconfig).every((value) => existingValues.includes(value));
 }

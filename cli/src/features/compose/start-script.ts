@@ -22,7 +22,9 @@ export function containerStart(): string {
   // Each export sets its variable only if it is still unset, so the per-component values must precede these
   // general defaults.
   const defaultExports = exportCommands(allocatorSettings);
-  return ['#!/bin/sh', 'case $1 in', ...caseBranches, 'esac', ...defaultExports, 'exec node "$@"', ''].join('\n');
+  return ['#!/bin/sh', 'case $1 in', ...caseBranches, 'esac', ...defaultExports, 'exec node "$@"', ''].join(
+    '\n',
+  );
 }
 
 function exportCommands(defaults: Readonly<Record<string, string>>): string[] {

@@ -1,6 +1,6 @@
 import { swarmContainers, swarmPrefixLength } from '@kubelab/supervisor/containers';
 import type { Topology } from '@kubelab/topology';
-import { keyFilesOf, secretName, buildSwarmServices, volumeOwner } from './swarm-services.js';
+import { buildSwarmServices, keyFilesOf, secretName, volumeOwner } from './swarm-services.js';
 import { formatServices } from './yaml-text.js';
 
 const fileHeader = `# A kubelab cluster as a Swarm stack on three machines, any one of which may fail. docs/tasks/swarm.md is the guide.

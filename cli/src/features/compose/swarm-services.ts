@@ -55,7 +55,8 @@ export const secretName = (file: string): string => `kubelab-${file}`;
 /** Returns the component whose volume is the container's /data. */
 export function volumeOwner({ name, components }: SwarmContainer): Instance | undefined {
   const [owner, secondOwner] = components.filter(({ description }) => description.container.hasDataVolume);
-  if (secondOwner !== undefined) throw new Error(`${owner?.name} and ${secondOwner.name} cannot share /data of ${name}`);
+  if (secondOwner !== undefined)
+    throw new Error(`${owner?.name} and ${secondOwner.name} cannot share /data of ${name}`);
   return owner;
 }
 

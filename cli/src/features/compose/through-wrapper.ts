@@ -36,7 +36,9 @@ export async function runViaWrapper(
   };
   const wrapperPath = host.platform === 'win32' ? `${checkout}\\kubelab.cmd` : `${checkout}/kubelab`;
   if (!(await host.world.disk.exists(wrapperPath)))
-    throw new UsageError(`${wrapperPath} is missing; run './kubelab ${args[0]}' in the checkout of this cluster`);
+    throw new UsageError(
+      `${wrapperPath} is missing; run './kubelab ${args[0]}' in the checkout of this cluster`,
+    );
   return host.platform === 'win32'
     ? host.runForeground('cmd.exe', ['/d', '/c', 'call', wrapperPath, ...args], env)
     : host.runForeground('/bin/sh', [wrapperPath, ...args], env);

@@ -6,12 +6,12 @@ import {
   changedTopologyVariable,
   type FileTopology,
   type InstanceOptions,
-  topologyOfFile,
   serializeTopology,
+  topologyOfFile,
 } from '@kubelab/supervisor/containers';
 import type { Topology } from '@kubelab/topology';
 import { buildComponentServices } from './compose-components.js';
-import { yamlAnchors, volumeNames, volumesText } from './compose-file.js';
+import { volumeNames, volumesText, yamlAnchors } from './compose-file.js';
 import { identityVolume } from './compose-tools.js';
 import { type ComposeService, formatServices } from './yaml-text.js';
 
@@ -44,17 +44,30 @@ export function parseTopologyServices(baseTopology: FileTopology, text: string):
 }
 
 /**
- * Returns the topology file that adapts the base Compose file to the cluster's current components. `previousServices`
- * lists the services of the previous topology file. docs/design/decisions/0005-shapes-in-compose.md has the
- * reasons.
+ * Returns the topology file that adapts the base Compose file to the cluster's current components.
+ * `previousServices` lists the services of the previous topology file.
+ * docs/design/decisions/0005-shapes-in-compose.md has the reasons.
  */
-export function generateTopologyFile(baseTopology: FileTopology, cluster: InstanceOptions, previousServices: TopologyServices): string {
+export function generateTopologyFile(
+  baseTopology: FileTopology,
+  cluster: InstanceOptions,
+  previousServices: TopologyServices,
+): string {
   const initialInstances = asInitialInstances(cluster);
   const topology = topologyOfFile({ ...initialInstances, nodePorts: baseTopology.nodePorts });
-  const baseServices = new Map(buildComponentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]));
+  const baseServices = new Map(
+    buildComponentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]),
+  );
   const desiredServices = buildComponentServices(topology);
   const activeNames = desiredServices.map(({ name }) => name);
-  const allNames = [...new Set([...baseServices.keys(), ...previousServices.active, ...previousServices.removed, ...activeNames])].sort();
+  const allNames = [
+    ...new Set([
+      ...baseServices.keys(),
+      ...previousServices.active,
+      ...previousServices.removed,
+      ...activeNames,
+    ]),
+  ].sort();
   const removedNames = allNames.filter((name) => !activeNames.includes(name));
   // Compose recreates the supervisor's container when its mounts change. Volumes of removed instances stay
   // mounted, so this happens only when an instance with a new name is added.
@@ -80,10 +93,13 @@ ${formatServices(services)}${volumesText(['state', ...volumeNames(services)])}`;
 }
 
 /**
- * Returns what the topology file must add to the compose file's service, `baseService`. Only the command and the
- * volumes can differ, when an instance was added again with another size or program.
+ * Returns what the topology file must add to the compose file's service, `baseService`. Only the command and
+ * the volumes can differ, when an instance was added again with another size or program.
  */
-function serviceOverride(desiredService: ComposeService, baseService: ComposeService | undefined): ComposeService[] {
+function serviceOverride(
+  desiredService: ComposeService,
+  baseService: ComposeService | undefined,
+): ComposeService[] {
   if (baseService === undefined) return [desiredService];
   const { command, volumes } = desiredService.fields;
   return String(command) === String(baseService.fields.command)

@@ -5,7 +5,8 @@ import type { GoFlags } from './go-flags.js';
 const splitWords = (text: string): string[] => text.split(/\s+/);
 
 // The plugins that `kube-apiserver --help` of Kubernetes 1.34 lists.
-const defaultPlugins = splitWords(`NamespaceLifecycle LimitRanger ServiceAccount TaintNodesByCondition PodSecurity
+const defaultPlugins =
+  splitWords(`NamespaceLifecycle LimitRanger ServiceAccount TaintNodesByCondition PodSecurity
   Priority DefaultTolerationSeconds DefaultStorageClass StorageObjectInUseProtection RuntimeClass
   PersistentVolumeClaimResize CertificateApproval CertificateSigning CertificateSubjectRestriction
   DefaultIngressClass MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy
@@ -38,6 +39,11 @@ export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<stri
   const requestedPlugins = explicitList.length > 0 ? explicitList : [...defaultPlugins, ...enabledPlugins];
   for (const name of requestedPlugins)
     if (unsupportedPlugins.includes(name)) warn(`the admission plugin ${name} has no effect in kubelab`);
-  const plugins = new Map(supportedPlugins.map((name) => [name, requestedPlugins.includes(name) && !disabledPlugins.includes(name)]));
+  const plugins = new Map(
+    supportedPlugins.map((name) => [
+      name,
+      requestedPlugins.includes(name) && !disabledPlugins.includes(name),
+    ]),
+  );
   return plugins.set('DenyPrivileged', !flags.getBoolean('allow-privileged', false));
 }

@@ -44,9 +44,13 @@ export async function readApiserverFlags(world: World, flags: Flags, warn: Warn)
   const port = flags.getInteger('secure-port', 6443);
   if (port < 1 || port > 65_535) throw flags.invalidValueError('secure-port', 'from 1 to 65535');
   const range = parsePortRange(flags.getString('service-node-port-range', '30000-32767'));
-  if (range === undefined) throw flags.invalidValueError('service-node-port-range', 'a range like 30000-32767');
+  if (range === undefined)
+    throw flags.invalidValueError('service-node-port-range', 'a range like 30000-32767');
   const advertiseAddress = flags.getString('advertise-address', loopback);
-  if (!/^\d+(\.\d+){3}$/.test(advertiseAddress) || advertiseAddress.split('.').some((part) => Number(part) > 255))
+  if (
+    !/^\d+(\.\d+){3}$/.test(advertiseAddress) ||
+    advertiseAddress.split('.').some((part) => Number(part) > 255)
+  )
     throw flags.invalidValueError('advertise-address', 'an IPv4 address');
   const verbosity = flags.getInteger('v', 0);
   const clientCaFile = flags.getString('client-ca-file');
@@ -116,7 +120,8 @@ async function readPem({ disk }: World, path: string, pemType: keyof typeof pemP
 
 async function readCertificate(world: World, flags: Flags): Promise<ApiserverSettings['certificate']> {
   const certFile = flags.getString('tls-cert-file') || join(flags.getRequired('cert-dir'), 'apiserver.crt');
-  const keyFile = flags.getString('tls-private-key-file') || join(flags.getRequired('cert-dir'), 'apiserver.key');
+  const keyFile =
+    flags.getString('tls-private-key-file') || join(flags.getRequired('cert-dir'), 'apiserver.key');
   const certPem = await readPem(world, certFile, 'certificate');
   const keyPem = await readPem(world, keyFile, 'private key');
   if (!new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem)))
@@ -140,7 +145,11 @@ async function readTokenConfig(world: World, flags: Flags, warn: Warn): Promise<
   const [issuer = defaults.issuer, ...otherIssuers] = flags.getAll('service-account-issuer');
   if (otherIssuers.length > 0) warn('only the first --service-account-issuer has an effect in kubelab');
   const audiences = flags.getList('api-audiences');
-  const signingKey = await readPem(world, flags.getRequired('service-account-signing-key-file'), 'private key');
+  const signingKey = await readPem(
+    world,
+    flags.getRequired('service-account-signing-key-file'),
+    'private key',
+  );
   const publicKeys = await Promise.all(
     flags.getAll('service-account-key-file').map((path) => readPem(world, path, 'key')),
   );

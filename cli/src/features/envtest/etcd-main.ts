@@ -13,7 +13,8 @@ void runServer('etcd', async (warn) => {
   const flags = new GoFlags(etcdFlags, process.argv.slice(2), warn);
   const [, host, port] =
     /^http:\/\/\[?([^\],/]+)\]?:(\d+)\/?$/.exec(flags.getRequired('listen-client-urls')) ?? [];
-  if (host === undefined) throw flags.invalidValueError('listen-client-urls', 'one URL like http://127.0.0.1:2379');
+  if (host === undefined)
+    throw flags.invalidValueError('listen-client-urls', 'one URL like http://127.0.0.1:2379');
   const directory = resolve(flags.getRequired('data-dir'));
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const headers = {

@@ -19,7 +19,8 @@ export class GoFlags<Name extends string> {
       if (rawName === undefined) throw new UsageError(`'${arg}' is not a flag`, 2);
       const name = rawName.replaceAll('_', '-');
       const flag = flags.get(name);
-      const takeNextValue = () => (remainingArgs[0]?.startsWith('-') === false ? remainingArgs.shift() : undefined);
+      const takeNextValue = () =>
+        remainingArgs[0]?.startsWith('-') === false ? remainingArgs.shift() : undefined;
       const value = inlineValue ?? (flag?.isBoolean === true ? 'true' : takeNextValue());
       if (flag === undefined) warn(`--${name} has no effect in kubelab`);
       else if (value === undefined) throw new UsageError(`--${name} needs a value`, 2);

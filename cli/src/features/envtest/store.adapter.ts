@@ -32,7 +32,8 @@ export async function openEnvtestStore(
     config.tls,
   );
   const [url = ''] = servers;
-  const directory = 'plain' in storeConfig && servers.length === 1 ? await fetchDataDirectory(url) : undefined;
+  const directory =
+    'plain' in storeConfig && servers.length === 1 ? await fetchDataDirectory(url) : undefined;
   if (directory !== undefined) return openPersistentStore(world, config, directory);
   return openStore({ world, telemetry: config.telemetry, links: config.links }, storeConfig);
 }

@@ -17,7 +17,11 @@ export async function readEnvtestVariables(env: Environment): Promise<Components
   const controllerOptions = await readControllers(
     env.KUBELAB_ENVTEST_CONTROLLERS || (simulatedNodes > 0 ? 'all' : 'none'),
   );
-  return { ...controllerOptions, simulatedNodes, faultObjects: parseFaultsFlag(env.KUBELAB_ENVTEST_FAULTS || 'false') };
+  return {
+    ...controllerOptions,
+    simulatedNodes,
+    faultObjects: parseFaultsFlag(env.KUBELAB_ENVTEST_FAULTS || 'false'),
+  };
 }
 
 function parseFaultsFlag(text: string): boolean {

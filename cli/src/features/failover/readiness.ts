@@ -73,7 +73,9 @@ export function rolloutObstacle(workload: KubeObject): string | undefined {
   const { isObserved, desired, ready, updated } = rolloutProgress(workload);
   if (!isObserved) return 'its controller has not seen it yet';
   if (ready !== desired) return `${ready} of ${desired} pods are ready`;
-  return updatesAllPods(workload) && updated < desired ? `${updated} of ${desired} pods are updated` : undefined;
+  return updatesAllPods(workload) && updated < desired
+    ? `${updated} of ${desired} pods are updated`
+    : undefined;
 }
 
 /** Whether a change of the template replaces all pods. */

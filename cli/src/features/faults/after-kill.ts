@@ -1,4 +1,4 @@
-import { findLatestIncident, referenceText, formatSeconds } from '@kubelab/history/incident-handover';
+import { findLatestIncident, formatSeconds, referenceText } from '@kubelab/history/incident-handover';
 import { connectStore } from '@kubelab/store';
 import { type ComponentSpec, components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus, SupervisorClient } from '@kubelab/supervisor/control';
@@ -6,11 +6,11 @@ import { UsageError } from '@kubelab/terminal';
 import { withHistory } from '../../cluster/history-client.js';
 import type { CommandHost } from '../../host/command-host.js';
 import {
+  createIncidentReader,
+  createStatusReader,
   queryLastExitAtMs,
   type Recovery,
   type RecoveryReader,
-  createIncidentReader,
-  createStatusReader,
 } from '../incidents/recovery.js';
 import { withShortDeadline } from '../incidents/short-deadline.js';
 import { type ProbedWrites, WriteProbe } from './write-probe.js';
@@ -80,10 +80,15 @@ export async function prepareReport(
               ),
             historyTimeout,
           ).catch(ignoreNoHistory);
-    const { takeoverLine: succession, restartLine: back, sourceLine } =
-      recordedRecovery ?? (await observeRecovery(createStatusReader(supervisor, victim, elapsedMs)));
+    const {
+      takeoverLine: succession,
+      restartLine: back,
+      sourceLine,
+    } = recordedRecovery ?? (await observeRecovery(createStatusReader(supervisor, victim, elapsedMs)));
     return [
-      ...(expectsSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),
+      ...(expectsSuccessor
+        ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`]
+        : []),
       ...(writes === undefined ? [] : [describeWrites(writes)]),
       back === undefined
         ? `${victim.name} is not ready after ${waitMaxMs / 1_000} s; 'kubelab status' shows its state`
@@ -116,7 +121,13 @@ function ignoreNoHistory(error: unknown): undefined {
 }
 
 /** Describes the writes that were sent from the kill until the new leader was known. */
-export function describeWrites({ count, failedCount, retriedCount, longestMs, hasLostWrite }: ProbedWrites): string {
+export function describeWrites({
+  count,
+  failedCount,
+  retriedCount,
+  longestMs,
+  hasLostWrite,
+}: ProbedWrites): string {
   const failureText = failedCount === 0 ? 'none failed' : `${failedCount} failed`;
   const lossTexts = { true: 'an acknowledged write is LOST', false: 'none was lost' };
   const lossText = hasLostWrite === undefined ? 'etcd is not responding now' : lossTexts[`${hasLostWrite}`];

@@ -7,10 +7,10 @@ import {
   faultKinds,
   faultTypeOf,
   faultTypes,
-  toKebabCase,
   isStrict,
   parseFault,
   parsePlacementTarget,
+  toKebabCase,
 } from '@kubelab/chaos';
 import { UsageError } from '@kubelab/terminal';
 
@@ -24,7 +24,11 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
   if (kind !== 'api') refuseApiOptions(options);
   try {
     const type = findFaultType(faultName);
-    const fields = { kind: type.kind, ...type.command.toFields(faultArgs, options), duration: options.duration };
+    const fields = {
+      kind: type.kind,
+      ...type.command.toFields(faultArgs, options),
+      duration: options.duration,
+    };
     const definedFields = Object.entries(fields).filter(([, value]) => value !== undefined);
     return parseFault(Object.fromEntries(definedFields), type.kind === kind ? kind : 'fault');
   } catch (error) {
@@ -49,13 +53,15 @@ export function findIgnoredFlags(words: readonly string[], options: FaultOptions
     .filter(([name, value]) => serializeFields({ [name]: value }) === serializeFields({}))
     .map(([name]) => `--${toKebabCase(name)}`);
   const rejectedFlag = flags.find((flag) => isStrict(fault) || flag === '--from' || flag === '--reset');
-  if (rejectedFlag !== undefined) throw new UsageError(`${rejectedFlag} does not apply to ${words.join(' ')}`, 2);
+  if (rejectedFlag !== undefined)
+    throw new UsageError(`${rejectedFlag} does not apply to ${words.join(' ')}`, 2);
   return flags;
 }
 
 function findFaultType(word: string) {
   return (
-    faultTypes.find(({ command }) => command.commandName === word) ?? faultTypeOf(canonicalName(faultKinds, word))
+    faultTypes.find(({ command }) => command.commandName === word) ??
+    faultTypeOf(canonicalName(faultKinds, word))
   );
 }
 

@@ -77,7 +77,10 @@ async function readKubeconfigTls(host: CommandHost, file: string): Promise<TlsMa
   };
   const user = firstEntry('users', 'user');
   return {
-    caPem: decodePem(firstEntry('clusters', 'cluster')['certificate-authority-data'], 'certificate-authority-data'),
+    caPem: decodePem(
+      firstEntry('clusters', 'cluster')['certificate-authority-data'],
+      'certificate-authority-data',
+    ),
     certPem: decodePem(user['client-certificate-data'], 'client-certificate-data'),
     keyPem: decodePem(user['client-key-data'], 'client-key-data'),
     identity: { commonName: 'kubernetes-admin', organizations: [] },

@@ -72,7 +72,12 @@ async function queryHelper(
   const env = Object.fromEntries(
     Object.entries(host.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   );
-  const child = await world.processes.spawnInteractive({ command, args: ['get'], env, workingDirectory: '/' });
+  const child = await world.processes.spawnInteractive({
+    command,
+    args: ['get'],
+    env,
+    workingDirectory: '/',
+  });
   const killHelper = () => {
     child.kill('SIGKILL');
     child.release();

@@ -16,7 +16,7 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import { DiskError, parseJsonText, parseUserFile, readUserBytes, type World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { selectCluster, requireCluster } from '../../cluster/running-cluster.js';
+import { requireCluster, selectCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { imageStoreVariable } from '../compose/compose-nodes.js';
 import { withNodeImages } from '../compose/node-images.js';
@@ -34,12 +34,17 @@ export async function withImages<T>(
   const selectedCluster = await selectCluster(world, dataDirectory);
   const cluster = selectedCluster?.cluster ?? (await readClusterOptions(world, dataDirectory));
   requireImageStore(cluster);
-  if (selectedCluster === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
+  if (selectedCluster === undefined || cluster.containers !== true)
+    return withLocalImages(host, dataDirectory, work);
   // In Docker Compose, the CLI's container mounts the nodes' image volume. Writing to it is much faster than
   // uploading to a kubelet.
   const volume = host.env[imageStoreVariable];
-  const directLoader = volume ? { load: createImageManager(host, { dataDirectory, store: volume }).load } : {};
-  return withNodeImages(host, selectedCluster, (images) => work({ ...images, ...directLoader })).catch(rethrowAsUsageError);
+  const directLoader = volume
+    ? { load: createImageManager(host, { dataDirectory, store: volume }).load }
+    : {};
+  return withNodeImages(host, selectedCluster, (images) => work({ ...images, ...directLoader })).catch(
+    rethrowAsUsageError,
+  );
 }
 
 /**

@@ -2,9 +2,9 @@ import type { FailoverReport } from '@kubelab/chaos';
 import {
   exitStepsOf,
   findHandover,
+  formatSeconds,
   type QueryHistory,
   referenceText,
-  formatSeconds,
   takeoverText,
 } from '@kubelab/history/incident-handover';
 import { dateText, spanText } from '@kubelab/history/incident-words';
@@ -30,7 +30,9 @@ export async function latestKillReport(
 ): Promise<KillReport | undefined> {
   const { incidents } = await queryHistory<IncidentList>('incidents', { sinceMs: afterMs });
   let latestKill: { incident: Incident; kill: IncidentStep } | undefined;
-  for (const { id, lastMs } of incidents.toSorted((a, b) => b.lastMs - a.lastMs).slice(0, searchedIncidentsMax)) {
+  for (const { id, lastMs } of incidents
+    .toSorted((a, b) => b.lastMs - a.lastMs)
+    .slice(0, searchedIncidentsMax)) {
     const latestSoFarMs = latestKill?.kill.timeMs ?? afterMs;
     if (lastMs <= latestSoFarMs) break;
     const incident = await queryHistory<Incident>('incident', { id });

@@ -1,10 +1,10 @@
 import {
   exitStepsOf,
-  findLatestIncident,
   findHandover,
+  findLatestIncident,
+  formatSeconds,
   type QueryHistory,
   referenceText,
-  formatSeconds,
   takeoverText,
 } from '@kubelab/history/incident-handover';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
@@ -38,7 +38,10 @@ export function restartText(victim: string, elapsedText: string): string {
   return `${victim} was started again and is ready after ${elapsedText}`;
 }
 
-/** Reads the incident of the victim's first exit after `previousExitAtMs`. Throws NoHistoryError if none appears. */
+/**
+ * Reads the incident of the victim's first exit after `previousExitAtMs`. Throws NoHistoryError if none
+ * appears.
+ */
 export function createIncidentReader(
   queryHistory: QueryHistory,
   kill: { readonly victim: string; readonly previousExitAtMs: number; readonly elapsedMs: () => number },
@@ -46,7 +49,8 @@ export function createIncidentReader(
   const { victim, previousExitAtMs, elapsedMs } = kill;
   return async () => {
     const incident = await findLatestIncident(queryHistory, `component/${victim}`);
-    const exitStep = incident && exitStepsOf(incident, victim).find(({ timeMs }) => timeMs > previousExitAtMs);
+    const exitStep =
+      incident && exitStepsOf(incident, victim).find(({ timeMs }) => timeMs > previousExitAtMs);
     if (incident === undefined || exitStep === undefined) {
       if (elapsedMs() > recordTimeoutMs) throw new NoHistoryError('history-0 has not recorded the kill');
       return { sourceLine: 'history-0 has not recorded the kill yet' };

@@ -140,8 +140,15 @@ interface NamespacedName {
 }
 
 /** Returns a Role and a RoleBinding that allow the subjects to read one ConfigMap. */
-function configMapReadAccess(configMapRef: NamespacedName, name: string, subjects: readonly object[]): KubeObject[] {
-  const commonFields = { apiVersion: `${rbacGroup}/v1`, metadata: { namespace: configMapRef.namespace, name } };
+function configMapReadAccess(
+  configMapRef: NamespacedName,
+  name: string,
+  subjects: readonly object[],
+): KubeObject[] {
+  const commonFields = {
+    apiVersion: `${rbacGroup}/v1`,
+    metadata: { namespace: configMapRef.namespace, name },
+  };
   const rule: PolicyRule = {
     apiGroups: [''],
     resources: ['configmaps'],

@@ -18,8 +18,8 @@ import { instancesOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { requireHostNetwork } from './advertise.js';
-import { type BootstrapToken, clusterInfo, derivedObjects, editableObjects } from './objects.js';
 import { containerJoinNetwork, type JoinNetwork, processJoinNetwork } from './join-network.js';
+import { type BootstrapToken, clusterInfo, derivedObjects, editableObjects } from './objects.js';
 
 const signatureWaitMs = 10_000;
 const pollMs = 100;
@@ -37,7 +37,10 @@ export function requireProcessJoinNetwork(host: CommandHost, cluster: ClusterOpt
  * Returns the addresses of a Docker Compose cluster. The CLI does not know Docker's subnet, so it derives the
  * subnet from an apiserver's address in the `kubernetes` Endpoints.
  */
-export async function discoverComposeJoinNetwork(client: Client, cluster: ClusterOptions): Promise<JoinNetwork> {
+export async function discoverComposeJoinNetwork(
+  client: Client,
+  cluster: ClusterOptions,
+): Promise<JoinNetwork> {
   const { subsets } = await client.for<Endpoints>(endpointsKind).get('default', 'kubernetes');
   const address = subsets?.[0]?.addresses?.[0]?.ip ?? '';
   const subnetPrefix = address.split('.', 3).join('.');
@@ -77,7 +80,8 @@ export async function prepare(
 
 export function newToken({ random, clock }: World, lifetimeMs: number): BootstrapToken {
   // Drawing 32 bits per letter makes the modulo bias negligible.
-  const randomCharacter = () => tokenAlphabet[Buffer.from(random.bytes(4)).readUInt32BE() % tokenAlphabet.length];
+  const randomCharacter = () =>
+    tokenAlphabet[Buffer.from(random.bytes(4)).readUInt32BE() % tokenAlphabet.length];
   const randomString = (length: number) => Array.from({ length }, randomCharacter).join('');
   return { id: randomString(6), secret: randomString(16), expiresAtMs: clock.nowMs() + lifetimeMs };
 }

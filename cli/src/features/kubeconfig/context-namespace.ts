@@ -34,7 +34,10 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
  * generated.
  */
 export function selectNamespace(kubectlConfigs: readonly unknown[], clusterKubeconfig: unknown): string {
-  const [userContext, generatedContext] = [currentContextOf(kubectlConfigs), currentContextOf([clusterKubeconfig])];
+  const [userContext, generatedContext] = [
+    currentContextOf(kubectlConfigs),
+    currentContextOf([clusterKubeconfig]),
+  ];
   const { namespace } = userContext.server === generatedContext.server ? userContext : generatedContext;
   return typeof namespace === 'string' && namespace !== '' ? namespace : 'default';
 }
@@ -47,7 +50,10 @@ function currentContextOf(configs: readonly unknown[]) {
       configs.flatMap((config) => fieldOf(config, `${type}s`)).find((item) => fieldOf(item, 'name') === name),
       type,
     );
-  const context = findEntry('context', configs.map((config) => fieldOf(config, 'current-context')).find(Boolean));
+  const context = findEntry(
+    'context',
+    configs.map((config) => fieldOf(config, 'current-context')).find(Boolean),
+  );
   return {
     namespace: fieldOf(context, 'namespace'),
     server: fieldOf(findEntry('cluster', fieldOf(context, 'cluster')), 'server'),

@@ -32,7 +32,10 @@ export async function isOnlyInDefault(
       const results = (await Promise.all(checks)).flat();
       return results.every((result) => result === undefined) ? undefined : results.includes(true);
     };
-    const [isInNamespace, isInDefault] = await Promise.all([existsInNamespace(namespace), existsInNamespace('default')]);
+    const [isInNamespace, isInDefault] = await Promise.all([
+      existsInNamespace(namespace),
+      existsInNamespace('default'),
+    ]);
     return isInDefault === true && isInNamespace === false;
   } catch (error) {
     // The command itself reports a wrong name or an unavailable cluster.

@@ -36,7 +36,8 @@ export async function changeKubeconfig(
         await disk.writeFileAtomic(`${targetPath}.before-kubelab`, oldText, { mode: privateMode });
       await disk.writeFileAtomic(targetPath, newText, { mode });
       // Keeps the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
-      if (oldStats !== undefined && process.getuid?.() === 0) await chown(targetPath, oldStats.uid, oldStats.gid);
+      if (oldStats !== undefined && process.getuid?.() === 0)
+        await chown(targetPath, oldStats.uid, oldStats.gid);
       return { isPublic };
     } finally {
       // The user may have removed the lock already, as the error message below advises.

@@ -27,7 +27,8 @@ export function withUnusedName(text: string, entry: KubeconfigEntry): Kubeconfig
   const document = parseKubeconfig(text);
   const isNameFree = (name: string) => {
     const cluster = fieldOf(findNamedItem(document, 'clusters', name), 'cluster');
-    if (!isObject(cluster)) return listNames.every((list) => findNamedItem(document, list, name) === undefined);
+    if (!isObject(cluster))
+      return listNames.every((list) => findNamedItem(document, list, name) === undefined);
     return (
       cluster.server === fieldOf(entry.cluster, 'server') ||
       cluster[authorityField] === fieldOf(entry.cluster, authorityField)

@@ -8,7 +8,11 @@ import type { CommandHost } from '../../host/command-host.js';
 export async function readKubeconfig(
   host: CommandHost,
   path: string,
-): Promise<{ readonly server: URL; readonly tls: Omit<TlsMaterial, 'identity'>; readonly contextCount: number }> {
+): Promise<{
+  readonly server: URL;
+  readonly tls: Omit<TlsMaterial, 'identity'>;
+  readonly contextCount: number;
+}> {
   const bytes = await readUserBytes(host.world.disk, host.resolvePath(path));
   const config = parseUserFile(path, bytes, parseFirstDocument);
   const readField = (listName: string, sectionName: string, name: string): string => {

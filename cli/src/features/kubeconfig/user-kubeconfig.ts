@@ -49,7 +49,10 @@ export async function mergeKubeconfig(
   const { isPublic } = await changeKubeconfig(host.world, path, { change, backup: true });
   const { name: context } = entry;
   const mergeRecord = { path, context, previous, authority: authorityOf(entry) };
-  await disk.writeFileAtomic(mergeRecordPath(dataDirectory), encodeDocument(mergeRecordFormat, mergeRecord, 2));
+  await disk.writeFileAtomic(
+    mergeRecordPath(dataDirectory),
+    encodeDocument(mergeRecordFormat, mergeRecord, 2),
+  );
   const { terminal } = host;
   if (context !== defaultContext)
     terminal.progress(

@@ -18,8 +18,12 @@ export function containerFindings(
 ): Finding[] {
   const unreadyComponents = mergeDockerAdvice(components).filter(({ ready }) => !ready);
   const text =
-    unreadyComponents.length === 0 ? 'are all ready' : `not ready: ${unreadyComponents.map(({ name }) => name).join(', ')}`;
-  const advice = unreadyComponents.map(({ name, needsDocker }) => needsDocker ?? `docker compose logs ${name}`);
+    unreadyComponents.length === 0
+      ? 'are all ready'
+      : `not ready: ${unreadyComponents.map(({ name }) => name).join(', ')}`;
+  const advice = unreadyComponents.map(
+    ({ name, needsDocker }) => needsDocker ?? `docker compose logs ${name}`,
+  );
   return [
     podFinding(runtime, components),
     { subject: 'components', ok: unreadyComponents.length === 0, text, advice: [...new Set(advice)] },

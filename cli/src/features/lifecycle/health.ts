@@ -90,12 +90,17 @@ function quorumOf(components: readonly Component[]): Quorum {
     ({ role, mayBeBusy }) => ['', lostRole, fencedRole].includes(role) && !mayBeBusy,
   );
   const quorumSize = Math.floor(voters.length / 2) + 1;
-  return { voters, absentVoters, quorumSize, isLost: voters.length > 0 && voters.length - absentVoters.length < quorumSize };
+  return {
+    voters,
+    absentVoters,
+    quorumSize,
+    isLost: voters.length > 0 && voters.length - absentVoters.length < quorumSize,
+  };
 }
 
 /**
- * `apiResponds` is true if an apiserver has just served a consistent read, which proves that etcd has a leader
- * and a quorum.
+ * `apiResponds` is true if an apiserver has just served a consistent read, which proves that etcd has a
+ * leader and a quorum.
  */
 export function assessHealth(
   { ready, components }: { readonly ready: boolean; readonly components: readonly Component[] },

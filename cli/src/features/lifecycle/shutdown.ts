@@ -58,7 +58,10 @@ export async function stopSupervisor(host: CommandHost, cluster: ClusterOptions)
   }
   const { supervisorPid: pidFile } = clusterPaths(cluster.dataDirectory);
   const deadline = new LoadAwareDeadline(world, exitTimeoutMs);
-  while ((supervisorProcess && (await world.processes.isAlive(supervisorProcess))) || (await world.disk.exists(pidFile))) {
+  while (
+    (supervisorProcess && (await world.processes.isAlive(supervisorProcess))) ||
+    (await world.disk.exists(pidFile))
+  ) {
     if (await deadline.hasPassed()) {
       throw new UsageError(
         `the supervisor (pid ${pid ?? 'unknown'}) accepted the shutdown, but has not exited`,

@@ -70,13 +70,19 @@ export async function clusterOf(
     ...(await chooseTopology(host, previousOptions, flags)),
     hollowNodes: flags.hollowNodes ?? previousOptions?.hollowNodes ?? 0,
     schedulerConfig:
-      flags.schedulerConfig === undefined ? previousOptions?.schedulerConfig : host.resolvePath(flags.schedulerConfig),
+      flags.schedulerConfig === undefined
+        ? previousOptions?.schedulerConfig
+        : host.resolvePath(flags.schedulerConfig),
     dnsUpstream: flags.dnsUpstream ?? previousOptions?.dnsUpstream,
     advertiseAddress: chooseAdvertiseAddress(flags.advertiseAddress, previousOptions?.advertiseAddress),
     proxyMode: flags.proxyMode ?? previousOptions?.proxyMode,
     dataDirectory,
     auditPolicyFile: chooseAuditPolicy(host, flags.auditPolicyFile ?? previousOptions?.auditPolicyFile),
-    kubernetesVersion: resolveVersion(host, flags, previousOptions ?? (await pendingBackupVersion(world, dataDirectory))),
+    kubernetesVersion: resolveVersion(
+      host,
+      flags,
+      previousOptions ?? (await pendingBackupVersion(world, dataDirectory)),
+    ),
     ...chooseTuning(flags, previousOptions),
     ...chooseIpFamilies(flags, previousOptions),
   };
@@ -89,7 +95,12 @@ export async function clusterOf(
     containerRuntimeEndpoint,
   }: Partial<ClusterOptions>): Promise<ContainerSupport> => {
     if (flags.prepared) return { placement, ociRuntime };
-    const requirements = { dataDirectory, previousOptions, ociRuntime, ipv6: requestedOptions.ipFamilies === 'ipv4,ipv6' };
+    const requirements = {
+      dataDirectory,
+      previousOptions,
+      ociRuntime,
+      ipv6: requestedOptions.ipFamilies === 'ipv4,ipv6',
+    };
     if (containerRuntimeEndpoint === undefined)
       return chooseContainerSetup(host, requirements, onUnavailable);
     // containerd runs the containers, but kubelab still sets up their network.
@@ -98,7 +109,11 @@ export async function clusterOf(
   };
   const cluster = {
     ...requestedOptions,
-    ...(await resolveRuntime(flags, { previousOptions, nodes: requestedOptions.nodes }, { checkContainers, onUnavailable })),
+    ...(await resolveRuntime(
+      flags,
+      { previousOptions, nodes: requestedOptions.nodes },
+      { checkContainers, onUnavailable },
+    )),
   };
   if (!flags.prepared) await requireCompatibleRuntime(world, cluster);
   const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;

@@ -40,7 +40,13 @@ export function buildLogFilter(selection: Selection, nowMs: number, contextNames
     throw new UsageError(`--until ${until} is before --since ${since}`, 2);
   if (trace !== undefined && !/^[0-9a-f]{8,32}$/i.test(trace))
     throw new UsageError(`--trace needs 8 to 32 hexadecimal digits of a trace ID, not '${trace}'`, 2);
-  return { ...buildSourceFilter(selection, contextNamespace), sinceMs, untilMs, grep, traceId: trace?.toLowerCase() };
+  return {
+    ...buildSourceFilter(selection, contextNamespace),
+    sinceMs,
+    untilMs,
+    grep,
+    traceId: trace?.toLowerCase(),
+  };
 }
 
 function buildSourceFilter(
@@ -75,7 +81,9 @@ function buildSourceFilter(
 
 function isComponent(name: string): boolean {
   return (
-    name === 'supervisor' || parseInstanceName(name) !== undefined || componentKinds.some((kind) => kind === name)
+    name === 'supervisor' ||
+    parseInstanceName(name) !== undefined ||
+    componentKinds.some((kind) => kind === name)
   );
 }
 

@@ -78,6 +78,8 @@ async function suggestSources(queryLogs: QueryLogs, sourceFilter: LogFilter): Pr
   const pods = [...new Set(lines.map((line) => `${line.namespace}/${line.pod}`))].reverse();
   const similarPods = pods.filter((name) => pod !== undefined && name.includes(pod));
   const hint =
-    pods.length === 0 ? '' : `; pods with recent lines: ${formatNames([...new Set([...similarPods, ...pods])])}`;
+    pods.length === 0
+      ? ''
+      : `; pods with recent lines: ${formatNames([...new Set([...similarPods, ...pods])])}`;
   return pod === undefined ? hint : `${hint}; 'kubelab status' lists the components`;
 }

@@ -55,10 +55,15 @@ export async function detectContainerSupport(
   );
 }
 
-function adviceFor(requestedRuntime: OciRuntimeName | undefined, installedRuntimes: readonly OciRuntimeName[]): string {
+function adviceFor(
+  requestedRuntime: OciRuntimeName | undefined,
+  installedRuntimes: readonly OciRuntimeName[],
+): string {
   if (requestedRuntime !== undefined) return 'omit --oci-runtime to try the other runtimes';
   const diskAdvice = 'try a directory on another disk with --data DIR';
-  return installedRuntimes.length === 1 ? `${ociRuntimeAdvice}, or ${diskAdvice}` : `${diskAdvice}, or update crun and runc`;
+  return installedRuntimes.length === 1
+    ? `${ociRuntimeAdvice}, or ${diskAdvice}`
+    : `${diskAdvice}, or update crun and runc`;
 }
 
 /**

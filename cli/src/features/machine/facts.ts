@@ -2,17 +2,22 @@ import { dirname } from 'node:path';
 import { findOciRuntimes, findProgram, type NodeCapabilities, unmetRequirements } from '@kubelab/kubelet';
 import { type ClusterOptions, type OciRuntimeName, readCluster } from '@kubelab/supervisor/cluster';
 import {
-  findIdMappings,
   currentUser,
-  startOutboundNetwork,
+  findIdMappings,
   probeSystemdScope,
+  startOutboundNetwork,
 } from '@kubelab/supervisor/rootless';
 import { DiskError, NetworkError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { findOnPath } from '../../host/find-on-path.js';
 import { detectContainerSupport } from './containers.js';
 import { isPortInUse } from './port.adapter.js';
-import type { RuntimeCandidate, RuntimeFailure, UnmetRequirements, WorkingRuntime } from './runtime-search.js';
+import type {
+  RuntimeCandidate,
+  RuntimeFailure,
+  UnmetRequirements,
+  WorkingRuntime,
+} from './runtime-search.js';
 import { selfTest } from './self-test.adapter.js';
 import { hasNodeAddresses, noNodeAddressesMessage, windowsUnsupportedMessage } from './system.js';
 
@@ -86,13 +91,17 @@ async function examineContainers(
       outboundProblem = await startOutboundNetwork(pid, candidate.placement);
     };
     const extraChecks =
-      candidate.placement === 'machine' ? { terminal: true } : { terminal: true, inspectNetwork: inspectNetwork };
+      candidate.placement === 'machine' ? { terminal: true } : { terminal: true, inspectNetwork };
     const result = await selfTest(host, folder, candidate, capabilities === undefined ? extraChecks : {});
     if ('failure' in result) return result.failure;
     capabilities ??= result.abilities;
     return undefined;
   };
-  const searchResult = await detectContainerSupport(host, { previousOptions, ociRuntime: undefined, ipv6: false }, tryRuntime);
+  const searchResult = await detectContainerSupport(
+    host,
+    { previousOptions, ociRuntime: undefined, ipv6: false },
+    tryRuntime,
+  );
   if ('missing' in searchResult) return searchResult;
   if (capabilities === undefined) throw new Error('containers were found without a proof');
   const { placement } = searchResult;

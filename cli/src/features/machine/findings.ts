@@ -105,7 +105,11 @@ function userFindings({ singleIdAdvice, userNamespaces, placement }: ContainerFa
   return [
     singleIdAdvice === undefined
       ? passedCheck('user ids', 'images can switch users, as nginx and postgres do')
-      : failedCheck('user ids', 'images that switch users, such as nginx and postgres, cannot run', singleIdAdvice),
+      : failedCheck(
+          'user ids',
+          'images that switch users, such as nginx and postgres, cannot run',
+          singleIdAdvice,
+        ),
     userNamespaces
       ? passedCheck('hostUsers: false', 'pods can have their own user namespace')
       : failedCheck(
@@ -137,14 +141,8 @@ function nodeFindings({ conditions, cpuLimitsRequirement, terminalProblem }: Con
 }
 
 function networkFindings(facts: ContainerFacts): Finding[] {
-  const {
-    conditions,
-    outboundProblem: outboundProblem,
-    translatesAddresses,
-    missingForIpv6,
-    missingForMachine,
-    placement,
-  } = facts;
+  const { conditions, outboundProblem, translatesAddresses, missingForIpv6, missingForMachine, placement } =
+    facts;
   const policyCondition = conditions.find(({ type }) => type === packetFilterCondition);
   const userNetworkingAdvice = 'install slirp4netns or pasta (Debian, Ubuntu: sudo apt install slirp4netns)';
   const nftAdvice = policyCondition?.message.includes('the kernel lacks')

@@ -30,7 +30,10 @@ const sharedFolderPattern = /^\/(usr|etc|opt|proc|sys)(\/|$)/;
  * whether containers work in the folder: the programs, the kernel and its settings, the user's ids and
  * privileges, the mounts, and the build of kubelab.
  */
-export function computeFingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>, folder: string): string {
+export function computeFingerprint(
+  host: Pick<CommandHost, 'root' | 'node' | 'version'>,
+  folder: string,
+): string {
   const inRoot = (path: string) => `${host.root}/${path}`;
   const files = [
     ...systemPath.split(':').flatMap((bin) => programs.map((name) => `${bin}/${name}`)),

@@ -48,15 +48,29 @@ export async function findWorkingRuntime(
   checks: MachineChecks,
   fixedPlacement: Placement | undefined,
 ): Promise<WorkingRuntime | UnmetRequirements> {
-  const missingForNetwork = (fixedPlacement ?? 'machine') === 'machine' ? await checks.missingForNetwork() : [];
+  const missingForNetwork =
+    (fixedPlacement ?? 'machine') === 'machine' ? await checks.missingForNetwork() : [];
   if (fixedPlacement !== undefined)
-    return missingForNetwork.length > 0 ? { missing: missingForNetwork } : searchRuntimes(checks, fixedPlacement, []);
-  const rootResult = await searchRuntimes(checks, missingForNetwork.length === 0 ? 'machine' : 'namespaces', missingForNetwork);
+    return missingForNetwork.length > 0
+      ? { missing: missingForNetwork }
+      : searchRuntimes(checks, fixedPlacement, []);
+  const rootResult = await searchRuntimes(
+    checks,
+    missingForNetwork.length === 0 ? 'machine' : 'namespaces',
+    missingForNetwork,
+  );
   if (!('missing' in rootResult)) return rootResult;
   const userNamespaceResult = await searchRuntimes(checks, 'user-namespace', rootResult.missing);
   if (!('missing' in userNamespaceResult)) return userNamespaceResult;
-  const [firstExtra = '', ...otherExtras] = userNamespaceResult.missing.filter((line) => !rootResult.missing.includes(line));
-  return { missing: firstExtra === '' ? rootResult.missing : [...rootResult.missing, `or else ${firstExtra}`, ...otherExtras] };
+  const [firstExtra = '', ...otherExtras] = userNamespaceResult.missing.filter(
+    (line) => !rootResult.missing.includes(line),
+  );
+  return {
+    missing:
+      firstExtra === ''
+        ? rootResult.missing
+        : [...rootResult.missing, `or else ${firstExtra}`, ...otherExtras],
+  };
 }
 
 async function searchRuntimes(

@@ -3,10 +3,10 @@ import { type NodeCapabilities, selfTestContainers } from '@kubelab/kubelet';
 import type { OciRuntimeName } from '@kubelab/supervisor/cluster';
 import { LoadAwareDeadline } from '@kubelab/supervisor/control';
 import {
-  readLastOutputLine,
   podsCgroupRoot,
-  removeStaleCgroup,
+  readLastOutputLine,
   removeContainerFiles,
+  removeStaleCgroup,
   startInNamespaces,
 } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';

@@ -41,7 +41,11 @@ async function readComposeConfig({ world }: CommandHost, file: string): Promise<
       { file, line: option.line },
       `${option.name} applies only to 'kubelab up'; Docker Compose takes its settings from environment variables (docs/tasks/compose.md)`,
     );
-  if (Object.values(config.instances).some((instances) => instances.some(({ program }) => program !== undefined)))
+  if (
+    Object.values(config.instances).some((instances) =>
+      instances.some(({ program }) => program !== undefined),
+    )
+  )
     throw new UserFileError(
       { file },
       "a Compose file can contain only kubelab's own components; add yours to the running cluster with './kubelab add KIND --program FILE'",

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { type YamlMap, type YamlNode, parseYamlNodes } from '@kubelab/api';
+import { parseYamlNodes, type YamlMap, type YamlNode } from '@kubelab/api';
 import { optionalKinds, type ScalableKind, scalableKinds } from '@kubelab/supervisor/kinds';
 import type { InstanceSettings } from '@kubelab/topology';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
@@ -46,7 +46,8 @@ export async function readClusterConfig(disk: Pick<Disk, 'readFile'>, path: stri
 export function parseClusterConfig(text: string, folder: string): ClusterConfig {
   const [root, secondDocument] = parseYamlNodes(text);
   if (root === undefined) throw new UserFileError({}, "the file is empty; add a setting such as 'nodes: 3'");
-  if (secondDocument !== undefined) throw errorAt(secondDocument, 'the file must contain a single YAML document');
+  if (secondDocument !== undefined)
+    throw errorAt(secondDocument, 'the file must contain a single YAML document');
   return parseClusterNode(root, folder);
 }
 
@@ -146,12 +147,19 @@ const errorAt = ({ line }: { readonly line: number }, reason: string) => new Use
 
 const isEmpty = (node: YamlNode): boolean => node.is === 'scalar' && node.value === null;
 
-function fieldsOf(node: YamlNode | undefined, description: string, allowedFields?: readonly string[]): YamlMap['fields'] {
+function fieldsOf(
+  node: YamlNode | undefined,
+  description: string,
+  allowedFields?: readonly string[],
+): YamlMap['fields'] {
   if (node === undefined || isEmpty(node)) return new Map();
   if (node.is !== 'map') throw errorAt(node, `${description} must be a map of fields`);
   for (const [name, field] of node.fields)
     if (allowedFields !== undefined && !allowedFields.includes(name))
-      throw errorAt(field, `${description} has no field '${name}'; valid fields: ${allowedFields.join(', ')}`);
+      throw errorAt(
+        field,
+        `${description} has no field '${name}'; valid fields: ${allowedFields.join(', ')}`,
+      );
   return node.fields;
 }
 
@@ -162,6 +170,7 @@ function itemsOf(node: YamlNode | undefined, description: string): readonly Yaml
 }
 
 function textOf(node: YamlNode, description: string): string {
-  if (node.is !== 'scalar' || node.value === null) throw errorAt(node, `${description} must be a single value`);
+  if (node.is !== 'scalar' || node.value === null)
+    throw errorAt(node, `${description} must be a single value`);
   return node.word ?? String(node.value);
 }

@@ -36,6 +36,13 @@ import { copyOwnership } from '../../host/owner.adapter.js';
 import { mountPoint } from '../../host/shared-directory.js';
 import { CheckoutFiles } from '../compose/checkout-files.js';
 import {
+  dockerCommands,
+  extendPendingWork,
+  isLeaving,
+  joiningServices,
+  parseComposeProject,
+} from '../compose/docker-plan.js';
+import {
   hostComposeMountPath,
   noPendingWork,
   type PendingDockerWork,
@@ -43,14 +50,7 @@ import {
   readPendingWork,
   writePendingWork,
 } from '../compose/pending-docker-work.js';
-import {
-  dockerCommands,
-  isLeaving,
-  joiningServices,
-  parseComposeProject,
-  extendPendingWork,
-} from '../compose/docker-plan.js';
-import { parseTopologyServices, serviceNames, generateTopologyFile } from '../compose/topology-file.js';
+import { generateTopologyFile, parseTopologyServices, serviceNames } from '../compose/topology-file.js';
 
 const pollMs = 200;
 const supervisorStartMsMax = 120_000;
@@ -147,10 +147,18 @@ export class DockerSteps {
     } catch (error) {
       // The change may have been stored although its response was lost.
       if (error instanceof NoSupervisor) await this.#waitForSupervisor(unresponsiveMsMax);
-      const [previousSettings, { own: settings = {} }] = [this.#knownCluster.cluster.own, await this.#readStoredCluster()];
-      const changingNames = Object.keys(settings).filter((name) => settings[name]?.phase && !previousSettings?.[name]?.phase);
+      const [previousSettings, { own: settings = {} }] = [
+        this.#knownCluster.cluster.own,
+        await this.#readStoredCluster(),
+      ];
+      const changingNames = Object.keys(settings).filter(
+        (name) => settings[name]?.phase && !previousSettings?.[name]?.phase,
+      );
       if (error instanceof NoSupervisor && changingNames.length > 0) return changingNames;
-      if (earlierWork === undefined && isDeepStrictEqual(await this.#readStoredCluster(), this.#knownCluster.cluster))
+      if (
+        earlierWork === undefined &&
+        isDeepStrictEqual(await this.#readStoredCluster(), this.#knownCluster.cluster)
+      )
         await this.#removePendingWork();
       throw error;
     }
@@ -194,13 +202,17 @@ export class DockerSteps {
       return this.#writeSteps({ start: [], remove }, resumeState, { startsAll: true });
     const baseServices = serviceNames(topologyOfFile(this.#fileTopology));
     const addedServices = active.filter((name) => start.includes(name) || !baseServices.includes(name));
-    return this.#writeSteps({ start: [supervisorContainerAddress.host, ...addedServices], remove }, resumeState);
+    return this.#writeSteps(
+      { start: [supervisorContainerAddress.host, ...addedServices], remove },
+      resumeState,
+    );
   }
 
   /** Call this first after the wrapper has run the steps. */
   async markStepsDone(): Promise<void> {
     await this.#writePendingWork(noPendingWork);
-    if (!(await this.#waitForSupervisor(supervisorStartMsMax))) throw new NoSupervisor(this.#knownCluster.cluster);
+    if (!(await this.#waitForSupervisor(supervisorStartMsMax)))
+      throw new NoSupervisor(this.#knownCluster.cluster);
   }
 
   /** Writes the steps that remove the containers of instances that have left. */
@@ -217,11 +229,16 @@ export class DockerSteps {
   }
 
   /** Brings the host's files up to date, and returns the work left for Docker. */
-  async #syncHostFiles(servicesToStart: (cluster: ClusterOptions) => readonly string[]): Promise<PendingDockerWork> {
+  async #syncHostFiles(
+    servicesToStart: (cluster: ClusterOptions) => readonly string[],
+  ): Promise<PendingDockerWork> {
     const { world } = this.#host;
     const { machineCopy } = this.#paths;
     const cluster = await this.#readStoredCluster();
-    const previousServices = parseTopologyServices(this.#fileTopology, await this.#checkout.readTopologyFile());
+    const previousServices = parseTopologyServices(
+      this.#fileTopology,
+      await this.#checkout.readTopologyFile(),
+    );
     const newServices = serviceNames(topologyOfFile({ ...this.#fileTopology, ...pickInstances(cluster) }));
     const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
@@ -231,7 +248,9 @@ export class DockerSteps {
       { oldServices: previousServices.active, newServices },
     );
     await this.#writePendingWork(pendingWork);
-    await this.#checkout.writeTopologyFile(generateTopologyFile(this.#fileTopology, cluster, previousServices));
+    await this.#checkout.writeTopologyFile(
+      generateTopologyFile(this.#fileTopology, cluster, previousServices),
+    );
     const hostCopy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
     await writeCluster(world, { ...hostCopy, ...pickInstances(cluster), dataDirectory: machineCopy });
     await copyOwnership(machineCopy, [clusterPaths(machineCopy).clusterFile]);
@@ -245,7 +264,10 @@ export class DockerSteps {
   ): Promise<boolean> {
     const { world, env, terminal } = this.#host;
     const commands = [
-      ...dockerCommands(pendingWork, parseComposeProject(await readTextOrEmpty(world, this.#paths.mountInfo))),
+      ...dockerCommands(
+        pendingWork,
+        parseComposeProject(await readTextOrEmpty(world, this.#paths.mountInfo)),
+      ),
       ...(startsAll ? ['compose up --detach'] : []),
     ];
     if (commands.length === 0) return false;

@@ -35,6 +35,7 @@ export async function inspectFile(path: string): Promise<ProgramFile | 'missing'
   return {
     format: formats.find(([, magicPattern]) => magicPattern.test(buffer.toString('hex')))?.[0],
     isExecutable: await hasAccess(path, constants.X_OK),
-    allowsOthers: (permission) => (stats.mode & (permission === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
+    allowsOthers: (permission) =>
+      (stats.mode & (permission === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
   };
 }

@@ -62,16 +62,20 @@ export async function withChangeSession(
     await requireRunning(host.world, clusterBeforeLock);
     return runViaWrapper(host, clusterBeforeLock.cluster, commandArgs);
   }
-  await withCommandLock(host, { target: clusterBeforeLock, command: commandArgs[0] ?? 'finish' }, async (lock) => {
-    // The command that held the lock may have changed the topology.
-    const knownCluster = await requireCluster(host.world, dataDirectory);
-    const { cluster, tls } = knownCluster;
-    const docker = cluster.containers
-      ? await (await import('./docker-steps.js')).createDockerSteps(host, knownCluster)
-      : undefined;
-    const client = connectSupervisor(host.createWireContext('kubelab'), cluster, tls);
-    await work({ host, dataDirectory, knownCluster, client, docker, lock }).finally(() => client.close());
-  });
+  await withCommandLock(
+    host,
+    { target: clusterBeforeLock, command: commandArgs[0] ?? 'finish' },
+    async (lock) => {
+      // The command that held the lock may have changed the topology.
+      const knownCluster = await requireCluster(host.world, dataDirectory);
+      const { cluster, tls } = knownCluster;
+      const docker = cluster.containers
+        ? await (await import('./docker-steps.js')).createDockerSteps(host, knownCluster)
+        : undefined;
+      const client = connectSupervisor(host.createWireContext('kubelab'), cluster, tls);
+      await work({ host, dataDirectory, knownCluster, client, docker, lock }).finally(() => client.close());
+    },
+  );
   return 0;
 }
 
@@ -116,7 +120,8 @@ export async function followChange(context: FollowContext, name: string): Promis
       },
     );
     for (const step of steps.slice(shownStepCount)) host.terminal.progress(step);
-    if (steps.length !== shownStepCount) [shownStepCount, blockedSinceMs] = [steps.length, clock.monotonicMs()];
+    if (steps.length !== shownStepCount)
+      [shownStepCount, blockedSinceMs] = [steps.length, clock.monotonicMs()];
     if (done) return;
     if (waitsFor !== undefined && clock.monotonicMs() - blockedSinceMs >= reportAfterMs) {
       // Release the lock, because the user may need to unblock the change with another command, such as

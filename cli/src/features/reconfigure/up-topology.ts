@@ -36,7 +36,9 @@ export async function chooseTopology(
   if (parsedConfig !== undefined) {
     if (nodes !== undefined && parsedConfig.instances.kubelet !== undefined)
       throw new UsageError('--nodes cannot be used if the --config file sets nodes', 2);
-    const etcdFolders = instanceNames(topology, 'etcd-raft').map((name) => `${previousOptions?.dataDirectory}/${name}`);
+    const etcdFolders = instanceNames(topology, 'etcd-raft').map(
+      (name) => `${previousOptions?.dataDirectory}/${name}`,
+    );
     const hasRun =
       previousOptions !== undefined &&
       (await Promise.all(etcdFolders.map((path) => world.disk.exists(path)))).includes(true);

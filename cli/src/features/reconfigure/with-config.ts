@@ -6,9 +6,9 @@ import {
   type TopologyOptions,
   withKind,
   withNumbers,
+  withoutEtcdBootstrap,
   withoutKinds,
   withPhase,
-  withoutEtcdBootstrap,
   withSettings,
 } from '@kubelab/supervisor/reconfigure';
 import { descriptionOf, type InstanceSettings, nameOf } from '@kubelab/topology';
@@ -21,7 +21,11 @@ const defaults: TopologyOptions = { nodes: defaultNodes, members: defaultMembers
  * counts. If the cluster has run before, etcd members and nodes are marked `joining` or `leaving` as needed,
  * so that the supervisor adds and removes them safely.
  */
-export function withConfig<T extends TopologyOptions>(cluster: T, config: ClusterConfig, hasRunBefore: boolean): T {
+export function withConfig<T extends TopologyOptions>(
+  cluster: T,
+  config: ClusterConfig,
+  hasRunBefore: boolean,
+): T {
   let updatedCluster = optionalKinds
     .filter((kind) => !scalableKinds.some((scalableKind) => scalableKind.kind === kind))
     .reduce(withKind, cluster);
@@ -35,7 +39,10 @@ export function withConfig<T extends TopologyOptions>(cluster: T, config: Cluste
 function withInstances<T extends TopologyOptions>(
   cluster: T,
   kind: string,
-  { desiredInstances, hasRun: hasRunBefore }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRun: boolean },
+  {
+    desiredInstances,
+    hasRun: hasRunBefore,
+  }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRun: boolean },
 ): T {
   const existingNumbers = hasRunBefore ? instanceNumbers(cluster, kind) : [];
   const numbers = resizedNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
@@ -43,7 +50,8 @@ function withInstances<T extends TopologyOptions>(
   const leavingNumbers = hasState ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
   let updatedCluster = withNumbers(cluster, kind, [...numbers, ...leavingNumbers]);
-  for (const number of leavingNumbers) updatedCluster = withPhase(updatedCluster, instanceName(number), 'leaving');
+  for (const number of leavingNumbers)
+    updatedCluster = withPhase(updatedCluster, instanceName(number), 'leaving');
   for (const [index, number] of numbers.entries()) {
     const [oldSettings = {}, settings = {}] = [cluster.own?.[instanceName(number)], desiredInstances[index]];
     const isJoining =
@@ -52,10 +60,16 @@ function withInstances<T extends TopologyOptions>(
         : kind === 'etcd-raft' && hasRunBefore && !existingNumbers.includes(number);
     const phase = oldSettings.phase ?? (isJoining ? 'joining' : undefined);
     updatedCluster = withPhase(
-      withSettings(updatedCluster, instanceName(number), oldSettings.joins ? { ...settings, joins: true } : settings),
+      withSettings(
+        updatedCluster,
+        instanceName(number),
+        oldSettings.joins ? { ...settings, joins: true } : settings,
+      ),
       instanceName(number),
       phase,
     );
   }
-  return kind === 'etcd-raft' && hasRunBefore && numbers.length !== existingNumbers.length ? withoutEtcdBootstrap(updatedCluster) : updatedCluster;
+  return kind === 'etcd-raft' && hasRunBefore && numbers.length !== existingNumbers.length
+    ? withoutEtcdBootstrap(updatedCluster)
+    : updatedCluster;
 }

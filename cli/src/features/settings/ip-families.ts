@@ -2,8 +2,8 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 
 /**
- * Returns the IP families for `kubelab up`. `previousOptions` are the options of the cluster's last start. An existing
- * cluster cannot change its IP families, because its nodes' pod CIDRs are immutable.
+ * Returns the IP families for `kubelab up`. `previousOptions` are the options of the cluster's last start. An
+ * existing cluster cannot change its IP families, because its nodes' pod CIDRs are immutable.
  */
 export function chooseIpFamilies(
   flags: Pick<ClusterOptions, 'ipFamilies'>,

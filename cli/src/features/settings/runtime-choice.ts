@@ -29,7 +29,8 @@ export async function resolveRuntime(
   const containerSupport = await machine.checkContainers(chosen);
   if (!('missing' in containerSupport)) return { ...chosen, ...containerSupport, runtime: 'namespace' };
   const missingText = containerSupport.missing.join('; ');
-  const alternative = cluster.previousOptions === undefined ? '--runtime process' : 'A new cluster with --runtime process';
+  const alternative =
+    cluster.previousOptions === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
     throw new UsageError(
       `--runtime namespace needs ${missingText}. ${alternative} works without it (docs/tasks/runtimes.md)`,
@@ -40,12 +41,15 @@ export async function resolveRuntime(
 
 /**
  * Returns the runtime that the flags and the cluster determine, or an undefined runtime if the choice depends
- * on what this machine supports. `previousOptions` are the options of the cluster's last start. The runtime of an
- * existing cluster cannot change, because addresses differ between runtimes and are part of certificates and
- * stored Services. A cluster that uses containerd or CRI-O counts as `namespace`, because its pods also have
- * their own network namespaces.
+ * on what this machine supports. `previousOptions` are the options of the cluster's last start. The runtime
+ * of an existing cluster cannot change, because addresses differ between runtimes and are part of
+ * certificates and stored Services. A cluster that uses containerd or CRI-O counts as `namespace`, because
+ * its pods also have their own network namespaces.
  */
-export function chooseRuntime(flags: RuntimeOptions, previousOptions: RuntimeOptions | undefined): RuntimeOptions {
+export function chooseRuntime(
+  flags: RuntimeOptions,
+  previousOptions: RuntimeOptions | undefined,
+): RuntimeOptions {
   const { containerRuntimeEndpoint: endpoint = previousOptions?.containerRuntimeEndpoint } = flags;
   if (endpoint !== undefined && flags.runtime === 'process')
     throw new UsageError('--container-runtime-endpoint cannot be used with --runtime process', 2);
@@ -57,10 +61,13 @@ export function chooseRuntime(flags: RuntimeOptions, previousOptions: RuntimeOpt
   const needsContainers = endpoint !== undefined || flags.ociRuntime !== undefined;
   const runtime = flags.runtime ?? (needsContainers ? 'namespace' : undefined);
   const existingRuntime = previousOptions === undefined ? undefined : (previousOptions.runtime ?? 'process');
-  const changesRuntime = existingRuntime !== undefined && runtime !== undefined && runtime !== existingRuntime;
+  const changesRuntime =
+    existingRuntime !== undefined && runtime !== undefined && runtime !== existingRuntime;
   if (
     changesRuntime ||
-    (existingRuntime !== undefined && endpoint !== previousOptions?.containerRuntimeEndpoint && !hasEndpoint(previousOptions))
+    (existingRuntime !== undefined &&
+      endpoint !== previousOptions?.containerRuntimeEndpoint &&
+      !hasEndpoint(previousOptions))
   )
     throw new UsageError(
       `this cluster was created with --runtime ${existingRuntime}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
@@ -73,4 +80,5 @@ export function chooseRuntime(flags: RuntimeOptions, previousOptions: RuntimeOpt
 }
 
 /** A cluster that was made with a CRI endpoint may change that endpoint. Other clusters cannot add one. */
-const hasEndpoint = (previousOptions: RuntimeOptions | undefined) => previousOptions?.containerRuntimeEndpoint !== undefined;
+const hasEndpoint = (previousOptions: RuntimeOptions | undefined) =>
+  previousOptions?.containerRuntimeEndpoint !== undefined;

@@ -54,7 +54,8 @@ export const tunings = [
     option: '--strict',
     value: '[true|false]',
     variable: 'KUBELAB_STRICT',
-    helpText: "use Kubernetes' timeouts and endpoint propagation, choose endpoints at random, and never retry",
+    helpText:
+      "use Kubernetes' timeouts and endpoint propagation, choose endpoints at random, and never retry",
     usual: false,
     parse: parseBoolean,
   },

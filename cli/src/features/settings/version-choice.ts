@@ -25,8 +25,8 @@ export function readVersion(source: string, text = ''): KubernetesVersion | unde
 
 /**
  * Returns the Kubernetes version to run: the requested version, or else the version that the cluster last
- * ran. `previousOptions` is undefined for a new cluster. Throws UsageError for a downgrade; `remedy` explains how to
- * get a new cluster instead.
+ * ran. `previousOptions` is undefined for a new cluster. Throws UsageError for a downgrade; `remedy` explains
+ * how to get a new cluster instead.
  */
 export function chooseVersion(
   requestedVersion: KubernetesVersion | undefined,
@@ -38,7 +38,8 @@ export function chooseVersion(
   const storedMinor = minorOf(previousOptions);
   const reason = downgradeErrorText({ stored: storedMinor, wanted: requestedVersion.minor });
   if (reason !== undefined) throw new UsageError(`${reason}. ${remedy}`);
-  if (requestedVersion.minor > storedMinor) printNote(`note: upgrading Kubernetes from 1.${storedMinor} to 1.${requestedVersion.minor}`);
+  if (requestedVersion.minor > storedMinor)
+    printNote(`note: upgrading Kubernetes from 1.${storedMinor} to 1.${requestedVersion.minor}`);
   // A cluster created with lenient API validation never switches to strict validation, because its stored pod
   // templates must still be able to create pods.
   const isStrict = requestedVersion.isStrict && previousOptions.kubernetesVersion?.isStrict === true;

@@ -4,7 +4,8 @@ import type { IgnoreRule } from './ignores.js';
 import { StableNames } from './names.js';
 import { State } from './state.js';
 
-const isCountDifference = (difference: Difference) => difference.in === 'creations' || difference.in === 'deletions';
+const isCountDifference = (difference: Difference) =>
+  difference.in === 'creations' || difference.in === 'deletions';
 
 /**
  * Whether the difference only shows that a Deployment reverted to an earlier spec and then returned to the
@@ -47,14 +48,18 @@ export class Baseline {
       return allDifferences.filter(
         (difference) =>
           !isRolloutHistory(difference) &&
-          (!isCountDifference(difference) || this.stateAt(plan.step)?.counts(difference.object).existence !== 0),
+          (!isCountDifference(difference) ||
+            this.stateAt(plan.step)?.counts(difference.object).existence !== 0),
       );
     if (plan.kind !== 'miss' || plan.until === plan.step || step < plan.until) return allDifferences;
     // The operator's watch missed an intermediate state, so the operator may rightly have skipped the work
     // for that state. Therefore only the end state is compared.
     const withoutPreviousStage = ({ now }: Checkpoint) => ({ now, before: now });
     const differencesFrom = (baselineStep: number) =>
-      compareCheckpoints(this.checkpointsAt(baselineStep).map(withoutPreviousStage), withoutPreviousStage(actualCheckpoint));
+      compareCheckpoints(
+        this.checkpointsAt(baselineStep).map(withoutPreviousStage),
+        withoutPreviousStage(actualCheckpoint),
+      );
     const endDifferences = differencesFrom(step).filter((difference) => !isCountDifference(difference));
     if (!this.isRestored(plan.trigger.object, plan)) return endDifferences;
     const preFaultDifferences = differencesFrom(plan.step - 1);
@@ -103,7 +108,9 @@ export class Baseline {
         entry.is === 'read' && entry.verb === 'watch' && entry.step === 0 ? [entry.resource] : [],
       ),
     );
-    return firstRunWatches.filter((resource) => otherRunWatches.every((watched) => watched.includes(resource)));
+    return firstRunWatches.filter((resource) =>
+      otherRunWatches.every((watched) => watched.includes(resource)),
+    );
   }
 
   longestPauseMs(step: number): number {

@@ -54,7 +54,9 @@ function compareCounts(referenceStates: readonly State[], actual: State, object:
     const counts = referenceStates.map((state) => state.counts(object)[name]);
     const [expectedCount, actualCount] = [counts[0] ?? 0, actual.counts(object)[name]];
     if (!allEqual(counts) || actualCount === expectedCount) continue;
-    return [{ in: name, object, path: '', text: `${object} ${countText(name, { expectedCount, actualCount })}` }];
+    return [
+      { in: name, object, path: '', text: `${object} ${countText(name, { expectedCount, actualCount })}` },
+    ];
   }
   return [];
 }
@@ -120,7 +122,9 @@ function compareRandomValues(
   const valueAt = (run: Checkpoint, { stateKey, object, path }: FieldLocation) =>
     run[stateKey].fields(object).get(path);
   const locations = (['before', 'now'] as const).flatMap((stateKey) =>
-    labels.flatMap((object) => pathsOf([actual[stateKey]], object).map((path) => ({ stateKey, object, path }))),
+    labels.flatMap((object) =>
+      pathsOf([actual[stateKey]], object).map((path) => ({ stateKey, object, path })),
+    ),
   );
   const firstLocations = new Map<string, FieldLocation>();
   const differences: Difference[] = [];
@@ -130,7 +134,8 @@ function compareRandomValues(
     const key = values.join('\n');
     const firstLocation = firstLocations.get(key) ?? location;
     firstLocations.set(key, firstLocation);
-    if (location.stateKey === 'before' || valueAt(actual, firstLocation) === valueAt(actual, location)) continue;
+    if (location.stateKey === 'before' || valueAt(actual, firstLocation) === valueAt(actual, location))
+      continue;
     const { object, path } = location;
     const text =
       firstLocation.stateKey === 'before'

@@ -30,7 +30,9 @@ const categoriesBySeverity: readonly Difference['in'][] = [
  * object also changes its owner's status.
  */
 export function symptomOf(differences: readonly Difference[]): string {
-  const category = categoriesBySeverity.find((name) => differences.some((difference) => difference.in === name));
+  const category = categoriesBySeverity.find((name) =>
+    differences.some((difference) => difference.in === name),
+  );
   const locations = differences
     .filter((difference) => difference.in === category)
     // Masks words with digits, so that replicas and revisions of one object share a symptom.
@@ -54,8 +56,13 @@ export function groupByCause(groups: readonly (readonly Failure[])[]): Failure[]
   let causes: Failure[][] = [];
   for (const group of groups) {
     const causeKeys = new Set(group.flatMap(causeKeysOf));
-    const relatedCauses = causes.filter((cause) => cause.flatMap(causeKeysOf).some((key) => causeKeys.has(key)));
-    causes = [...causes.filter((cause) => !relatedCauses.includes(cause)), [...relatedCauses.flat(), ...group]];
+    const relatedCauses = causes.filter((cause) =>
+      cause.flatMap(causeKeysOf).some((key) => causeKeys.has(key)),
+    );
+    causes = [
+      ...causes.filter((cause) => !relatedCauses.includes(cause)),
+      [...relatedCauses.flat(), ...group],
+    ];
   }
   return causes;
 }

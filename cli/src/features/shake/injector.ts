@@ -80,8 +80,14 @@ export class Injector {
       );
       if (change?.is !== 'change') return false;
       const snapshotText = `${side} ${change.type} ${keyOf(change.target)} in step ${from}`;
-      this.#beginLastingFault(`the operator is killed; its next list shows ${resource} as they were ${snapshotText}`);
-      this.#addApiFault({ effect: 'staleList', resource, revision: change.revision - (side === 'before' ? 1 : 0) });
+      this.#beginLastingFault(
+        `the operator is killed; its next list shows ${resource} as they were ${snapshotText}`,
+      );
+      this.#addApiFault({
+        effect: 'staleList',
+        resource,
+        revision: change.revision - (side === 'before' ? 1 : 0),
+      });
       this.#addApiFault({ effect: 'lagWatch', resource, delayMs: untilHealedMs });
     } else this.#beginFault('the operator is killed while idle');
     await operator.kill();

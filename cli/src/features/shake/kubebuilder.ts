@@ -24,7 +24,10 @@ export async function findScaffold(disk: Disk, paths: Paths) {
   for (const path of paths.crds) {
     const folder = basename(path) === 'bases' ? dirname(path) : path;
     const webhookFile = join(folder, '../webhook/manifests.yaml');
-    if (!(await isKustomizationWith(disk, folder, 'bases')) || (folder !== path && !manifests.has(webhookFile)))
+    if (
+      !(await isKustomizationWith(disk, folder, 'bases')) ||
+      (folder !== path && !manifests.has(webhookFile))
+    )
       continue;
     // If the project has only conversion webhooks, the file is missing or empty.
     if ((await disk.exists(webhookFile)) && (await readDocuments(disk, webhookFile)).some(isObject))

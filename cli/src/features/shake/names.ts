@@ -45,7 +45,9 @@ export class StableNames {
   /** `pods/default/web-*` */
   label(target: ObjectIdentity): string {
     const key = keyWithoutSuffix(target);
-    const prefix = this.#stableKeys.has(key) ? undefined : this.#randomPrefixes.find((start) => key.startsWith(start));
+    const prefix = this.#stableKeys.has(key)
+      ? undefined
+      : this.#randomPrefixes.find((start) => key.startsWith(start));
     return prefix === undefined ? key : `${prefix}*`;
   }
 

@@ -31,12 +31,17 @@ export class Operator {
   readonly #partialLines = { stdout: '', stderr: '' };
 
   constructor(options: OperatorOptions, kubeconfig: string, { placeholders, env }: OperatorEnvironment) {
-    const placeholderValues: OperatorEnvironment['placeholders'] = { '{kubeconfig}': kubeconfig, ...placeholders };
+    const placeholderValues: OperatorEnvironment['placeholders'] = {
+      '{kubeconfig}': kubeconfig,
+      ...placeholders,
+    };
     // Unsets these variables. If kubelab runs in a pod, clients would otherwise use that pod's cluster.
     const inClusterVariables = { KUBERNETES_SERVICE_HOST: undefined, KUBERNETES_SERVICE_PORT: undefined };
     this.#options = {
       ...options,
-      command: options.command.map((word) => word.replace(/\{[a-z-]+\}/g, (name) => placeholderValues[name] ?? name)),
+      command: options.command.map((word) =>
+        word.replace(/\{[a-z-]+\}/g, (name) => placeholderValues[name] ?? name),
+      ),
       env: { PYTHONUNBUFFERED: '1', ...options.env, ...inClusterVariables, ...env, KUBECONFIG: kubeconfig },
     };
   }

@@ -49,7 +49,8 @@ export function parsePlan(text: string): Plan | undefined {
       fault,
     ) ?? [];
   const trigger = { action, object, occurrence: Number(occurrence) };
-  if (faultPhrase === 'miss' && Number(until) >= step) return { step, kind: 'miss', trigger, until: Number(until) };
+  if (faultPhrase === 'miss' && Number(until) >= step)
+    return { step, kind: 'miss', trigger, until: Number(until) };
   const kind = (['kill', 'lose', 'fail'] as const).find((name) => writeFaultPhrases[name] === faultPhrase);
   return kind === undefined || until !== step ? undefined : { step, kind, trigger };
 }

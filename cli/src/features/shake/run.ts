@@ -126,7 +126,10 @@ class ScenarioRun {
   }
 
   async run(): Promise<Run> {
-    const stopObserving = apiFaultsOf(this.#cluster).observe(this.#settings.identity.user, this.#createObserver());
+    const stopObserving = apiFaultsOf(this.#cluster).observe(
+      this.#settings.identity.user,
+      this.#createObserver(),
+    );
     let differences: readonly Difference[] = [];
     try {
       await followStore(internalsOf(this.#cluster).store, this.#stopController.signal, {
@@ -243,7 +246,8 @@ class ScenarioRun {
       } catch (error) {
         const message = error instanceof ApiError || error instanceof ManifestError ? error.message : '';
         const isRetryable =
-          webhookFailurePattern.test(message) || (this.#injector?.hasFired && webhookDenialPattern.test(message));
+          webhookFailurePattern.test(message) ||
+          (this.#injector?.hasFired && webhookDenialPattern.test(message));
         const isPastTimeout =
           this.#startingSinceMs === undefined && this.#nowMs() - startMs > this.#settings.timeoutMs;
         if (!isRetryable || isPastTimeout || (!isFirstAttempt && this.#hasTimedOut())) throw error;
@@ -265,14 +269,17 @@ class ScenarioRun {
     let heldSinceMs: number | undefined;
     while (this.#injector?.outlastsStage !== true) {
       await this.#tick();
-      const { holds, observation } = await this.#retryOnWebhookFailure(() => checkExpectation(this.#client, step.expectation));
+      const { holds, observation } = await this.#retryOnWebhookFailure(() =>
+        checkExpectation(this.#client, step.expectation),
+      );
       if (holds) {
         heldSinceMs ??= this.#nowMs();
         if (this.#nowMs() - heldSinceMs >= forMs) return;
         continue;
       }
       const isOverdue = this.#injector !== undefined || this.#nowMs() - startMs >= withinMs;
-      if (heldSinceMs !== undefined || (isOverdue && this.#hasTimedOut())) throw this.#stepFailure(step, observation);
+      if (heldSinceMs !== undefined || (isOverdue && this.#hasTimedOut()))
+        throw this.#stepFailure(step, observation);
       this.#failIfUnsettled(startMs + withinMs);
     }
   }
@@ -292,7 +299,11 @@ class ScenarioRun {
       if (this.#idleMs < this.#quietMs()) continue;
       if (this.#injector?.outlastsStage) return;
       if (this.#hasTimedOut()) break;
-      if (this.#injector?.isActive || this.#awaitedWatches.size > 0 || comparedActivityCount === this.#recorder.activityCount)
+      if (
+        this.#injector?.isActive ||
+        this.#awaitedWatches.size > 0 ||
+        comparedActivityCount === this.#recorder.activityCount
+      )
         continue;
       comparedActivityCount = this.#recorder.activityCount;
       if (this.#isAsExpected()) return;
@@ -333,7 +344,9 @@ class ScenarioRun {
 
   #findDifferences(): Difference[] {
     const { entries, step } = this.#recorder;
-    return this.#injector === undefined ? [] : this.#baseline.findDifferences(entries, step, this.#injector.plan);
+    return this.#injector === undefined
+      ? []
+      : this.#baseline.findDifferences(entries, step, this.#injector.plan);
   }
 
   #failIfUnsettled(sinceMs: number): void {
@@ -350,7 +363,8 @@ class ScenarioRun {
     await this.#settings.world.timers.sleep(tickMs);
     this.#settings.signal.throwIfAborted();
     this.#stopController.signal.throwIfAborted();
-    if (this.#recorder.isRunaway) throw new Differs([this.#recorder.describeUnsettled(this.#baseline.stableNames)]);
+    if (this.#recorder.isRunaway)
+      throw new Differs([this.#recorder.describeUnsettled(this.#baseline.stableNames)]);
     this.#releaseFaultIfDue();
     await this.#superviseOperator();
     const { activityCount, changeCount, step } = this.#recorder;
@@ -375,7 +389,10 @@ class ScenarioRun {
     const idleMs = this.#recorder.activityCount === this.#lastCounts.activity ? this.#idleMs : 0;
     const requiredIdleMs = injector.plan.kind === 'stale' ? 2 * quietMs : quietMs;
     if (this.#awaitedWatches.size === 0) this.#faultActiveMs += this.#operator.isBusy() ? busyTickMs : tickMs;
-    if (idleMs >= (this.#awaitedWatches.size === 0 ? requiredIdleMs : idleTimeoutMs) || this.#faultActiveMs >= 2 * idleTimeoutMs)
+    if (
+      idleMs >= (this.#awaitedWatches.size === 0 ? requiredIdleMs : idleTimeoutMs) ||
+      this.#faultActiveMs >= 2 * idleTimeoutMs
+    )
       injector.release();
   }
 

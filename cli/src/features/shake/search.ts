@@ -6,17 +6,17 @@ import { counted } from '../../host/words.js';
 import { Baseline } from './baseline.js';
 import type { Finding, Outcome, Plan, PlanKind, PlanResult, Report, Run, Stage } from './contract.js';
 import {
-  compareBySimplicity,
   commonDifferences,
+  compareBySimplicity,
   type Failure,
   groupByCause,
-  symptomOf,
   renderTimeline,
+  symptomOf,
 } from './findings.js';
 import type { IgnoreRule } from './ignores.js';
 import { planText, stepsOfPlan } from './plan-text.js';
 import { derivePlans } from './plans.js';
-import { outcomeLabels, appendOperatorOutput } from './report.js';
+import { appendOperatorOutput, outcomeLabels } from './report.js';
 
 /**
  * A run of the baseline's stages in a new cluster. Without a `plan`, this is a fault-free run, and `baseline`
@@ -113,7 +113,12 @@ class Search {
                 .slice(0, 1)
                 .map((shortestFailure) => this.#buildFinding(shortestFailure, group)),
             )
-          : [this.#buildFinding({ run: unsettledRun, steps: executedSteps(this.#baseline, unsettledRun) }, [])],
+          : [
+              this.#buildFinding(
+                { run: unsettledRun, steps: executedSteps(this.#baseline, unsettledRun) },
+                [],
+              ),
+            ],
     };
   }
 
@@ -125,7 +130,10 @@ class Search {
     const [difference] = failedBaselineRun?.differences ?? [];
     if (difference?.in === 'step')
       throw new UsageError(
-        appendOperatorOutput(`the scenario fails without faults: ${difference.text}`, failedBaselineRun?.output),
+        appendOperatorOutput(
+          `the scenario fails without faults: ${difference.text}`,
+          failedBaselineRun?.output,
+        ),
         2,
       );
     if (failedBaselineRun !== undefined) return;
@@ -149,7 +157,9 @@ class Search {
 
   async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
     const singleRunBaseline = await this.#addBaselineRun(new Baseline(stages, [], this.#options.ignores));
-    return findFailedRun(singleRunBaseline) === undefined ? this.#addBaselineRun(singleRunBaseline) : singleRunBaseline;
+    return findFailedRun(singleRunBaseline) === undefined
+      ? this.#addBaselineRun(singleRunBaseline)
+      : singleRunBaseline;
   }
 
   async #addBaselineRun(baseline: Baseline): Promise<Baseline> {
@@ -160,7 +170,11 @@ class Search {
   async #runWorker(queue: Plan[]): Promise<void> {
     const budgetShare = () => (this.#options.shrinks && this.#failures.size > 0 ? 1 - shrinkingShare : 1);
     try {
-      for (let plan = queue.shift(); plan !== undefined && this.#hasTime(budgetShare()); plan = queue.shift()) {
+      for (
+        let plan = queue.shift();
+        plan !== undefined && this.#hasTime(budgetShare());
+        plan = queue.shift()
+      ) {
         const startMs = this.#tools.nowMs();
         const [outcome, reason] = await this.#testPlan(plan);
         const seconds = this.#secondsSince(startMs);
@@ -191,9 +205,13 @@ class Search {
       plan,
       timeoutFactor: confirmationFactor,
     });
-    if (!firstRun.hasFired && confirmationRun.differences.length === 0) return outcomeOfCleanRun(confirmationRun);
-    if (!firstRun.hasFired) return ['inconclusive', `the state differed before the fault: ${difference.text}`];
-    const differences = confirmationRun.hasFired ? commonDifferences(firstRun.differences, confirmationRun.differences) : [];
+    if (!firstRun.hasFired && confirmationRun.differences.length === 0)
+      return outcomeOfCleanRun(confirmationRun);
+    if (!firstRun.hasFired)
+      return ['inconclusive', `the state differed before the fault: ${difference.text}`];
+    const differences = confirmationRun.hasFired
+      ? commonDifferences(firstRun.differences, confirmationRun.differences)
+      : [];
     if (differences.length > 0) return this.#recordFailure(plan, { ...confirmationRun, differences });
     return [
       'inconclusive',

@@ -39,7 +39,12 @@ export class State {
   readonly #generatedNamePattern: RegExp | undefined;
   readonly #ignores: readonly IgnoreRule[];
 
-  constructor(entries: readonly Entry[], step: number, stableNames: StableNames, ignores: readonly IgnoreRule[]) {
+  constructor(
+    entries: readonly Entry[],
+    step: number,
+    stableNames: StableNames,
+    ignores: readonly IgnoreRule[],
+  ) {
     this.#ignores = ignores;
     const generatedNames = new Set<string>();
     for (const entry of entries) {
@@ -61,7 +66,9 @@ export class State {
     const group = this.#groups.get(label);
     if (group === undefined) return new Map();
     group.fields ??= valuesByPath(
-      [...group.members.values()].flatMap(({ target, object }) => this.#normalizeLeaves(target, object)).sort(byValue),
+      [...group.members.values()]
+        .flatMap(({ target, object }) => this.#normalizeLeaves(target, object))
+        .sort(byValue),
     );
     return group.fields;
   }
@@ -112,7 +119,10 @@ export class State {
 
   #withPlaceholders(text: string): string {
     const toPlaceholder = (match: string) => this.#placeholders.get(match) ?? match;
-    const textWithStableNames = this.#generatedNamePattern === undefined ? text : text.replace(this.#generatedNamePattern, toPlaceholder);
+    const textWithStableNames =
+      this.#generatedNamePattern === undefined
+        ? text
+        : text.replace(this.#generatedNamePattern, toPlaceholder);
     return textWithStableNames
       .replace(uidPattern, toPlaceholder)
       .replace(ipPattern, toPlaceholder)

@@ -49,9 +49,13 @@ export async function checkExpectation(client: Client, { condition }: Expectatio
 }
 
 async function resolveTarget(client: Client, { kind: requestedKind, namespace, name }: ObjectName) {
-  const kind = findKind(requestedKind) ?? (await findCustomKind(client, (custom) => isKindNamed(custom, requestedKind.kind)));
+  const kind =
+    findKind(requestedKind) ??
+    (await findCustomKind(client, (custom) => isKindNamed(custom, requestedKind.kind)));
   if (kind === undefined)
-    throw statusErrors.badRequest(`the cluster has no kind '${requestedKind.kind}'; pass its CRD with --crds`);
+    throw statusErrors.badRequest(
+      `the cluster has no kind '${requestedKind.kind}'; pass its CRD with --crds`,
+    );
   return { kind, target: { namespace: kind.namespaced ? namespace : undefined, name } };
 }
 

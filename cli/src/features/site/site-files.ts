@@ -49,8 +49,15 @@ const exerciseFormat: Format = {
  * From a user's folder, it takes only the scenarios and the files that they apply. Rejects if one of them is
  * invalid.
  */
-export async function readSiteFiles(disk: Disk, root: string, customFolders: CustomFolders): Promise<SiteFile[]> {
-  const { invalid } = await listExercises(disk, customFolders.exercises === undefined ? [] : [customFolders.exercises]);
+export async function readSiteFiles(
+  disk: Disk,
+  root: string,
+  customFolders: CustomFolders,
+): Promise<SiteFile[]> {
+  const { invalid } = await listExercises(
+    disk,
+    customFolders.exercises === undefined ? [] : [customFolders.exercises],
+  );
   if (invalid.length > 0) throw new UsageError(invalid.join('\n'));
   const files = new Map<string, string>();
   const builtInFolder = (name: string) => (customFolders.onlyOwn ? undefined : join(root, 'examples', name));

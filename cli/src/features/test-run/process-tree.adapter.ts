@@ -137,14 +137,18 @@ class SpawnedTree implements ProcessTree {
   }
 
   /**
-   * `previousPids` holds the pids from the previous poll, so that those processes are still found if they have been
-   * orphaned since.
+   * `previousPids` holds the pids from the previous poll, so that those processes are still found if they
+   * have been orphaned since.
    */
   #runningPids(previousPids: readonly number[]): number[] {
     const { pid, exitCode, signalCode } = this.#child;
     const rootPids = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];
     if (process.platform === 'win32') return rootPids;
-    const rows = findTree({ pids: [...rootPids, ...previousPids], group: this.#group, markerVariable: this.#markerVariable });
+    const rows = findTree({
+      pids: [...rootPids, ...previousPids],
+      group: this.#group,
+      markerVariable: this.#markerVariable,
+    });
     return rows.map((row) => row.pid);
   }
 }

@@ -161,7 +161,9 @@ export function isReady(object: KubeObject): boolean {
     case 'DaemonSet':
       return rolloutStage(object) === 'complete';
     case 'ReplicaSet':
-      return isGenerationObserved && numberOr(statusFields.readyReplicas, 0) >= numberOr(specFields.replicas, 1);
+      return (
+        isGenerationObserved && numberOr(statusFields.readyReplicas, 0) >= numberOr(specFields.replicas, 1)
+      );
     case 'Pod': {
       const conditions = Array.isArray(statusFields.conditions) ? statusFields.conditions : [];
       return conditions.some(

@@ -42,7 +42,10 @@ function isWrite({ name, attributes }: SpanRecord): boolean {
 export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): PathStep[] {
   const byId = new Map(spans.map((span) => [span.spanId, span]));
   const causes: SpanRecord[] = [];
-  for (let ancestor: SpanRecord | undefined = effect; ancestor !== undefined && !causes.includes(ancestor); ) {
+  for (
+    let ancestor: SpanRecord | undefined = effect;
+    ancestor !== undefined && !causes.includes(ancestor);
+  ) {
     causes.unshift(ancestor);
     ancestor = byId.get(ancestor.parentSpanId);
   }
@@ -80,8 +83,8 @@ function untracedClientStep(cause: SpanRecord, request: SpanRecord): SpanRecord 
 const isOffPath = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|PATCH) events$/.test(name);
 
 /**
- * Returns the child spans of `cause` that ran one after another before `nextSpan` began. Searches from the end,
- * so that the spans do not overlap.
+ * Returns the child spans of `cause` that ran one after another before `nextSpan` began. Searches from the
+ * end, so that the spans do not overlap.
  */
 function stepsBetween(
   spans: readonly SpanRecord[],
@@ -91,7 +94,9 @@ function stepsBetween(
 ): SpanRecord[] {
   const extraSteps: SpanRecord[] = [];
   const finishedChildren = spans
-    .filter((span) => span.parentSpanId === cause.spanId && span.endMs <= nextSpan.startMs && !isOffPath(span))
+    .filter(
+      (span) => span.parentSpanId === cause.spanId && span.endMs <= nextSpan.startMs && !isOffPath(span),
+    )
     .toSorted((a, b) => b.endMs - a.endMs);
   let untilMs = nextSpan.startMs;
   for (const span of finishedChildren) {
@@ -128,7 +133,8 @@ function ownerOfTime({ name, component }: SpanRecord): string {
 /** Returns the subject of a span as users name it: `default/web`, not the API path or the store's key. */
 export function spanSubject({ name, attributes }: SpanRecord): string {
   const attributeText = (key: string) => (attributes[key] === undefined ? '' : String(attributes[key]));
-  const object = attributeText('k8s.object') || attributeText('k8s.pod.name') || attributeText('kubelab.service');
+  const object =
+    attributeText('k8s.object') || attributeText('k8s.pod.name') || attributeText('kubelab.service');
   if (object !== '') return object.replace(/^\//, '');
   const key = attributeText('kubelab.store.key');
   if (key.startsWith('/registry/')) return key.split('/').slice(4).join('/');

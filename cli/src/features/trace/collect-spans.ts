@@ -40,17 +40,20 @@ export async function collectTraces(
   }: QueryOptions & { isQueried?: (spec: ComponentSpec) => boolean } = {},
 ): Promise<CollectedSpans> {
   const specs = traceIds.length === 0 ? [] : components(knownCluster.cluster).filter(isQueried);
-  const { values, missing } = await withQueries(host.createWireContext('kubelab-trace'), knownCluster, (queries) =>
-    queries.queryAll(
-      specs,
-      (client, callOptions) =>
-        Promise.all(
-          traceIds.map((traceId) =>
-            client.request('debug.spans', { head: { traceId }, payload: noBytes }, callOptions),
+  const { values, missing } = await withQueries(
+    host.createWireContext('kubelab-trace'),
+    knownCluster,
+    (queries) =>
+      queries.queryAll(
+        specs,
+        (client, callOptions) =>
+          Promise.all(
+            traceIds.map((traceId) =>
+              client.request('debug.spans', { head: { traceId }, payload: noBytes }, callOptions),
+            ),
           ),
-        ),
-      timeouts,
-    ),
+        timeouts,
+      ),
   );
   const spans = values.flatMap(({ value }) => value.flatMap(({ head }) => head)).filter(isSpan);
   return { spans, unresponsiveNames: missing.map(({ name }) => name) };

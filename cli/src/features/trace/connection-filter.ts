@@ -1,6 +1,6 @@
 // Decides which proxied connections `kubelab trace` shows.
 
-import { matchesComponent, matchesKind, type MessageRecord } from '@kubelab/telemetry';
+import { type MessageRecord, matchesComponent, matchesKind } from '@kubelab/telemetry';
 import {
   type Connection,
   type ConnectionRecord,
@@ -46,7 +46,8 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
  * connections, because they would crowd out the other traffic.
  */
 function hidesDns(filter: TraceFilter): boolean {
-  const isTextAboutPod = filter.about?.kind.kind === 'Pod' && filter.output === 'text' && filter.to === undefined;
+  const isTextAboutPod =
+    filter.about?.kind.kind === 'Pod' && filter.output === 'text' && filter.to === undefined;
   return hidesRoutine(isTextAboutPod ? { ...filter, about: undefined } : filter);
 }
 

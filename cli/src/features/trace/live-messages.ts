@@ -13,10 +13,13 @@ const receiverRecordsMax = 1_000;
  * receivers' records.
  */
 export class LiveMessages {
-  readonly #senders = new Map<string, { lastBatch: readonly MessageRecord[]; receiverRecords: MessageRecord[] }>();
+  readonly #senders = new Map<
+    string,
+    { lastBatch: readonly MessageRecord[]; receiverRecords: MessageRecord[] }
+  >();
   /**
-   * The records that `takeUnreported` has returned. If the sender was only paused, it reports the same messages later,
-   * and those duplicates are dropped.
+   * The records that `takeUnreported` has returned. If the sender was only paused, it reports the same
+   * messages later, and those duplicates are dropped.
    */
   readonly #substitutes = new Map<string, MessageCounts>();
 
@@ -45,7 +48,10 @@ export class LiveMessages {
     const [batchStartMs = 0, batchEndMs = 0] = [lastBatch[0]?.timeMs, lastBatch.at(-1)?.timeMs];
     const unreportedRecords = receiverRecords
       .splice(0)
-      .filter((record) => record.timeMs >= batchStartMs && !reportedCounts.remove(record) && record.timeMs >= batchEndMs);
+      .filter(
+        (record) =>
+          record.timeMs >= batchStartMs && !reportedCounts.remove(record) && record.timeMs >= batchEndMs,
+      );
     const substitutes = new MessageCounts();
     for (const record of unreportedRecords) substitutes.add(record);
     this.#substitutes.set(name, substitutes);

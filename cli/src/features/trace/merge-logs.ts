@@ -45,7 +45,8 @@ function orderWithinMillisecond(records: readonly MessageRecord[]): MessageRecor
   const inFlightMessages = new MessageCounts();
   for (const record of records) if (record.direction === 'send') pendingSends.add(record);
   const canBeNext = (record: MessageRecord | undefined) =>
-    record !== undefined && (record.direction === 'send' || inFlightMessages.has(record) || !pendingSends.has(record));
+    record !== undefined &&
+    (record.direction === 'send' || inFlightMessages.has(record) || !pendingSends.has(record));
   const stacks = groupBy(records, reporterOf).map((log) => log.reverse());
   const orderedRecords: MessageRecord[] = [];
   for (;;) {

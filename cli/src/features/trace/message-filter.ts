@@ -1,4 +1,4 @@
-import { matchesComponent, matchesKind, type MessageRecord } from '@kubelab/telemetry';
+import { type MessageRecord, matchesComponent, matchesKind } from '@kubelab/telemetry';
 import { subjectOf } from '@kubelab/telemetry/contents';
 import { UsageError } from '@kubelab/terminal';
 import type { NamedObject } from '../../cluster/named-object.js';
@@ -59,7 +59,9 @@ export function hidesRoutine({ all, kind, about }: Pick<TraceFilter, 'all' | 'ki
  */
 const otherSenders = ['client', 'kubectl', 'supervisor'];
 
-/** Throws if `requestedName` cannot name a sender or receiver. Pods and their clients are named by address. */
+/**
+ * Throws if `requestedName` cannot name a sender or receiver. Pods and their clients are named by address.
+ */
 export function requireKnownComponent(
   requestedName: string | undefined,
   components: readonly { readonly name: string }[],

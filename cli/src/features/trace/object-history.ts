@@ -6,8 +6,8 @@ import type { Change } from '@kubelab/history/changes';
 import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
 import { describeChanges } from '@kubelab/telemetry/contents';
 import { withoutCredentials } from '@kubelab/telemetry/redaction';
-import type { StoredState } from './object-states.js';
 import { isContinued, spanSubject } from './causal-path.js';
+import type { StoredState } from './object-states.js';
 
 export const changesShownMax = 4;
 export const indent = ' '.repeat(23);
@@ -128,7 +128,10 @@ function managerText({ manager, subresource }: Pick<ManagedFieldsEntry, 'manager
 /** Returns the span's ancestors, nearest first. */
 function causesOf(writeSpan: SpanRecord, spansById: ReadonlyMap<string, SpanRecord>): SpanRecord[] {
   const causes: SpanRecord[] = [];
-  for (let ancestor = spansById.get(writeSpan.parentSpanId); ancestor !== undefined && !causes.includes(ancestor); ) {
+  for (
+    let ancestor = spansById.get(writeSpan.parentSpanId);
+    ancestor !== undefined && !causes.includes(ancestor);
+  ) {
     causes.push(ancestor);
     ancestor = spansById.get(ancestor.parentSpanId);
   }

@@ -123,7 +123,10 @@ export function isUpToDate({ records }: ObjectRevisions, current: Sources['curre
   const lastRecord = records.at(-1);
   if (current === undefined) return true;
   if (current === null) return lastRecord?.type === 'deleted';
-  return lastRecord !== undefined && (lastRecord.previous === undefined || lastRecord.revision >= current.modRevision);
+  return (
+    lastRecord !== undefined &&
+    (lastRecord.previous === undefined || lastRecord.revision >= current.modRevision)
+  );
 }
 
 function missingHistoryReason({ recordedRevisions, store }: Sources): string {
@@ -132,18 +135,27 @@ function missingHistoryReason({ recordedRevisions, store }: Sources): string {
   return store?.problem ?? `only the latest ${etcdReadsMax} revisions are shown`;
 }
 
-async function buildRevisionChain({ recordedRevisions, currentEntry, store }: Sources): Promise<RevisionLink[]> {
+async function buildRevisionChain({
+  recordedRevisions,
+  currentEntry,
+  store,
+}: Sources): Promise<RevisionLink[]> {
   const revisionChain = recordedRevisions.records.map((record): RevisionLink => {
     const version = { created: 1, updated: null, deleted: 0 }[record.type];
     const previousRevision = record.type === 'created' ? 0 : (record.previous ?? 'renewal');
     return { revision: record.revision, previousRevision, version, record };
   });
   // The store is not read for Leases, because their many renewals would bury the real changes.
-  if (store === undefined || currentEntry === undefined || recordedRevisions.records[0]?.resource === 'leases') return revisionChain;
+  if (
+    store === undefined ||
+    currentEntry === undefined ||
+    recordedRevisions.records[0]?.resource === 'leases'
+  )
+    return revisionChain;
   let remainingReads = etcdReadsMax;
   /**
-   * Inserts the revision `newestEntry` and its predecessors from etcd, until it reaches a revision that is already
-   * in `revisionChain`.
+   * Inserts the revision `newestEntry` and its predecessors from etcd, until it reaches a revision that is
+   * already in `revisionChain`.
    */
   const insertFromEtcd = async (newestEntry: KeyValue | null | undefined, index: number) => {
     for (let kv = newestEntry; kv && remainingReads > 0; remainingReads -= 1) {
@@ -160,16 +172,23 @@ async function buildRevisionChain({ recordedRevisions, currentEntry, store }: So
     }
   };
   const recordedLinks = [...revisionChain];
-  await insertFromEtcd(currentEntry, revisionChain.findLastIndex(({ revision }) => revision < (currentEntry?.modRevision ?? 0)) + 1);
+  await insertFromEtcd(
+    currentEntry,
+    revisionChain.findLastIndex(({ revision }) => revision < (currentEntry?.modRevision ?? 0)) + 1,
+  );
   for (const [index, link] of [...recordedLinks.entries()].reverse()) {
-    const hasGapBefore = index > 0 ? !directlyFollows(link, recordedLinks[index - 1]) : !recordedRevisions.hasOlder;
+    const hasGapBefore =
+      index > 0 ? !directlyFollows(link, recordedLinks[index - 1]) : !recordedRevisions.hasOlder;
     if (hasGapBefore && typeof link.previousRevision === 'number' && link.previousRevision > 0)
       await insertFromEtcd(await store.read(link.previousRevision), revisionChain.indexOf(link));
   }
   return revisionChain;
 }
 
-function directlyFollows({ previousRevision }: RevisionLink, previousLink: RevisionLink | undefined): boolean {
+function directlyFollows(
+  { previousRevision }: RevisionLink,
+  previousLink: RevisionLink | undefined,
+): boolean {
   if (previousRevision === 0) return previousLink?.version === 0;
   return previousRevision === 'renewal' || previousRevision === previousLink?.revision;
 }
@@ -178,9 +197,12 @@ function directlyFollows({ previousRevision }: RevisionLink, previousLink: Revis
 function inferVersions(revisionChain: readonly RevisionLink[]): void {
   const pairs = revisionChain.flatMap((link, index) => {
     const previousLink = revisionChain[index - 1];
-    return link.previousRevision === previousLink?.revision ? [{ before: previousLink, link, writes: link.record?.heartbeats ?? 1 }] : [];
+    return link.previousRevision === previousLink?.revision
+      ? [{ before: previousLink, link, writes: link.record?.heartbeats ?? 1 }]
+      : [];
   });
-  for (const { before: previousLink, link, writes } of pairs) if (previousLink.version) link.version ??= previousLink.version + writes;
+  for (const { before: previousLink, link, writes } of pairs)
+    if (previousLink.version) link.version ??= previousLink.version + writes;
   for (const { before: previousLink, link, writes } of pairs.reverse())
     if (link.version) previousLink.version ??= link.version - writes;
 }

@@ -15,8 +15,8 @@ import {
   isUpToDate,
   KeyRevisionReader,
   type ObjectStates,
-  type StoredState,
   reconstructStates,
+  type StoredState,
 } from './object-states.js';
 
 /** The maximum number of revisions to request from history-0. */
@@ -53,7 +53,11 @@ interface Timeline extends ObjectStates {
 /** Reads the revisions of one object, and the spans that caused them, for `kubelab trace`. */
 export async function readTimeline(request: TimelineRequest): Promise<Timeline> {
   const { host } = request;
-  const { place: location, singular } = await withWaitNotice(host, 'the kind of the object', resolveObject(request));
+  const { place: location, singular } = await withWaitNotice(
+    host,
+    'the kind of the object',
+    resolveObject(request),
+  );
   const objectStates = await withWaitNotice(host, 'the revisions', readStates(request, location));
   if (objectStates.states.length === 0) {
     const scope = location.namespace === '' ? '' : ` in namespace ${location.namespace}`;
@@ -80,7 +84,10 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
     ? undefined
     : await history?.query<ChangeList>('changes', { name });
   const change = recordedChanges?.changes.findLast(({ group, resource, kind, namespace }) => {
-    const kindAliases = [resource, kind.toLowerCase()].flatMap((shortName) => [shortName, `${shortName}.${group}`]);
+    const kindAliases = [resource, kind.toLowerCase()].flatMap((shortName) => [
+      shortName,
+      `${shortName}.${group}`,
+    ]);
     return kindAliases.includes(kindName.toLowerCase()) && ['', options.namespace].includes(namespace);
   });
   if (change !== undefined) {
@@ -88,7 +95,11 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
     return { place: { group, resource, namespace, name }, singular: kind.toLowerCase() };
   }
   const objectArgument = { text: options.object, namespace: options.namespace };
-  const { kind, namespace } = await resolveNamedObject(host.createWireContext('kubelab-trace'), cluster, objectArgument);
+  const { kind, namespace } = await resolveNamedObject(
+    host.createWireContext('kubelab-trace'),
+    cluster,
+    objectArgument,
+  );
   const { group } = kind.storedAs ?? kind;
   return { place: { group, resource: kind.resource, namespace, name }, singular: kind.singular };
 }
@@ -109,7 +120,10 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
       await host.world.timers.sleep(reportDelayMs);
       recordedRevisions = await queryRevisions();
     }
-    return { ...(await reconstructStates({ recordedRevisions, currentEntry, store })), isStoreRead: currentEntry !== undefined };
+    return {
+      ...(await reconstructStates({ recordedRevisions, currentEntry, store })),
+      isStoreRead: currentEntry !== undefined,
+    };
   } finally {
     await connection.close();
   }

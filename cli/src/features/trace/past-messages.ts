@@ -1,6 +1,6 @@
 import type { StoredMessages } from '@kubelab/history/messages';
 import type { ComponentSpec } from '@kubelab/supervisor/cluster';
-import { electionKinds, matchesComponent, type MessageLog, type MessageRecord } from '@kubelab/telemetry';
+import { electionKinds, type MessageLog, type MessageRecord, matchesComponent } from '@kubelab/telemetry';
 import { describeMissing, type MissingComponent, noBytes, type QueryWork } from '@kubelab/wire';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
 import { mergeLogs } from './merge-logs.js';
@@ -30,7 +30,9 @@ export async function readPastMessages(
   const head = { from: from ?? null, to: to ?? null, kind: kind ?? null };
   const readStored: QueryWork<StoredMessages> = async (client, callOptions) =>
     JSON.parse(
-      decoder.decode((await client.request('history.messages', { head, payload: noBytes }, callOptions)).payload),
+      decoder.decode(
+        (await client.request('history.messages', { head, payload: noBytes }, callOptions)).payload,
+      ),
     );
   const [history, { values, missing: missingComponents }] = await Promise.all([
     queries.queryAll(
@@ -50,7 +52,11 @@ function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
     // Components of kubelab 0.14 ignore `asLog`, and send batches of records in `message.head` instead of one
     // log in the payload.
     const batches: MessageRecord[][] = [];
-    for await (const message of client.openStream('debug.messages', { head, payload: noBytes }, callOptions)) {
+    for await (const message of client.openStream(
+      'debug.messages',
+      { head, payload: noBytes },
+      callOptions,
+    )) {
       if (message.payload.length > 0) return JSON.parse(decoder.decode(message.payload));
       batches.push(parseMessageRecords(message.head));
     }
@@ -61,7 +67,9 @@ function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
 /** Describes what the trace may lack, in the period from `shownSinceMs` on. */
 export function describeGaps(messages: PastMessages, filter: TraceFilter, shownSinceMs: number): string[] {
   const { logs, storedMessages } = messages;
-  const missing = describeMissing(messages.missingComponents.filter(({ name }) => matchesComponent(name, filter.from)));
+  const missing = describeMissing(
+    messages.missingComponents.filter(({ name }) => matchesComponent(name, filter.from)),
+  );
   const sources = storedMessages === undefined ? 'peers' : 'peers and history-0';
   const notes = missing.map((text) => `${text}: showing the messages that ${sources} recorded`);
   if (storedMessages?.isTruncated)
@@ -76,11 +84,14 @@ export function describeGaps(messages: PastMessages, filter: TraceFilter, shownS
   );
   // The messages of a sender without a log are only as complete as the logs of their receivers.
   const receivers = new Set(
-    messages.records.filter((record) => !logs.has(record.from) && matchesFilter(record, filter)).map(({ to }) => to),
+    messages.records
+      .filter((record) => !logs.has(record.from) && matchesFilter(record, filter))
+      .map(({ to }) => to),
   );
   const incompleteLogs = [...logs].filter(
     ([name, { hasDropped }]) =>
-      (matchesComponent(name, filter.from) || receivers.has(name)) && (hasDropped || restartedSenders.has(name)),
+      (matchesComponent(name, filter.from) || receivers.has(name)) &&
+      (hasDropped || restartedSenders.has(name)),
   );
   const completeSinceMs = Math.max(0, ...incompleteLogs.map(([, { sinceMs }]) => sinceMs));
   if (completeSinceMs > shownSinceMs) {
@@ -107,7 +118,9 @@ function describeMissingTerms(
 ): string[] {
   // With any other filter, gaps between terms are normal.
   if (from !== undefined || to !== undefined || kind?.toLowerCase() !== 'requestvote') return [];
-  const votes = messages.records.filter((record) => record.kind === 'RequestVote' && record.timeMs >= sinceMs);
+  const votes = messages.records.filter(
+    (record) => record.kind === 'RequestVote' && record.timeMs >= sinceMs,
+  );
   const terms = votes.map(({ key }) => Number(/^term (\d+)/.exec(key)?.[1])).sort((a, b) => a - b);
   const gaps = terms.flatMap((term, index) => {
     const [first, last] = [(terms[index - 1] ?? term) + 1, term - 1];

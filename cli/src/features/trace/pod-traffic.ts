@@ -1,5 +1,5 @@
 import type { PodCut } from '@kubelab/chaos';
-import { endpointText, flowText, flowInvolves, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
+import { endpointText, flowInvolves, flowText, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
 import type { ObservedPod } from '@kubelab/history/sockets';
 import type { MessageRecord } from '@kubelab/telemetry';
 import { shortKey, socketText } from '@kubelab/telemetry/connections';
@@ -34,7 +34,10 @@ export function isTraffic(record: MessageRecord): record is TrafficRecord {
 /** Reports how the sockets of one pod, and the faults that block its traffic, change over time. */
 export class PodTraffic {
   readonly #podKey: string;
-  readonly #printedStates = new Map<string, { readonly trafficState: TrafficState; readonly timeMs: number }>();
+  readonly #printedStates = new Map<
+    string,
+    { readonly trafficState: TrafficState; readonly timeMs: number }
+  >();
 
   /** `key` is `NAMESPACE/NAME`. */
   constructor(key: string) {
@@ -55,8 +58,13 @@ export class PodTraffic {
     }
     for (const [id, trafficState] of currentStates) {
       const lastPrinted = this.#printedStates.get(id);
-      const isDue = trafficState.flow === undefined || timeMs - (lastPrinted?.timeMs ?? 0) >= repeatIntervalMs;
-      if (trafficState.state === lastPrinted?.trafficState.state && (trafficState.detail === lastPrinted.trafficState.detail || !isDue)) continue;
+      const isDue =
+        trafficState.flow === undefined || timeMs - (lastPrinted?.timeMs ?? 0) >= repeatIntervalMs;
+      if (
+        trafficState.state === lastPrinted?.trafficState.state &&
+        (trafficState.detail === lastPrinted.trafficState.detail || !isDue)
+      )
+        continue;
       this.#printedStates.set(id, { trafficState, timeMs });
       changes.push(trafficState);
     }
@@ -73,7 +81,10 @@ export class PodTraffic {
     }));
   }
 
-  #statesOf({ pods, blockingFaults }: TrafficEvidence, observedPod: ObservedPod | undefined): Map<string, TrafficState> {
+  #statesOf(
+    { pods, blockingFaults }: TrafficEvidence,
+    observedPod: ObservedPod | undefined,
+  ): Map<string, TrafficState> {
     const subject = shortKey(this.#podKey);
     const states = new Map<string, TrafficState>();
     if (observedPod !== undefined) {
@@ -87,7 +98,9 @@ export class PodTraffic {
     for (const { id, text } of blockingFaults.filter(({ targets }) => targets.has(this.#podKey))) {
       states.set(`fault ${id}`, { state: 'cut', subject, detail: `fault ${id}: ${text}`, faultId: id });
     }
-    for (const flow of podFlows(pods).filter((each) => flowInvolves(each, { kind: 'pod', key: this.#podKey }))) {
+    for (const flow of podFlows(pods).filter((each) =>
+      flowInvolves(each, { kind: 'pod', key: this.#podKey }),
+    )) {
       states.set(flow.id, flowState(flow, blockingFaults));
     }
     return states;

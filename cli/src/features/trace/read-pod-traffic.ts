@@ -57,7 +57,8 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
     ]);
     if (signal.aborted) return;
     blockingFaults = latestFaults ?? blockingFaults;
-    for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, blockingFaults })) onRecord(record);
+    for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, blockingFaults }))
+      onRecord(record);
     if (!follow) return;
     await timers.sleep(socketSampleMs, signal).catch(() => waitForAbort(signal));
   }
@@ -94,7 +95,8 @@ async function readBlockingFaults(options: PodTrafficOptions): Promise<PodCut[]>
   const podListResult = await withApiClient(context, knownCluster, (client) =>
     withQueryTimeout(context.world, (signal) => client.for<Pod>(podKind).list({}, { signal })),
   );
-  if (!('value' in podListResult)) throw new WireError('unavailable', 'the API did not list the pods in time');
+  if (!('value' in podListResult))
+    throw new WireError('unavailable', 'the API did not list the pods in time');
   const pods = podListResult.value.items.map(
     ({ metadata: { namespace = '', name, uid = '', labels = {} }, spec }) => ({
       namespace,

@@ -14,7 +14,7 @@ import { withHistory } from '../../cluster/history-client.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { incidentEntries } from '../incidents/recorded-incidents.js';
 import { withShortDeadline } from '../incidents/short-deadline.js';
-import { sleepUnlessAborted, readFeed } from './component-feed.js';
+import { readFeed, sleepUnlessAborted } from './component-feed.js';
 import { parseMessageRecords } from './message-records.js';
 
 /** How long records are buffered, so that records from different components can be sorted by time. */
@@ -106,7 +106,11 @@ export class Recorder {
         }),
       ),
       ...this.#chaosClients().map((client) =>
-        readFeed(timers, client, { ...feedOptions, method: 'chaos.follow', onBatch: (head) => this.#addFault(head) }),
+        readFeed(timers, client, {
+          ...feedOptions,
+          method: 'chaos.follow',
+          onBatch: (head) => this.#addFault(head),
+        }),
       ),
       this.#pollStates(),
     ];
@@ -115,7 +119,9 @@ export class Recorder {
   /** Writes the entries that have waited long enough, or all entries on the final flush. */
   flush(isFinal: boolean): void {
     const { host, startedAtMs, writer, stopController } = this.#options;
-    const cutoffMs = isFinal ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - reorderWindowMs;
+    const cutoffMs = isFinal
+      ? Number.POSITIVE_INFINITY
+      : host.world.clock.nowMs() - startedAtMs - reorderWindowMs;
     const dueEntries = this.#pendingEntries.filter(({ t }) => t <= cutoffMs).sort((a, b) => a.t - b.t);
     this.#pendingEntries = this.#pendingEntries.filter(({ t }) => t > cutoffMs);
     for (const entry of dueEntries) {

@@ -37,7 +37,8 @@ export class RoutineMessages {
   observe(record: MessageRecord): void {
     if (readPattern.test(record.kind)) {
       if (isObservation(record)) this.#observerReads.add(record.timeMs);
-      else if (!storeReadPattern.test(record.kind) && !this.isRoutine(record)) this.#otherReads.add(record.timeMs);
+      else if (!storeReadPattern.test(record.kind) && !this.isRoutine(record))
+        this.#otherReads.add(record.timeMs);
     }
     if (!writeKinds.includes(record.kind)) return;
     (isRoutineMessage(record) ? this.#routineWrites : this.#otherWrites).add(record.timeMs);
@@ -60,7 +61,11 @@ export class RoutineMessages {
     if (kind === 'dns AAAA' && record.key.endsWith(' NODATA')) return true;
     if (storeReadPattern.test(kind) && !isObservation(record))
       return this.#observerReads.hasTimeNear(timeMs) && !this.#otherReads.hasTimeNear(timeMs);
-    return replicationPattern.test(kind) && this.#routineWrites.hasTimeNear(timeMs) && !this.#otherWrites.hasTimeNear(timeMs);
+    return (
+      replicationPattern.test(kind) &&
+      this.#routineWrites.hasTimeNear(timeMs) &&
+      !this.#otherWrites.hasTimeNear(timeMs)
+    );
   }
 }
 

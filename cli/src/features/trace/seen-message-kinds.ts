@@ -1,4 +1,4 @@
-import { matchesKind, type MessageRecord } from '@kubelab/telemetry';
+import { type MessageRecord, matchesKind } from '@kubelab/telemetry';
 
 /** Limit of stored combinations of sender, receiver and kind. A cluster has a few hundred. */
 const routesMax = 1_000;

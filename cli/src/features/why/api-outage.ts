@@ -74,7 +74,8 @@ export async function probeApi(
     const isConnected = apiservers.some((spec) => queries.getTarget(spec).client.connected);
     const isLagging = newestCache !== undefined && world.clock.nowMs() - newestCache.value > cacheAgeMaxMs;
     // Without any sign of a failure, the read is probably just slow, and gets more time.
-    if (etcdIssue === undefined) await (roles.missing.length > 0 || isLagging ? queryTimeout : consistentRead);
+    if (etcdIssue === undefined)
+      await (roles.missing.length > 0 || isLagging ? queryTimeout : consistentRead);
     const summary =
       etcdIssue ?? (isConnected ? 'reads from etcd do not complete in time' : 'no apiserver responds');
     return {
@@ -103,7 +104,10 @@ async function readCaches(
   const results = await Promise.all(
     apiservers.map((spec) => queries.query(spec, read, { connectedTimeoutMs: queryTimeoutMs })),
   );
-  return { values: results.filter((item) => 'value' in item), missing: results.filter((item) => 'reason' in item) };
+  return {
+    values: results.filter((item) => 'value' in item),
+    missing: results.filter((item) => 'reason' in item),
+  };
 }
 
 /** Lists the Leases of kube-system, and returns the latest renewal time, or 0. */

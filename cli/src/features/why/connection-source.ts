@@ -64,7 +64,11 @@ export function findSource(
     };
   }
   const usesGivenNamespace = prefix === undefined || ['pod', 'pods', 'po'].includes(prefix);
-  const pod = requireNamed(objects.pods, { kindName: 'pod', name, namespace: usesGivenNamespace ? namespace : prefix });
+  const pod = requireNamed(objects.pods, {
+    kindName: 'pod',
+    name,
+    namespace: usesGivenNamespace ? namespace : prefix,
+  });
   const { phase = 'Pending' } = pod.status ?? {};
   return {
     name: `${pod.metadata.namespace}/${name}`,
@@ -106,11 +110,16 @@ function targetsOf(ingress: Ingress): Target[] {
 
 export function requireNamed<T extends KubeObject>(
   objects: readonly T[],
-  { kindName, name, namespace }: { readonly kindName: string; readonly name: string; readonly namespace: string },
+  {
+    kindName,
+    name,
+    namespace,
+  }: { readonly kindName: string; readonly name: string; readonly namespace: string },
 ): T {
   const found = objects.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
   if (found !== undefined) return found;
   const inOtherNamespaces = objects.filter(({ metadata }) => metadata.name === name);
-  const hint = inOtherNamespaces.length > 0 ? `; there is one in ${inOtherNamespaces[0]?.metadata.namespace}` : '';
+  const hint =
+    inOtherNamespaces.length > 0 ? `; there is one in ${inOtherNamespaces[0]?.metadata.namespace}` : '';
   throw new UsageError(`there is no ${kindName} "${name}" in namespace ${namespace}${hint}`);
 }

@@ -85,7 +85,9 @@ export function findServicePort(
 ): ServicePort | undefined {
   if (port === undefined && ports.length === 1) return ports[0];
   return ports.find(
-    (servicePort) => (servicePort.protocol ?? 'TCP') === protocol && [servicePort.name, `${servicePort.port}`].includes(port),
+    (servicePort) =>
+      (servicePort.protocol ?? 'TCP') === protocol &&
+      [servicePort.name, `${servicePort.port}`].includes(port),
   );
 }
 
@@ -127,7 +129,8 @@ export function serviceDestinations(
   const all = serviceSlices.flatMap((slice) => {
     const matchingPort = slice.ports?.find(
       (slicePort) =>
-        (slicePort.name ?? '') === (selectedPort.name ?? '') && (slicePort.protocol ?? 'TCP') === chosenProtocol,
+        (slicePort.name ?? '') === (selectedPort.name ?? '') &&
+        (slicePort.protocol ?? 'TCP') === chosenProtocol,
     );
     const portNumber = matchingPort?.port;
     if (portNumber === undefined) return [];

@@ -126,7 +126,8 @@ async function querySchedulers<T>(
   const createQuery =
     (allowsStandby: boolean): QueryWork<T> =>
     async (client, callOptions) =>
-      (await client.request(method, { head: { ...head, allowsStandby }, payload: noBytes }, callOptions)).head as T;
+      (await client.request(method, { head: { ...head, allowsStandby }, payload: noBytes }, callOptions))
+        .head as T;
   const results = schedulers.map((spec) => queries.query(spec, createQuery(false)));
   const activeResponse = await firstSuccess(results);
   if (activeResponse !== undefined) return [activeResponse.value];
@@ -143,7 +144,10 @@ async function querySchedulers<T>(
     ({ error }) => error?.code === 'invalidArgument',
   );
   if (rejectedRequest?.error) throw new UsageError(rejectedRequest.error.message);
-  const states = [...describeMissing(failedSchedulers), ...standbys.map(({ name }) => `${name} is on standby`)];
+  const states = [
+    ...describeMissing(failedSchedulers),
+    ...standbys.map(({ name }) => `${name} is on standby`),
+  ];
   const summary = `no active scheduler responds (${states.join('; ')})`;
   const [first, ...others] = standbyResults.values.map(({ value }) => value);
   if (first === undefined)

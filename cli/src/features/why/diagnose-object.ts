@@ -1,16 +1,16 @@
 import type { Pod, ServicePort } from '@kubelab/api';
 import {
   backendsOf,
-  prependSymptom,
-  findConfigChanges,
   type Finding,
+  findConfigChanges,
+  findLastChange,
+  findSpecOwner,
   get,
   isProblem,
-  findLastChange,
   nameOf,
   type ObjectChange,
+  prependSymptom,
   refOf,
-  findSpecOwner,
   type Target,
   type Traffic,
   trafficOfPort,
@@ -60,7 +60,8 @@ export async function diagnoseObject(
   const hasProblem = findings.some(isProblem);
   const causingChanges = findings.flatMap(({ changes }) => changes);
   const isService = target.kind === 'Service';
-  const owners = isService && hasProblem ? await Promise.all(pods.map((pod) => findSpecOwner(evidence, pod))) : [];
+  const owners =
+    isService && hasProblem ? await Promise.all(pods.map((pod) => findSpecOwner(evidence, pod))) : [];
   const editableRefs = [...directFindings.flatMap(({ links }) => links), ...owners.map(refOf)].filter(
     ({ kind }) => kind === target.kind || !/^(Pod|ReplicaSet|Node|Kubelet|Component|Fault)$/.test(kind),
   );
@@ -125,7 +126,9 @@ function withDependencies(
         isExpected: undefined,
       }),
     );
-  return dependencyFindings.length === 0 ? directFindings : [...directFindings.filter(({ state }) => state !== 'works'), ...dependencyFindings];
+  return dependencyFindings.length === 0
+    ? directFindings
+    : [...directFindings.filter(({ state }) => state !== 'works'), ...dependencyFindings];
 }
 
 /** Marks a healthy finding as uncertain, because it is based on stale objects from before an API outage. */

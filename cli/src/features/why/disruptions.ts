@@ -1,14 +1,14 @@
 import type { Pod } from '@kubelab/api';
 import { type FaultRecord, kindOf } from '@kubelab/chaos';
 import {
-  prependSymptom,
-  type Finding,
-  createFinding,
-  get,
-  diagnoseNotReady,
   appendProbableCause,
-  refOf,
+  createFinding,
+  diagnoseNotReady,
+  type Finding,
+  get,
   mostSevere,
+  prependSymptom,
+  refOf,
 } from '@kubelab/history-service/diagnosis';
 import { impactOn } from './fault-scope.js';
 import type { LiveEvidence } from './read-evidence.js';
@@ -24,7 +24,10 @@ export function faultFinding({ id, text }: FaultRecord, state: Finding['state'] 
 }
 
 /** Returns undefined if the component is running, or its state is unknown. */
-export function findComponentFailure({ components, faults }: LiveEvidence, name: string): Finding | undefined {
+export function findComponentFailure(
+  { components, faults }: LiveEvidence,
+  name: string,
+): Finding | undefined {
   const { state = 'up' } = components.find((component) => component.name === name) ?? {};
   if (state === 'up') return undefined;
   const ref = { kind: kindOf(name) === 'kubelet' ? 'Kubelet' : 'Component', namespace: '', name };
@@ -66,7 +69,9 @@ export async function findNodeDisruption(evidence: LiveEvidence, name: string): 
       cause,
     );
   const relatedFault = evidence.faults.find(({ targets }) => targets.includes(name));
-  return notReadyFinding && relatedFault ? appendProbableCause(notReadyFinding, faultFinding(relatedFault)) : notReadyFinding;
+  return notReadyFinding && relatedFault
+    ? appendProbableCause(notReadyFinding, faultFinding(relatedFault))
+    : notReadyFinding;
 }
 
 /**

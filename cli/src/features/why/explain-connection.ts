@@ -1,7 +1,6 @@
 import type { EndpointSlice, KubeObject, Namespace, Node, Service } from '@kubelab/api';
 import { allowed, PolicyIndex, packetFilterCondition, type Verdict } from '@kubelab/network-policy';
-import type { LastKnown } from './object-source.js';
-import { requireNamed, findSource, type SourceObjects } from './connection-source.js';
+import { findSource, requireNamed, type SourceObjects } from './connection-source.js';
 import {
   addressDestination,
   type Destination,
@@ -11,6 +10,7 @@ import {
   serviceDestinations,
   type Target,
 } from './connection-target.js';
+import type { LastKnown } from './object-source.js';
 
 export interface WhyConnectionOptions {
   /** The pod that opens the connection, or the Ingress whose controller does. See findSource. */
@@ -93,7 +93,8 @@ export function explainConnection(
       const verdict = allowed(policyIndex, { from: { pod: source.pod }, ...policyTarget, protocol });
       const enforcingNode = verdict.egress.allowed ? pod?.spec?.nodeName : source.pod.spec?.nodeName;
       const isDropped = bypassesService && !verdict.allowed;
-      if (isDropped && enforcingNode !== undefined && !canFilter(objects.nodes, enforcingNode)) unfilteredNodes.add(enforcingNode);
+      if (isDropped && enforcingNode !== undefined && !canFilter(objects.nodes, enforcingNode))
+        unfilteredNodes.add(enforcingNode);
       return { ...destination, open: verdict.allowed && destination.problem === undefined, verdict };
     });
   return {
@@ -135,7 +136,11 @@ function destinationsOf(
     case 'pod':
       return podDestination(requireNamed(pods, { kindName: 'pod', name, namespace }), target);
     case 'service':
-      return serviceDestinations(requireNamed(services, { kindName: 'service', name, namespace }), slices, target);
+      return serviceDestinations(
+        requireNamed(services, { kindName: 'service', name, namespace }),
+        slices,
+        target,
+      );
     case 'address':
       return addressDestination(policyIndex, target);
     default:

@@ -1,16 +1,16 @@
 import type { Pod, ServicePort } from '@kubelab/api';
 import { keyOf, splitKey } from '@kubelab/client';
 import {
-  prependSymptom,
   diagnoseDenial,
   type Finding,
   get,
   isProblem,
+  mostSevere,
   nameOf,
+  prependSymptom,
   refOf,
   servicesNamedBy,
   type Target,
-  mostSevere,
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
@@ -75,7 +75,9 @@ export async function findFailingDependencies(
       (cause, step) => prependSymptom(refOf(step.client), edgeText(step, evidence.nowMs), cause),
       failure,
     );
-    const isInUse = path.every(({ lastSeenAtMs }) => lastSeenAtMs !== undefined && evidence.nowMs - lastSeenAtMs < inUseWindowMs);
+    const isInUse = path.every(
+      ({ lastSeenAtMs }) => lastSeenAtMs !== undefined && evidence.nowMs - lastSeenAtMs < inUseWindowMs,
+    );
     if (isInUse && failure.state !== 'doubtful') causes.push(chain);
     else
       notes.push(
@@ -97,7 +99,9 @@ function edgeText({ server, lastSeenAtMs }: Edge, nowMs: number): string {
 /** Returns the observed connections, latest first, and then the other Services that the settings name. */
 async function findOutgoingEdges(evidence: LiveEvidence, clientPods: readonly Pod[]): Promise<Edge[]> {
   const pods = new Map(
-    clientPods.filter((pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp).map((pod) => [keyOf(pod), pod]),
+    clientPods
+      .filter((pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp)
+      .map((pod) => [keyOf(pod), pod]),
   );
   const [firstPod] = pods.values();
   if (firstPod === undefined) return [];
@@ -111,7 +115,12 @@ async function findOutgoingEdges(evidence: LiveEvidence, clientPods: readonly Po
     const { namespace = '', name } = splitKey(key);
     const server = { kind, namespace, name };
     const ports = kind === 'Service' ? (await get(evidence, kind, server))?.spec?.ports : undefined;
-    edges.push({ client, server, port: ports?.find((servicePort) => (servicePort.name ?? '') === port), lastSeenAtMs });
+    edges.push({
+      client,
+      server,
+      port: ports?.find((servicePort) => (servicePort.name ?? '') === port),
+      lastSeenAtMs,
+    });
   }
   for (const service of await servicesNamedBy(evidence, firstPod)) {
     const server: Target = { ...refOf(service), kind: 'Service' };

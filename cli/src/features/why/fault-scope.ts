@@ -54,7 +54,9 @@ export function blocksConnection(
   if (fault.kind === 'podPartition' || fault.kind === 'podLink') {
     if (fault.kind === 'podLink' && impacts.some((impact) => impact !== 'partial')) return false;
     const isForward = podSetIncludes(fault.from, from) && podSetIncludes(fault.to, to);
-    return isForward || (fault.oneWay !== true && podSetIncludes(fault.from, to) && podSetIncludes(fault.to, from));
+    return (
+      isForward || (fault.oneWay !== true && podSetIncludes(fault.from, to) && podSetIncludes(fault.to, from))
+    );
   }
   if (fault.kind === 'partition') {
     const sides = [from, to].map((pod) =>

@@ -2,14 +2,14 @@ import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { keyOf } from '@kubelab/client';
 import {
-  pluralize,
   type Finding,
+  getSocketSample,
   hasOldValue,
   nameOf,
   type ObjectChange,
-  getSocketSample,
-  trafficAgeMaxMs,
+  pluralize,
   type Traffic,
+  trafficAgeMaxMs,
 } from '@kubelab/history-service/diagnosis';
 import type { LiveEvidence } from './read-evidence.js';
 
@@ -23,7 +23,9 @@ const recentRestartMs = 300_000;
 
 export function truncateNotes(notes: readonly string[]): string[] {
   const omittedCount = notes.length - notesMax;
-  return omittedCount > 0 ? [...notes.slice(0, notesMax), `${pluralize(omittedCount, 'similar note')} omitted`] : [...notes];
+  return omittedCount > 0
+    ? [...notes.slice(0, notesMax), `${pluralize(omittedCount, 'similar note')} omitted`]
+    : [...notes];
 }
 
 export const formatAgo = (durationMs: number): string =>
@@ -40,12 +42,18 @@ export function clusterNotes(
       .filter(({ namespace }) => namespace === '')
       .map(({ name }) => name),
   );
-  const failedComponents = components.filter(({ name, state }) => state !== 'up' && !mentionedNames.has(name));
+  const failedComponents = components.filter(
+    ({ name, state }) => state !== 'up' && !mentionedNames.has(name),
+  );
   return [
     ...truncateNotes(
-      faults.filter(({ id }) => !mentionedNames.has(id)).map(({ id, text }) => `Fault ${id} is active: ${text}`),
+      faults
+        .filter(({ id }) => !mentionedNames.has(id))
+        .map(({ id, text }) => `Fault ${id} is active: ${text}`),
     ),
-    ...(failedComponents.length > 0 ? [`Down or not responding: ${failedComponents.map(({ name }) => name).join(', ')}`] : []),
+    ...(failedComponents.length > 0
+      ? [`Down or not responding: ${failedComponents.map(({ name }) => name).join(', ')}`]
+      : []),
     ...new Set(gaps),
   ];
 }
@@ -72,12 +80,15 @@ export function trafficNotes(
   { succeededMs = 0, failedMs = 0, failures }: Traffic,
   { nowMs, works }: { readonly nowMs: number; readonly works: boolean },
 ): string[] {
-  if (works && failures?.denied) return [`NetworkPolicies denied ${pluralize(failures.denied, 'connection')}`];
+  if (works && failures?.denied)
+    return [`NetworkPolicies denied ${pluralize(failures.denied, 'connection')}`];
   const hasNoLaterSuccess = failedMs > succeededMs && (works || nowMs - failedMs > trafficAgeMaxMs);
   // The kernel refuses connections to a Service without endpoints, and such attempts are not recorded, so
   // clients may still be trying.
   return hasNoLaterSuccess
-    ? [`The last observed connection failed ${formatAgo(nowMs - failedMs)}; later attempts may not be visible`]
+    ? [
+        `The last observed connection failed ${formatAgo(nowMs - failedMs)}; later attempts may not be visible`,
+      ]
     : [];
 }
 

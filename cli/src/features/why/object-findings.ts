@@ -1,21 +1,21 @@
 import type { Pod } from '@kubelab/api';
 import {
   backendsOf,
-  prependSymptom,
   controllerOf,
-  pluralize,
   diagnose,
   type Finding,
+  findBackendPort,
+  findSpecOwner,
   get,
   hasOtherController,
   isProblem,
-  findBackendPort,
+  mostSevere,
+  pluralize,
+  prependSymptom,
   type Ref,
   refOf,
-  findSpecOwner,
   type Target,
   withStrandedClients,
-  mostSevere,
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
 import { findKindFailure, findNodeDisruption, findPodDisruption } from './disruptions.js';
@@ -45,7 +45,10 @@ export async function collectFindings(
 }
 
 /** A disruption replaces the findings that only describe its effects. Independent causes stay. */
-function mergeFindings(objectFindings: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
+function mergeFindings(
+  objectFindings: readonly Finding[],
+  disruptions: readonly Finding[],
+): readonly Finding[] {
   if (disruptions.length === 0) return objectFindings;
   const independentFindings = objectFindings.filter(
     (finding) => isProblem(finding) && !finding.isFault && finding.symptom !== 'unexplained',
@@ -102,9 +105,9 @@ async function findDisruptions(
   const runningPods = pods.filter(
     (pod) => !isFinished(pod) && (includesTerminating || !pod.metadata.deletionTimestamp),
   );
-  const causes = (await Promise.all(runningPods.map((pod) => findPodDisruption(evidence, pod, false)))).flatMap(
-    (finding) => finding ?? [],
-  );
+  const causes = (
+    await Promise.all(runningPods.map((pod) => findPodDisruption(evidence, pod, false)))
+  ).flatMap((finding) => finding ?? []);
   const cause = mostSevere(causes);
   if (cause === undefined) return [];
   return [
@@ -121,7 +124,10 @@ async function findDisruptions(
 async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<Finding[]> {
   const ingress = await get(evidence, 'Ingress', target);
   if (ingress === undefined) return [];
-  const requiredComponents = ['load-balancer', ...(hasOtherController(ingress) ? [] : ['cloud-controller-manager'])];
+  const requiredComponents = [
+    'load-balancer',
+    ...(hasOtherController(ingress) ? [] : ['cloud-controller-manager']),
+  ];
   const findings = requiredComponents
     .flatMap((kind) => findKindFailure(evidence, kind) ?? [])
     .map((cause) => prependSymptom(target, 'cannot be reached', cause));
@@ -133,7 +139,9 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
       : [];
     // An ingress controller connects to the pods directly.
     const podCauses = causes.filter(({ links }) => links.some(({ kind }) => kind === 'Pod'));
-    findings.push(...podCauses.map((cause) => prependSymptom(target, `has a problem with its backend ${name}`, cause)));
+    findings.push(
+      ...podCauses.map((cause) => prependSymptom(target, `has a problem with its backend ${name}`, cause)),
+    );
   }
   // Remove duplicates, because one failed pod affects all ports of its Service in the same way.
   return [...new Map(findings.map((item) => [JSON.stringify(item.links), item])).values()];

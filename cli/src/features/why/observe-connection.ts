@@ -1,18 +1,18 @@
 import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import {
-  pluralize,
+  checkListening,
   diagnoseNameLookup,
   type Finding,
-  checkListening,
-  nameOf,
   getSocketSample,
   mostSevere,
+  nameOf,
+  pluralize,
 } from '@kubelab/history-service/diagnosis';
 import { hasOwnNetwork, isFinished } from '@kubelab/network-policy';
 import { findKindFailure, findNodeDisruption } from './disruptions.js';
 import type { ConnectionReport, DestinationResult } from './explain-connection.js';
-import { impactOn, blocksConnection } from './fault-scope.js';
+import { blocksConnection, impactOn } from './fault-scope.js';
 import { clusterNotes, historyNotes } from './notes.js';
 import type { LiveEvidence } from './read-evidence.js';
 import { dnsDisruption } from './service-disruptions.js';
@@ -130,6 +130,7 @@ async function findConnectionProblem(
     return `its node ${nodeName} is unavailable${stalledSuffix}`;
   if (failedAttempt?.backend?.result === 'refused' && listenStatus.state !== 'listening')
     return 'the pod refused the last connection';
-  const isStalledByFault = stalledCount > 0 && evidence.faults.some((record) => impactOn(record, to) !== undefined);
+  const isStalledByFault =
+    stalledCount > 0 && evidence.faults.some((record) => impactOn(record, to) !== undefined);
   return isStalledByFault ? `the pod does not respond${stalledSuffix}` : undefined;
 }

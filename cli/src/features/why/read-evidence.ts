@@ -70,7 +70,10 @@ export async function withSession<T>(
   const context = host.createWireContext('kubelab');
   return withQueries(context, knownCluster, async (queries) => {
     const gaps: string[] = [];
-    const probes = Promise.all([probeApi(host.world, queries, specs), readActiveFaults(queries, knownCluster, gaps)]);
+    const probes = Promise.all([
+      probeApi(host.world, queries, specs),
+      readActiveFaults(queries, knownCluster, gaps),
+    ]);
     return withOptionalHistory(host, dataDirectory, async (history, withoutHistory) => {
       const tryQuery: OptionalQuery = (method, request) =>
         history.query<never>(method, request, historyDeadlineMs).catch((error: unknown) => {
@@ -162,7 +165,8 @@ function lastLine(lines: readonly LogLine[]): string | undefined {
 function createDependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence['dependencies'] {
   const listsByNamespace = new Map<string, Promise<DependencyList | undefined>>();
   return async (namespace) => {
-    if (!listsByNamespace.has(namespace)) listsByNamespace.set(namespace, tryQuery('dependencies', { namespace }));
+    if (!listsByNamespace.has(namespace))
+      listsByNamespace.set(namespace, tryQuery('dependencies', { namespace }));
     const { dependencies = [], missing = [] } = (await listsByNamespace.get(namespace)) ?? {};
     if (missing.length > 0) gaps.push(`The latest connections through ${missing.join(', ')} are unknown`);
     return dependencies;

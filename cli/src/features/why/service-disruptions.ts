@@ -2,23 +2,29 @@ import { type EndpointSlice, isKubeObject, type Pod, type Service, type ServiceP
 import { keyOf } from '@kubelab/client';
 import {
   acceptsConnections,
-  prependSymptom,
-  pluralize,
+  countReadyEndpoints,
+  createFinding,
   diagnoseLostClients,
   type Finding,
-  createFinding,
   isKind,
-  countReadyEndpoints,
+  mostSevere,
+  pluralize,
+  prependSymptom,
   refOf,
   respondsToClients,
   selects,
   serviceKeyOf,
   trafficOfPort,
-  mostSevere,
 } from '@kubelab/history-service/diagnosis';
 import { addressesOf, isFinished } from '@kubelab/network-policy';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
-import { findComponentFailure, faultFinding, instancesOf, findKindFailure, findPodDisruption } from './disruptions.js';
+import {
+  faultFinding,
+  findComponentFailure,
+  findKindFailure,
+  findPodDisruption,
+  instancesOf,
+} from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 
 /** Only connections more recent than this count as evidence of a Service's current health. */
@@ -83,7 +89,9 @@ export async function serviceDisruptions(
         false,
       ),
     );
-    return cause ? [{ ...prependSymptom(ref, 'has no ready pod', cause), state: 'broken', symptom: 'noPod' }] : [];
+    return cause
+      ? [{ ...prependSymptom(ref, 'has no ready pod', cause), state: 'broken', symptom: 'noPod' }]
+      : [];
   }
   const totalTraffic = await evidence.traffic(keyOf(service));
   const traffic = port ? trafficOfPort(totalTraffic, port) : totalTraffic;
@@ -116,7 +124,10 @@ export async function serviceDisruptions(
       state: isFailing ? 'broken' : 'doubtful',
     });
   } else if (stalledCount > 0 && !isServing && pathFindings.length === 0) {
-    findings.push({ ...createFinding('doubtful', ref, `may be unreachable${stalledSuffix}`), symptom: 'unexplained' });
+    findings.push({
+      ...createFinding('doubtful', ref, `may be unreachable${stalledSuffix}`),
+      symptom: 'unexplained',
+    });
   }
   const lostClientsFinding = await diagnoseLostClients(evidence, service);
   return [...findings, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
@@ -138,7 +149,10 @@ async function countStalledConnections(
         direction === 'out' && (isHeadless ? keys.has(peerPod) : peerService === keyOf(service)),
     )
     .filter(
-      ({ port }) => isHeadless || servicePort === undefined || [port, port - fallbackPortOffset].includes(servicePort.port),
+      ({ port }) =>
+        isHeadless ||
+        servicePort === undefined ||
+        [port, port - fallbackPortOffset].includes(servicePort.port),
     )
     .reduce((count, { stalled }) => count + stalled, 0);
 }
@@ -157,9 +171,13 @@ function pathDisruptions(
     const [proxyFailure] = instancesOf(evidence, 'kube-proxy')
       .filter((name) => !findComponentFailure(evidence, name.replace('kube-proxy', 'node')))
       .flatMap((name) => findComponentFailure(evidence, name) ?? []);
-    if (allProxiesFailure) findings.push(prependSymptom(ref, 'cannot be reached: no kube-proxy is running', allProxiesFailure));
+    if (allProxiesFailure)
+      findings.push(prependSymptom(ref, 'cannot be reached: no kube-proxy is running', allProxiesFailure));
     else if (proxyFailure && !isServing)
-      findings.push({ ...prependSymptom(ref, 'may be unreachable from some nodes', proxyFailure), state: 'doubtful' });
+      findings.push({
+        ...prependSymptom(ref, 'may be unreachable from some nodes', proxyFailure),
+        state: 'doubtful',
+      });
   }
   const balancerFailure =
     type === 'NodePort' || type === 'LoadBalancer' ? findKindFailure(evidence, 'load-balancer') : undefined;
@@ -167,7 +185,13 @@ function pathDisruptions(
     findings.push(prependSymptom(ref, 'cannot be reached from outside the cluster', balancerFailure));
   const dnsFinding = dnsDisruption(evidence, service);
   if (dnsFinding)
-    findings.push(prependSymptom(ref, `${dnsFinding.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`, dnsFinding));
+    findings.push(
+      prependSymptom(
+        ref,
+        `${dnsFinding.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`,
+        dnsFinding,
+      ),
+    );
   return findings;
 }
 
@@ -180,5 +204,8 @@ export function dnsDisruption(evidence: LiveEvidence, { metadata }: Service): Fi
       (!fault.names?.length || fault.names.some((name) => host.startsWith(`${name}.`))),
   );
   const affectsAll = instancesOf(evidence, 'dns').every((name) => dnsFault?.targets.includes(name));
-  return findKindFailure(evidence, 'dns') ?? (dnsFault && faultFinding(dnsFault, affectsAll ? 'broken' : 'doubtful'));
+  return (
+    findKindFailure(evidence, 'dns') ??
+    (dnsFault && faultFinding(dnsFault, affectsAll ? 'broken' : 'doubtful'))
+  );
 }

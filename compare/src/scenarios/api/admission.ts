@@ -2,7 +2,7 @@
 // responses are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { idleSpec, runScript, idleWorkloadSpec } from './script.js';
+import { idleSpec, idleWorkloadSpec, runScript } from './script.js';
 
 const podSecurityPrefix = 'pod-security.kubernetes.io';
 const admissionPath = '/apis/admissionregistration.k8s.io/v1';

@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from './admission.js';
-import { idleSpec, runScript, idleWorkloadSpec } from './script.js';
+import { idleSpec, idleWorkloadSpec, runScript } from './script.js';
 
 const unreachableWebhook = `{name: a.example.com, ${namespaceSelector}, rules: [${secretCreationRule}], sideEffects: None,
             failurePolicy: Ignore, admissionReviewVersions: [v1],

@@ -2,7 +2,7 @@
 // are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, thingsPath } from './custom.js';
+import { anySchema, crdPrefix, crdsPath, thingsPath } from './custom.js';
 import { runScript } from './script.js';
 
 const crdVersion = (versionName: string, properties: string) =>

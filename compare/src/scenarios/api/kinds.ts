@@ -1,6 +1,6 @@
 import { isKubeObject, objectPath } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
-import { nodeSamples, sampleGroups, parseSample } from '@kubelab/e2e/samples';
+import { nodeSamples, parseSample, sampleGroups } from '@kubelab/e2e/samples';
 import type { ApiResult, Scenario } from '../../contract.js';
 import { normalizeResponse, tableMediaType } from './script.js';
 

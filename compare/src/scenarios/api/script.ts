@@ -4,7 +4,7 @@ import { isObject, parseDocuments } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
 import type { ApiResult, Request, Scenario, Session } from '../../contract.js';
 import { untilEvent, untilGone, untilPhase } from '../cluster/steps.js';
-import { untilCondition, exitPod, makeReady } from '../workloads/steps.js';
+import { exitPod, makeReady, untilCondition } from '../workloads/steps.js';
 
 export const tableMediaType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const patchTypeByVerb = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));

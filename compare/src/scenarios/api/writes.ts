@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';
-import { idleSpec, runScript, idleTemplate, idleWorkloadSpec } from './script.js';
+import { idleSpec, idleTemplate, idleWorkloadSpec, runScript } from './script.js';
 
 const scaleHeader = 'apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a}';
 

@@ -6,7 +6,7 @@ import { type Handler, listen, sendResponse, serveHttps } from '@kubelab/e2e/htt
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { anySchema, crdPrefix } from '../api/custom.js';
 import { runScript } from '../api/script.js';
-import { issueServingCert, createCa } from '../authority.js';
+import { createCa, issueServingCert } from '../authority.js';
 
 /**
  * Sends the webhook's HTTP response. The second argument is a valid response body, which the reply can
@@ -25,8 +25,16 @@ const rawReply =
   (body: unknown, code?: number, type?: string): Reply =>
   (out) =>
     sendResponse(out, body, code, type);
-const failureStatus = { apiVersion: 'v1', kind: 'Status', status: 'Failure', message: 'own words', code: 409 };
-const statusCodes = [204, 207, 302, 400, 401, 403, 404, 405, 406, 409, 410, 415, 418, 422, 429, 500, 502, 503, 504];
+const failureStatus = {
+  apiVersion: 'v1',
+  kind: 'Status',
+  status: 'Failure',
+  message: 'own words',
+  code: 409,
+};
+const statusCodes = [
+  204, 207, 302, 400, 401, 403, 404, 405, 406, 409, 410, 415, 418, 422, 429, 500, 502, 503, 504,
+];
 
 const httpReplies: Readonly<Record<string, Reply>> = {
   ...Object.fromEntries(statusCodes.map((code) => [`code-${code}`, rawReply('why\n', code, 'text/plain')])),
@@ -231,7 +239,12 @@ const connectionScenario: Scenario = {
     const authority = await createCa('ca');
     const caBundle = btoa(authority.certPem);
     const startServer = async (hosts: string[], nowMs?: number) =>
-      (await serveHttps(await issueServingCert(authority, hosts, nowMs), createHandler({ late: () => undefined }))).port;
+      (
+        await serveHttps(
+          await issueServingCert(authority, hosts, nowMs),
+          createHandler({ late: () => undefined }),
+        )
+      ).port;
     const hookViaUrl = (port: number, overrides = {}) => ({
       clientConfig: { url: `https://127.0.0.1:${port}/a`, caBundle, ...overrides },
     });

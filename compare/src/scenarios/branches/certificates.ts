@@ -6,7 +6,7 @@ import type { CertificateSigningRequest } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { runScript } from '../api/script.js';
 import { createCa } from '../authority.js';
-import { grantAllVerbs, encodedCsr, csrsPath } from './script-fragments.js';
+import { csrsPath, encodedCsr, grantAllVerbs } from './script-fragments.js';
 
 const approvedCondition = "{type: Approved, status: 'True'}";
 const makePemBlock = (type: string, content = 'YQ==') =>

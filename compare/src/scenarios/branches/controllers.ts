@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, policiesPath } from '../api/admission.js';
-import { runScript, scriptedScenario, idleWorkloadSpec } from '../api/script.js';
+import { idleWorkloadSpec, runScript, scriptedScenario } from '../api/script.js';
 import { podYaml, pvcSpec } from './script-fragments.js';
 
 const createDaemonSet = (

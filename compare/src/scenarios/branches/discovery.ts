@@ -34,8 +34,14 @@ function createWidgetHandler(apiVersion: string, widgets: Set<KubeObject>): Hand
     const sendStatus = (code: number, reason: string) =>
       sendResponse(out, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason }, code);
     if (path === `/apis/${apiVersion}`)
-      return sendResponse(out, { apiVersion: 'v1', kind: 'APIResourceList', groupVersion: apiVersion, resources });
-    const [widgetPathMatch, namespace, name] = /(?:namespaces\/([^/]+)\/)?widgets(?:\/(.+))?$/.exec(path) ?? [];
+      return sendResponse(out, {
+        apiVersion: 'v1',
+        kind: 'APIResourceList',
+        groupVersion: apiVersion,
+        resources,
+      });
+    const [widgetPathMatch, namespace, name] =
+      /(?:namespaces\/([^/]+)\/)?widgets(?:\/(.+))?$/.exec(path) ?? [];
     if (!widgetPathMatch || query.includes('sendInitialEvents')) return sendStatus(404, 'NotFound');
     if (query.includes('watch='))
       return out.writeHead(200, { 'content-type': 'application/json' }).flushHeaders();

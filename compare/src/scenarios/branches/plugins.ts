@@ -3,7 +3,15 @@
 
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { grantAllVerbs, mirrorAnnotation, podYaml, pvcSpec, encodedCsr, csrsPath, dryRunPod } from './script-fragments.js';
+import {
+  csrsPath,
+  dryRunPod,
+  encodedCsr,
+  grantAllVerbs,
+  mirrorAnnotation,
+  podYaml,
+  pvcSpec,
+} from './script-fragments.js';
 
 const priorityClassesPath = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const ingressClassesPath = '/apis/networking.k8s.io/v1/ingressclasses';

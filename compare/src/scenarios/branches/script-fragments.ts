@@ -18,7 +18,8 @@ export const podYaml = (spec = '', container = '', metadata = 'name: a') =>
   `{spec: {${spec && `${spec}, `}containers: [{${container && `${container}, `}name: c, image: i}], schedulerName: none,
         automountServiceAccountToken: false}, metadata: {${metadata}}}`;
 
-export const dryRunPod = (...parts: Parameters<typeof podYaml>) => `POST v1/pods?dryRun=All ${podYaml(...parts)}`;
+export const dryRunPod = (...parts: Parameters<typeof podYaml>) =>
+  `POST v1/pods?dryRun=All ${podYaml(...parts)}`;
 
 /** Returns steps that grant the user all verbs on the resources. */
 export const grantAllVerbs = (user: string, resources: string) =>

@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { mirrorAnnotation, podYaml, rbacPath, dryRunPod } from './script-fragments.js';
+import { dryRunPod, mirrorAnnotation, podYaml, rbacPath } from './script-fragments.js';
 
 const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
 const reviewsPath = '/apis/authorization.k8s.io/v1/subjectaccessreviews';

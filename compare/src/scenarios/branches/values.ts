@@ -88,9 +88,14 @@ function capacityRequest(text: string, namespace: string): Request {
   };
 }
 
-const errorMessageOrCode = ({ code, body }: ApiResult) => (code >= 400 && isObject(body) ? body.message : code);
+const errorMessageOrCode = ({ code, body }: ApiResult) =>
+  code >= 400 && isObject(body) ? body.message : code;
 
-function generateScenario(name: string, generate: (random: Random) => string, buildRequest: typeof cronJobRequest): Scenario {
+function generateScenario(
+  name: string,
+  generate: (random: Random) => string,
+  buildRequest: typeof cronJobRequest,
+): Scenario {
   const { random } = createSimulation({ seed: 1 });
   const texts = [...new Set(repeat(inputCount, () => generate(random)))];
   return {

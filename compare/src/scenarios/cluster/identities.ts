@@ -43,7 +43,9 @@ export const identityScenarios: readonly Scenario[] = [
           { type: 'kubernetes.io/service-account-token' },
         );
       await session.create(
-        ...['robot', 'listed'].map((name) => makeManifest('v1', 'ServiceAccount', name, { secrets: [{ name }] })),
+        ...['robot', 'listed'].map((name) =>
+          makeManifest('v1', 'ServiceAccount', name, { secrets: [{ name }] }),
+        ),
         ...['robot', 'listed', 'nobody'].map(makeTokenSecret),
       );
       await session.snapshot('filled', { nondeterministic: ['Secret.data'] });
@@ -59,7 +61,10 @@ export const identityScenarios: readonly Scenario[] = [
     async run(session) {
       const name = session.namespace;
       const makeSourceRole = (suffix: string, label: string, ...resources: string[]) =>
-        makeClusterRole({ name: `${name}-${suffix}`, labels: { [name]: label } }, readOnlyRules(...resources));
+        makeClusterRole(
+          { name: `${name}-${suffix}`, labels: { [name]: label } },
+          readOnlyRules(...resources),
+        );
       await session.create(
         makeSourceRole('a', 'second', 'secrets', 'pods'),
         makeSourceRole('b', 'first', 'pods', 'services'),
@@ -67,7 +72,9 @@ export const identityScenarios: readonly Scenario[] = [
           { name },
           {
             ...readOnlyRules('nodes'),
-            aggregationRule: { clusterRoleSelectors: [selectorIn(name, 'first'), selectorIn(name, 'second')] },
+            aggregationRule: {
+              clusterRoleSelectors: [selectorIn(name, 'first'), selectorIn(name, 'second')],
+            },
           },
         ),
       );
@@ -97,7 +104,9 @@ export const identityScenarios: readonly Scenario[] = [
       for (const [suffix, pem, signer, usages, decision] of csrCases) {
         const name = `${session.namespace}-${suffix}`;
         const spec = { request: btoa(pem), signerName: `kubernetes.io/${signer}`, usages };
-        await session.create(makeManifest('certificates.k8s.io/v1', 'CertificateSigningRequest', name, { spec }));
+        await session.create(
+          makeManifest('certificates.k8s.io/v1', 'CertificateSigningRequest', name, { spec }),
+        );
         if (decision !== undefined) await session.kubectl(['certificate', decision, name]);
       }
       for (const suffix of ['user', 'node'])

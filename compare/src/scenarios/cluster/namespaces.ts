@@ -5,8 +5,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario, Session } from '../../contract.js';
-import { makeManifest, makePod, withRequests, makeService, storageFactories } from './objects.js';
-import { createAndSettle, deleteAndWait, schedulePods, untilGone, untilPhase, untilRunning } from './steps.js';
+import { makeManifest, makePod, makeService, storageFactories, withRequests } from './objects.js';
+import {
+  createAndSettle,
+  deleteAndWait,
+  schedulePods,
+  untilGone,
+  untilPhase,
+  untilRunning,
+} from './steps.js';
 
 const makeQuota = (name: string, hard: object, spec: object = {}) =>
   makeManifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
@@ -111,7 +118,10 @@ export const namespaceScenarios: readonly Scenario[] = [
       );
       await session.snapshot('counted');
       await session.create(makePod('unspecified'), makePod('large', withRequests({ cpu: 1, memory: '1Gi' })));
-      await schedulePods(session, makePod('whole', { resources: { requests: { cpu: '500m', memory: '1M' } } }));
+      await schedulePods(
+        session,
+        makePod('whole', { resources: { requests: { cpu: '500m', memory: '1M' } } }),
+      );
       await session.snapshot('admitted');
       await session.kubelet.setPod('before', 'succeeded');
       await deleteAndWait(session, 'pods/whole');
@@ -168,14 +178,22 @@ export const namespaceScenarios: readonly Scenario[] = [
         makePod('plain'),
         makePod('timed', { activeDeadlineSeconds: 600, ...withRequests({ cpu: '1m' }) }),
       );
-      await createAndSettle(session, makePvc('gold', { volumeAttributesClassName: 'gold' }), makePvc('plain'));
+      await createAndSettle(
+        session,
+        makePvc('gold', { volumeAttributesClassName: 'gold' }),
+        makePvc('plain'),
+      );
       await createAndSettle(
         session,
         ...['BestEffort', 'NotBestEffort', 'Terminating', 'NotTerminating', 'CrossNamespacePodAffinity'].map(
           (scope) => makeQuota(scope.toLowerCase(), { pods: 2 }, { scopes: [scope] }),
         ),
         makeQuota('classless', { pods: 2 }, scopeSelectorSpec('PriorityClass', 'DoesNotExist')),
-        makeQuota('gold', { persistentvolumeclaims: 1 }, scopeSelectorSpec('VolumeAttributesClass', 'In', ['gold'])),
+        makeQuota(
+          'gold',
+          { persistentvolumeclaims: 1 },
+          scopeSelectorSpec('VolumeAttributesClass', 'In', ['gold']),
+        ),
       );
       await session.create(makePod('third'), makePvc('second', { volumeAttributesClassName: 'gold' }));
       await session.patch('pods/plain', { spec: { activeDeadlineSeconds: 600 } });

@@ -3,7 +3,7 @@
 
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, makeManifest, makePod, withRequests, makeService } from './objects.js';
+import { appMetadata, makeManifest, makePod, makeService, withRequests } from './objects.js';
 import { createAndSettle, schedulePods, untilEvent, untilGone, untilPhase } from './steps.js';
 
 const tolerateAll = { tolerations: [{ operator: 'Exists' }] };

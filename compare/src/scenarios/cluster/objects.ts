@@ -6,7 +6,12 @@ export const hostLabel = 'kubernetes.io/hostname';
 /** A name, or the whole metadata. */
 type NameOrMetadata = string | { readonly name: string; readonly [field: string]: unknown };
 
-export function makeManifest(apiVersion: string, kind: string, nameOrMetadata: NameOrMetadata, fields: object = {}) {
+export function makeManifest(
+  apiVersion: string,
+  kind: string,
+  nameOrMetadata: NameOrMetadata,
+  fields: object = {},
+) {
   return {
     apiVersion,
     kind,
@@ -18,7 +23,9 @@ export function makeManifest(apiVersion: string, kind: string, nameOrMetadata: N
 export const appMetadata = (name: string, app = 'web') => ({ name, labels: { app } });
 
 /** Returns a partial pod spec with a single container. */
-export const withContainer = (fields: object) => ({ containers: [{ name: 'main', image: 'web', ...fields }] });
+export const withContainer = (fields: object) => ({
+  containers: [{ name: 'main', image: 'web', ...fields }],
+});
 
 export const withRequests = (requests: object) => withContainer({ resources: { requests } });
 
@@ -26,7 +33,9 @@ export const makePod = (nameOrMetadata: NameOrMetadata, spec: object = {}) =>
   makeManifest('v1', 'Pod', nameOrMetadata, { spec: { ...withContainer({}), ...spec } });
 
 export const makeService = (nameOrMetadata: NameOrMetadata, spec: object = {}) =>
-  makeManifest('v1', 'Service', nameOrMetadata, { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
+  makeManifest('v1', 'Service', nameOrMetadata, {
+    spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec },
+  });
 
 export const withPvcVolumes = (...claimNames: string[]) => ({
   volumes: claimNames.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),

@@ -2,7 +2,7 @@
 // are compared.
 
 import type { Scenario } from '../../contract.js';
-import { appMetadata, withContainer, inZone, makeManifest, makePod, makeService } from './objects.js';
+import { appMetadata, inZone, makeManifest, makePod, makeService, withContainer } from './objects.js';
 import { createAndSettle, deleteAndWait, schedulePods, untilEvent, untilGone } from './steps.js';
 
 const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>

@@ -5,7 +5,10 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Session } from '../../contract.js';
 
 /** Creates the pods one by one, and waits until each pod has started or is reported as unschedulable. */
-export async function schedulePods(session: Session, ...pods: { metadata: { name: string } }[]): Promise<void> {
+export async function schedulePods(
+  session: Session,
+  ...pods: { metadata: { name: string } }[]
+): Promise<void> {
   for (const pod of pods) {
     const { name } = pod.metadata;
     await session.create(pod);
@@ -47,7 +50,10 @@ export async function deleteAndWait(session: Session, target: string): Promise<v
 }
 
 /** Creates PVCs, and waits until they are bound. */
-export async function createBoundPvcs(session: Session, ...claims: { metadata: { name: string } }[]): Promise<void> {
+export async function createBoundPvcs(
+  session: Session,
+  ...claims: { metadata: { name: string } }[]
+): Promise<void> {
   await session.create(...claims);
   for (const { metadata } of claims)
     await untilPhase(session, `persistentvolumeclaims/${metadata.name}`, 'Bound');

@@ -6,13 +6,21 @@ import type { Scenario } from '../../contract.js';
 import {
   hostLabel,
   makeManifest,
-  withPvcVolumes,
   makePod,
+  selectorIn,
   storageFactories,
   storageRequest,
-  selectorIn,
+  withPvcVolumes,
 } from './objects.js';
-import { createBoundPvcs, createAndSettle, deleteAndWait, schedulePods, untilEvent, untilGone, untilPhase } from './steps.js';
+import {
+  createAndSettle,
+  createBoundPvcs,
+  deleteAndWait,
+  schedulePods,
+  untilEvent,
+  untilGone,
+  untilPhase,
+} from './steps.js';
 
 /**
  * Event counts vary between runs, because the PV controller repeats its Events at each resync (every 15 s).
@@ -93,7 +101,10 @@ export const volumeScenarios: readonly Scenario[] = [
         makePv('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
       ];
       await createAndSettle(session, ...volumes);
-      await createBoundPvcs(session, ...volumes.map(({ metadata: { name } }) => makePvc(name, { volumeName: name })));
+      await createBoundPvcs(
+        session,
+        ...volumes.map(({ metadata: { name } }) => makePvc(name, { volumeName: name })),
+      );
       await session.kubectl('delete pvc --all');
       await session.snapshot('released', ignoreEventCounts);
       await session.patch(`persistentvolumes/${namespace}-kept`, { spec: { claimRef: null } });

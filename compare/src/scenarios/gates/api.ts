@@ -6,7 +6,11 @@ import { valueAt } from '@kubelab/world/helpers';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { sendChanges } from '../requests/send-changes.js';
 
-const makePodSample = (spec: string, onlyPaths: readonly string[], extraValues: Sample['extraValues'] = {}): Sample => ({
+const makePodSample = (
+  spec: string,
+  onlyPaths: readonly string[],
+  extraValues: Sample['extraValues'] = {},
+): Sample => ({
   kind: 'v1 Pod',
   body: `spec: {automountServiceAccountToken: false, ${spec}}`,
   onlyPaths,
@@ -25,9 +29,13 @@ const nonCanonicalIps = ['010.0.0.1', '::ffff:10.0.0.1', '2001:DB8::1'];
 
 /** Valid objects whose fields `sendChanges` alters one at a time, to compare validation. */
 const samples: readonly Sample[] = [
-  makePodSample(`${containersYaml}, volumes: [{name: v, image: {reference: 'a:1'}}]`, ['spec.volumes.0.image'], {
-    'spec.volumes.0.image.reference': ['a', 'a:latest'],
-  }),
+  makePodSample(
+    `${containersYaml}, volumes: [{name: v, image: {reference: 'a:1'}}]`,
+    ['spec.volumes.0.image'],
+    {
+      'spec.volumes.0.image.reference': ['a', 'a:latest'],
+    },
+  ),
   makePodSample(
     `volumes: [{name: v, emptyDir: {}}, {name: s, secret: {secretName: s}}],
     containers: [{name: c, image: i, env: [{name: A, valueFrom: {fileKeyRef: {volumeName: v, path: p, key: K}}}]}]`,
@@ -40,7 +48,9 @@ const samples: readonly Sample[] = [
     [`${sourcePath}.podCertificate.maxExpirationSeconds`]: [3_600, 10_000_000],
     [`${sourcePath}.podCertificate.certificateChainPath`]: ['k'],
   }),
-  makePodSample(`${containersYaml}, hostAliases: [{ip: 10.0.0.1}]`, [], { 'spec.hostAliases.0.ip': nonCanonicalIps }),
+  makePodSample(`${containersYaml}, hostAliases: [{ip: 10.0.0.1}]`, [], {
+    'spec.hostAliases.0.ip': nonCanonicalIps,
+  }),
   {
     kind: 'networking.k8s.io/v1 NetworkPolicy',
     body: 'spec: {podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]}',
@@ -72,7 +82,8 @@ const samples: readonly Sample[] = [
 const codeAndMessage = ({ code, body }: ApiResult) => [code, valueAt(body, 'message')];
 
 async function createTrustBundles(session: Session): Promise<void> {
-  const bundlesPathFor = (version: string) => `/apis/certificates.k8s.io/${version}/clustertrustbundles?dryRun=All`;
+  const bundlesPathFor = (version: string) =>
+    `/apis/certificates.k8s.io/${version}/clustertrustbundles?dryRun=All`;
   const { code } = await session.request({ path: bundlesPathFor('v1'), select: () => 'stable or beta' });
   const path = bundlesPathFor(code === 200 ? 'v1' : 'v1beta1');
   await session.until('the CA is published', () => session.get('configmaps/kube-root-ca.crt'));
@@ -92,7 +103,8 @@ async function createTrustBundles(session: Session): Promise<void> {
     damaged: caPem.replace('\nM', '\nA'),
     commented: `# the root\n${caPem}`,
   };
-  for (const [name, trustBundle] of Object.entries(bundleContents)) await createBundle(name, name, { trustBundle });
+  for (const [name, trustBundle] of Object.entries(bundleContents))
+    await createBundle(name, name, { trustBundle });
   for (const name of ['a', 'example.com:a:b', 'example.com:a:'])
     for (const signerName of ['', 'example.com/a', 'a'])
       await createBundle(`${name} of '${signerName}'`, name, { signerName, trustBundle: caPem });

@@ -2,9 +2,16 @@
 // are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
+import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { scriptedScenario } from '../api/script.js';
-import { freeFormSchema, crdPath, createCrd, joinSteps, headerOfThing, crdVersion } from './script-fragments.js';
+import {
+  crdPath,
+  crdVersion,
+  createCrd,
+  freeFormSchema,
+  headerOfThing,
+  joinSteps,
+} from './script-fragments.js';
 
 const stepPerLine = (text: string, makeStep: (line: string) => string) =>
   joinSteps(text.trim().split(/\n */).map(makeStep));

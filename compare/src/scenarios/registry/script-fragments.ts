@@ -1,7 +1,7 @@
 // Script fragments that create and change the CRD of the test kind Thing. ../api/script.ts describes the step
 // notation.
 
-import { crdsPath, crdPrefix } from '../api/custom.js';
+import { crdPrefix, crdsPath } from '../api/custom.js';
 
 export const crdPath = `${crdsPath}/things.$NS.io`;
 export const freeFormSchema = 'type: object, x-kubernetes-preserve-unknown-fields: true';

@@ -3,16 +3,16 @@ import { thingsPath } from '../api/custom.js';
 import { scriptedScenario } from '../api/script.js';
 import { webhookScenario } from '../usage/webhooks.js';
 import {
-  freeFormSchema,
   crdPath,
+  crdVersion,
   createCrd,
   deleteCrd,
+  freeFormSchema,
+  headerOfThing,
   patchCrd,
   renameAddress,
   setStorageVersion,
   specPointer,
-  headerOfThing,
-  crdVersion,
   webhookConversion,
 } from './script-fragments.js';
 

@@ -9,7 +9,8 @@ import { joinSteps } from './script-fragments.js';
 
 const ownerReference = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
 const pvcSpecPrefix = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
-const podTemplateYaml = (extraFields: string) => `template: {spec: {containers: [{name: c, image: i, ${extraFields}}]}}`;
+const podTemplateYaml = (extraFields: string) =>
+  `template: {spec: {containers: [{name: c, image: i, ${extraFields}}]}}`;
 
 /**
  * Objects that the apiserver normalizes before it stores them. Each row has apiVersion, kind, resource,
@@ -84,10 +85,14 @@ const containerPatches = [
   'env: [{name: a, $patch: merge}]',
   'env: [{name: a}, {name: b}], $setElementOrder/env: [{name: b}, {name: a}]',
 ];
-const patchContainer = (patch: string) => `STRATEGIC v1/podtemplates/a?dryRun=All {${podTemplateYaml(patch)}}`;
+const patchContainer = (patch: string) =>
+  `STRATEGIC v1/podtemplates/a?dryRun=All {${podTemplateYaml(patch)}}`;
 
 export const verbScenarios: readonly Scenario[] = [
-  scriptedScenario('verbs-applied-again', joinSteps(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)])),
+  scriptedScenario(
+    'verbs-applied-again',
+    joinSteps(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)]),
+  ),
   scriptedScenario(
     'verbs-directives',
     `

@@ -1,7 +1,7 @@
 // Generates single-field changes of sample objects (subjects), to compare the validation and defaulting of
 // Kubernetes and kubelab.
 
-import { deepEqual, type FieldType, isObject, versionHasField, objectType } from '@kubelab/api';
+import { deepEqual, type FieldType, isObject, objectType, versionHasField } from '@kubelab/api';
 import type { ParsedSample } from '@kubelab/e2e/samples';
 import { edgeCaseValues, pickOtherValue, undecodableValues } from './values.js';
 
@@ -48,9 +48,7 @@ function* walkFields({ path, type, value, key }: FieldNode): Generator<FieldNode
 }
 
 function allFields({ kind, object }: ParsedSample): FieldNode[] {
-  return [
-    ...walkFields({ path: [], type: { is: 'object', name: kind.schema }, value: object, key: '' }),
-  ];
+  return [...walkFields({ path: [], type: { is: 'object', name: kind.schema }, value: object, key: '' })];
 }
 
 /** The only metadata fields whose validation depends on the kind. */
@@ -68,7 +66,11 @@ function shouldChange(
   { path, key }: FieldNode,
 ): boolean {
   const dottedPath = path.join('.');
-  if (newerFieldsPattern.test(key) || fixedPaths.includes(dottedPath) || skippedPaths.some((prefix) => dottedPath.startsWith(`${prefix}.`)))
+  if (
+    newerFieldsPattern.test(key) ||
+    fixedPaths.includes(dottedPath) ||
+    skippedPaths.some((prefix) => dottedPath.startsWith(`${prefix}.`))
+  )
     return false;
   if (onlyPaths !== undefined) return onlyPaths.some((prefix) => `${dottedPath}.`.startsWith(`${prefix}.`));
   return (
@@ -108,11 +110,18 @@ function generateFieldChanges(
   isFirstOccurrence: boolean,
 ): Change[] {
   const enumValues = [
-    ...new Set(valuesElsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
+    ...new Set(
+      valuesElsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value)),
+    ),
   ];
   const alternativeValue =
-    currentValue === undefined ? (valuesElsewhere[0] ?? pickOtherValue(type, currentValue)) : pickOtherValue(type, currentValue);
-  const plausibleValues = [undefined, ...(enumValues.length > 1 ? enumValues.slice(0, 5) : [alternativeValue])];
+    currentValue === undefined
+      ? (valuesElsewhere[0] ?? pickOtherValue(type, currentValue))
+      : pickOtherValue(type, currentValue);
+  const plausibleValues = [
+    undefined,
+    ...(enumValues.length > 1 ? enumValues.slice(0, 5) : [alternativeValue]),
+  ];
   // An absent field gets odd values only if no other sample has that field.
   const oddValues =
     currentValue !== undefined || (isFirstOccurrence && valuesElsewhere.length === 0)
@@ -127,6 +136,7 @@ function generateFieldChanges(
   ];
   return allChanges.filter(
     ({ value }, index) =>
-      !deepEqual(value, currentValue) && allChanges.findIndex((first) => deepEqual(first.value, value)) === index,
+      !deepEqual(value, currentValue) &&
+      allChanges.findIndex((first) => deepEqual(first.value, value)) === index,
   );
 }

@@ -25,7 +25,9 @@ export function summarizeResponse({ code, warnings, body }: ApiResult, context: 
   if (code >= 300) return { ...codeAndWarnings, ...summarizeError(body, context) };
   const fields = flattenFields(body, context.requestJson);
   const changedFields = [...new Set([...fields.keys(), ...context.baseline.keys()])]
-    .filter((path) => context.recordedPaths.test(path) && !deepEqual(fields.get(path), context.baseline.get(path)))
+    .filter(
+      (path) => context.recordedPaths.test(path) && !deepEqual(fields.get(path), context.baseline.get(path)),
+    )
     .sort()
     .map((path) => [path, fields.has(path) ? fields.get(path) : 'ABSENT']);
   return { ...codeAndWarnings, changed: Object.fromEntries(changedFields) };
@@ -71,7 +73,10 @@ function summarizeError(status: unknown, { ignoresCauseOrder }: OutcomeContext):
   return {
     reason,
     message: maskRandom(
-      String(message).replace(causeTexts.length > 1 ? `[${causeTexts.join(', ')}]` : causeTexts.join(), 'CAUSES'),
+      String(message).replace(
+        causeTexts.length > 1 ? `[${causeTexts.join(', ')}]` : causeTexts.join(),
+        'CAUSES',
+      ),
     ),
     // Kubernetes runs some checks twice. Remove the duplicate causes, as its error message and kubectl do.
     causes: [...new Set(ignoresCauseOrder ? maskedCauses.sort() : maskedCauses)],

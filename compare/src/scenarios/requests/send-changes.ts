@@ -1,5 +1,5 @@
 import { isObject, jsonPatch, objectPath } from '@kubelab/api';
-import { type Sample, type ParsedSample, parseSample } from '@kubelab/e2e/samples';
+import { type ParsedSample, parseSample, type Sample } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Request, Session } from '../../contract.js';
 import { type Change, generateChanges } from './changes.js';
@@ -19,7 +19,9 @@ interface Verb {
  * update or status update. The session records the responses for comparison.
  */
 export async function sendChanges(session: Session, samples: readonly Sample[], stride = 1): Promise<void> {
-  const subjects = samples.map((sample, subjectIndex) => parseSample(sample, session.namespace, subjectIndex));
+  const subjects = samples.map((sample, subjectIndex) =>
+    parseSample(sample, session.namespace, subjectIndex),
+  );
   const changesBySubject = generateChanges(subjects);
   for (const [subjectIndex, subject] of subjects.entries()) {
     const changes = (changesBySubject[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
@@ -33,7 +35,8 @@ export async function sendChanges(session: Session, samples: readonly Sample[], 
     // status.
     if (kind.group === 'apps' && kind.hasStatus) await session.settle();
     await sendWithVerb(session, subject, changes, makeUpdateVerb(path));
-    if (object.status !== undefined) await sendWithVerb(session, subject, changes, makeStatusVerb(subject, path));
+    if (object.status !== undefined)
+      await sendWithVerb(session, subject, changes, makeStatusVerb(subject, path));
     await session.request({ method: 'DELETE', path, select: ({ code }) => code });
   }
 }
@@ -73,7 +76,10 @@ function makeStatusVerb({ object }: ParsedSample, path: string): Verb {
     recordedPaths: /^\.status/,
     appliesTo: (change) => isStatusChange(change) && change.category !== 'undecodable',
     buildRequest: (operations) =>
-      buildDryRunPatch(`${path}/status`, [{ op: 'add', path: '/status', value: object.status }, ...operations]),
+      buildDryRunPatch(`${path}/status`, [
+        { op: 'add', path: '/status', value: object.status },
+        ...operations,
+      ]),
   };
 }
 
@@ -98,7 +104,8 @@ async function sendWithVerb(session: Session, subject: ParsedSample, changes: re
     await session.request({
       ...verb.buildRequest([toPatchOperation(change, object)]),
       label: `${title} ${change.path.join('.')} = ${value.replace(/a{300}/g, 'LONG').slice(0, 200)}`,
-      select: (response) => summarizeResponse(response, { ...context, baseline, requestJson: objectJson + value }),
+      select: (response) =>
+        summarizeResponse(response, { ...context, baseline, requestJson: objectJson + value }),
     });
   }
 }

@@ -2,8 +2,16 @@ import { inertPodFields } from '@kubelab/e2e/samples';
 import type { Scenario, Session } from '../../contract.js';
 import { summarizeResponse } from './outcome.js';
 
-/** Sends strategic merge patches as dry runs, and records the part of each result that `recordedPaths` matches. */
-async function dryRunPatches(session: Session, target: string, recordedPaths: RegExp, patches: readonly object[]) {
+/**
+ * Sends strategic merge patches as dry runs, and records the part of each result that `recordedPaths`
+ * matches.
+ */
+async function dryRunPatches(
+  session: Session,
+  target: string,
+  recordedPaths: RegExp,
+  patches: readonly object[],
+) {
   for (const body of patches) {
     const requestJson = JSON.stringify(body);
     await session.request({
@@ -12,7 +20,13 @@ async function dryRunPatches(session: Session, target: string, recordedPaths: Re
       path: `/api/v1/namespaces/${session.namespace}/${target}?dryRun=All`,
       headers: { 'content-type': 'application/strategic-merge-patch+json' },
       body,
-      select: (response) => summarizeResponse(response, { requestJson, baseline: new Map(), recordedPaths, ignoresCauseOrder: false }),
+      select: (response) =>
+        summarizeResponse(response, {
+          requestJson,
+          baseline: new Map(),
+          recordedPaths,
+          ignoresCauseOrder: false,
+        }),
     });
   }
 }
@@ -53,7 +67,11 @@ export const podChangesScenario: Scenario = {
       ),
       podYaml('b', 'restartPolicy: Never, containers: [{name: c, image: i}]'),
     );
-    for (const [name, listField] of Object.entries({ c: 'containers', i: 'initContainers', s: 'initContainers' }))
+    for (const [name, listField] of Object.entries({
+      c: 'containers',
+      i: 'initContainers',
+      s: 'initContainers',
+    }))
       await dryRunPatches(
         session,
         'pods/a/resize',

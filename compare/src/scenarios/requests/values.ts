@@ -20,7 +20,10 @@ export function edgeCaseValues(type: FieldType, currentValue: unknown): unknown[
     case 'map': {
       const entries = isObject(currentValue) ? currentValue : {};
       const value = Object.values(entries)[0] ?? pickOtherValue(type.of, undefined);
-      return [{}, ...[malformedString, '', 'other', 'a.io/b', longString].map((key) => ({ ...entries, [key]: value }))];
+      return [
+        {},
+        ...[malformedString, '', 'other', 'a.io/b', longString].map((key) => ({ ...entries, [key]: value })),
+      ];
     }
     default:
       return type.scalar === 'string' ? edgeCaseStrings(currentValue) : edgeCaseScalars[type.scalar];
@@ -48,8 +51,8 @@ const edgeCaseScalars = {
 };
 
 /**
- * Returns a value that is probably valid, and differs from `currentValue`. Updating a field to this value shows
- * whether the field is immutable.
+ * Returns a value that is probably valid, and differs from `currentValue`. Updating a field to this value
+ * shows whether the field is immutable.
  */
 export function pickOtherValue(type: FieldType, currentValue: unknown): unknown {
   if (type.is === 'list') return [pickOtherValue(type.of, undefined)];

@@ -3,7 +3,14 @@
 
 import type { Scenario } from '../../contract.js';
 import { hostLabel, inZone, makeManifest, makePod, selectorIn, zoneLabel } from '../cluster/objects.js';
-import { createAndSettle, deleteAndWait, schedulePods, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
+import {
+  createAndSettle,
+  deleteAndWait,
+  schedulePods,
+  untilEvent,
+  untilGone,
+  untilRunning,
+} from '../cluster/steps.js';
 
 const apiVersion = 'resource.k8s.io/v1';
 const driver = 'gpu.example.com';
@@ -31,7 +38,9 @@ function makeResourceSlice(name: string, count: number, nodeSelection: object = 
     capacity: { memory: { value: `${index + 1}Gi` } },
   }));
   const pool = { name, generation: 1, resourceSliceCount: 1 };
-  return makeManifest(apiVersion, 'ResourceSlice', name, { spec: { driver, pool, devices, ...nodeSelection } });
+  return makeManifest(apiVersion, 'ResourceSlice', name, {
+    spec: { driver, pool, devices, ...nodeSelection },
+  });
 }
 
 export const deviceScenarios: readonly Scenario[] = [
@@ -59,7 +68,13 @@ export const deviceScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
-      await createAndSettle(session, deviceClass, makeResourceSlice('b', 1), makeClaim('shared'), makeClaim('next'));
+      await createAndSettle(
+        session,
+        deviceClass,
+        makeResourceSlice('b', 1),
+        makeClaim('shared'),
+        makeClaim('next'),
+      );
       await schedulePods(
         session,
         podWithClaim('first', 'shared'),
@@ -141,7 +156,12 @@ export const deviceScenarios: readonly Scenario[] = [
       await session.patch(`namespaces/${session.namespace}`, {
         metadata: { labels: { 'resource.kubernetes.io/admin-access': 'true' } },
       });
-      await createAndSettle(session, deviceClass, makeResourceSlice('network', 8, { allNodes: true }), ...claims);
+      await createAndSettle(
+        session,
+        deviceClass,
+        makeResourceSlice('network', 8, { allNodes: true }),
+        ...claims,
+      );
       await schedulePods(session, ...claims.map(({ metadata }) => podWithClaim(metadata.name)));
       await session.snapshot('decided', ignoreFailedScheduling);
     },
@@ -165,7 +185,10 @@ export const deviceTaintScenario: Scenario = {
     await session.kubelet.addNode('a');
     await createAndSettle(session, deviceClass, makeResourceSlice('a', 2), makeClaim('plain'));
     await taintDevices('NoSchedule');
-    await createAndSettle(session, makeClaim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }));
+    await createAndSettle(
+      session,
+      makeClaim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }),
+    );
     await schedulePods(session, podWithClaim('plain'), podWithClaim('tolerant'));
     await session.kubelet.holdTermination(true);
     for (const effect of ['NoSchedule', 'NoExecute']) {

@@ -4,13 +4,13 @@
 import type { Scenario } from '../../contract.js';
 import {
   appMetadata,
-  withContainer,
   inZone,
   makeManifest,
   makePod,
-  withRequests,
-  withCapacity,
   selectorIn,
+  withCapacity,
+  withContainer,
+  withRequests,
   zoneLabel,
 } from '../cluster/objects.js';
 import { createAndSettle, deleteAndWait, schedulePods, untilRunning } from '../cluster/steps.js';
@@ -84,7 +84,11 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a');
       await session.kubectl('cordon a');
       await session.settle();
-      await schedulePods(session, makePod('tolerant', { tolerations: [{ operator: 'Exists' }] }), makePod('web'));
+      await schedulePods(
+        session,
+        makePod('tolerant', { tolerations: [{ operator: 'Exists' }] }),
+        makePod('web'),
+      );
       await session.snapshot('cordoned');
       await session.kubectl('uncordon a');
       await untilRunning(session, 'web');
@@ -132,7 +136,10 @@ export const filterScenarios: readonly Scenario[] = [
         makePod('by-name', requiredNodeAffinity(nodeNameTerm('a'))),
         makePod('unknown-name', requiredNodeAffinity(nodeNameTerm('c'))),
         makePod('two-names', requiredNodeAffinity(nodeNameTerm('a', 'b'))),
-        makePod('too-large', { ...requiredNodeAffinity(nodeNameTerm('a')), ...withRequests({ cpu: '100k' }) }),
+        makePod('too-large', {
+          ...requiredNodeAffinity(nodeNameTerm('a')),
+          ...withRequests({ cpu: '100k' }),
+        }),
         makePod('ssd', { nodeSelector: { disk: 'ssd' } }),
       );
       await session.snapshot('decided');
@@ -282,7 +289,10 @@ export const filterScenarios: readonly Scenario[] = [
         session,
         makePod(appMetadata('fourth'), { ...zoneASelector, ...topologySpread() }),
         makePod(appMetadata('fifth'), { ...zoneASelector, ...topologySpread() }),
-        makePod(appMetadata('sixth'), { ...zoneASelector, ...topologySpread({ nodeAffinityPolicy: 'Ignore' }) }),
+        makePod(appMetadata('sixth'), {
+          ...zoneASelector,
+          ...topologySpread({ nodeAffinityPolicy: 'Ignore' }),
+        }),
       );
       await session.snapshot('three zones');
     },
@@ -295,9 +305,17 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a', withCapacity({ pods: '1' }));
       await createAndSettle(
         session,
-        makeManifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', { value: 10, preemptionPolicy: 'Never' }),
+        makeManifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', {
+          value: 10,
+          preemptionPolicy: 'Never',
+        }),
       );
-      await schedulePods(session, makePod('holder'), makePod('low'), makePod('high', { priorityClassName: 'polite' }));
+      await schedulePods(
+        session,
+        makePod('holder'),
+        makePod('low'),
+        makePod('high', { priorityClassName: 'polite' }),
+      );
       await session.snapshot('both wait');
       const backoffEndsAtMs = Date.now() + 2_000;
       await session.until('both backoffs have ended', async () => Date.now() > backoffEndsAtMs);

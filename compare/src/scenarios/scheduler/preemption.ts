@@ -1,13 +1,16 @@
 // Pod preemption. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, makeManifest, makePod, withRequests, withCapacity } from '../cluster/objects.js';
+import { appMetadata, makeManifest, makePod, withCapacity, withRequests } from '../cluster/objects.js';
 import { createAndSettle, schedulePods, untilRunning } from '../cluster/steps.js';
 
 const makePriorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
   makePod(appMetadata(name, name), { priorityClassName, nodeName, ...withRequests({ cpu }) });
 
-/** Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `completePreemption` is called. */
+/**
+ * Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `completePreemption` is
+ * called.
+ */
 async function setUp(session: Session, ...nodeNames: string[]): Promise<void> {
   for (const [name, value] of Object.entries({ low: 1, middle: 10, high: 100 }))
     await session.create(makeManifest('scheduling.k8s.io/v1', 'PriorityClass', name, { value }));

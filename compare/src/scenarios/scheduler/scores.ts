@@ -4,14 +4,14 @@
 import type { Scenario } from '../../contract.js';
 import {
   appMetadata,
-  withContainer,
   hostLabel,
   inZone,
   makePod,
-  withRequests,
   makeService,
-  withCapacity,
   selectorIn,
+  withCapacity,
+  withContainer,
+  withRequests,
   zoneLabel,
 } from '../cluster/objects.js';
 import { createAndSettle, schedulePods } from '../cluster/steps.js';

@@ -6,14 +6,20 @@ import type { Scenario, Session } from '../../contract.js';
 import {
   inZone,
   makeManifest,
-  withPvcVolumes,
   makePod,
+  selectorIn,
   storageFactories,
   storageRequest,
-  selectorIn,
+  withPvcVolumes,
   zoneLabel,
 } from '../cluster/objects.js';
-import { createBoundPvcs, createAndSettle, deleteAndWait, schedulePods, untilRunning } from '../cluster/steps.js';
+import {
+  createAndSettle,
+  createBoundPvcs,
+  deleteAndWait,
+  schedulePods,
+  untilRunning,
+} from '../cluster/steps.js';
 
 const { driver, makeStorageClass, makePvc, makePv } = storageFactories('fast');
 const delayedBinding = { volumeBindingMode: 'WaitForFirstConsumer' };
@@ -31,7 +37,9 @@ const ignoreRepeatedEvents = {
 
 async function addDriverAndNodes(session: Session, driverSpec: object = {}): Promise<void> {
   await session.create(
-    makeManifest('storage.k8s.io/v1', 'CSIDriver', driver, { spec: { attachRequired: false, ...driverSpec } }),
+    makeManifest('storage.k8s.io/v1', 'CSIDriver', driver, {
+      spec: { attachRequired: false, ...driverSpec },
+    }),
   );
   for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
 }
@@ -39,7 +47,8 @@ async function addDriverAndNodes(session: Session, driverSpec: object = {}): Pro
 function untilNodeSelected(session: Session): Promise<void> {
   return session.until(
     'a node is selected',
-    async () => (await session.get('persistentvolumeclaims/data'))?.metadata.annotations?.[selectedNodeAnnotation],
+    async () =>
+      (await session.get('persistentvolumeclaims/data'))?.metadata.annotations?.[selectedNodeAnnotation],
   );
 }
 
@@ -50,10 +59,16 @@ export const volumeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await addDriverAndNodes(session);
-      await session.create(makePvc('unbound'), makePvc({ name: 'leaving', finalizers: ['example.com/hold'] }));
+      await session.create(
+        makePvc('unbound'),
+        makePvc({ name: 'leaving', finalizers: ['example.com/hold'] }),
+      );
       await session.delete('persistentvolumeclaims/leaving');
       await session.settle();
-      await schedulePods(session, ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, withPvcVolumes(name))));
+      await schedulePods(
+        session,
+        ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, withPvcVolumes(name))),
+      );
       await session.snapshot('all wait', { nondeterministic: ['Event.count'] });
       await session.patch('persistentvolumeclaims/leaving', { metadata: { finalizers: null } });
     },
@@ -70,7 +85,11 @@ export const volumeScenarios: readonly Scenario[] = [
         makePv('small', zoneAffinity('a')),
         makePv('large', { ...zoneAffinity('b'), capacity: { storage: '5Gi' } }),
       );
-      await createAndSettle(session, makePvc('data', storageRequest('2Gi')), makePvc('huge', storageRequest('1Ti')));
+      await createAndSettle(
+        session,
+        makePvc('data', storageRequest('2Gi')),
+        makePvc('huge', storageRequest('1Ti')),
+      );
       await schedulePods(
         session,
         makePod('web', withPvcVolumes('data')),
@@ -149,7 +168,10 @@ export const volumeScenarios: readonly Scenario[] = [
         await session.create(makePv(name, {}, { labels }));
       await session.settle();
       const volumeNames = Object.keys(labelsByName);
-      await createBoundPvcs(session, ...volumeNames.map((name) => makePvc(name, { volumeName: `fast-${name}` })));
+      await createBoundPvcs(
+        session,
+        ...volumeNames.map((name) => makePvc(name, { volumeName: `fast-${name}` })),
+      );
       await schedulePods(session, ...volumeNames.map((name) => makePod(name, withPvcVolumes(name))));
       await session.snapshot('decided');
     },
@@ -194,7 +216,10 @@ export const volumeScenarios: readonly Scenario[] = [
         makeManifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
         ...['x', 'y', 'left'].map((name) => makePv(name, zoneAffinity('a'))),
       );
-      await createBoundPvcs(session, ...['x', 'y'].map((name) => makePvc(name, { volumeName: `fast-${name}` })));
+      await createBoundPvcs(
+        session,
+        ...['x', 'y'].map((name) => makePvc(name, { volumeName: `fast-${name}` })),
+      );
       await schedulePods(
         session,
         makePod('first', withPvcVolumes('x')),

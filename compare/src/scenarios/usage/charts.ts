@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, listYaml, podTemplate, webSelector, webHeader } from './script-fragments.js';
+import { header, listYaml, podTemplate, webHeader, webSelector } from './script-fragments.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
@@ -14,14 +14,21 @@ const chartDeployment = `{${header('apps/v1', 'Deployment', 'web', 'annotations:
         `nodeSelector: {}, tolerations: [], affinity: {podAffinity: null}, hostNetwork: false, priorityClassName: '',
       volumes: [{name: a, emptyDir: null}, {name: b, configMap: {name: b}}]`,
       )}}}`;
-const serviceYaml = (spec: string) => `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
+const serviceYaml = (spec: string) =>
+  `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
 const chartService = serviceYaml("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
-const zeroReplicaDeployment = (spec: string) => `{${webHeader}, spec: {replicas: 0, ${webSelector}, ${spec}}}`;
-const databaseYaml = (storage: string) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
+const zeroReplicaDeployment = (spec: string) =>
+  `{${webHeader}, spec: {replicas: 0, ${webSelector}, ${spec}}}`;
+const databaseYaml = (
+  storage: string,
+) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
       ${webSelector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
 const hookJobHeader = `${header('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
-const releaseSecret = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
+const releaseSecret = (
+  version: number,
+  status: string,
+) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
       metadata: {name: sh.helm.release.v1.web.v${version}, labels: {owner: helm, status: ${status}}}}`;
 const applyWebAs = 'APPLY apps/v1/deployments/web?fieldManager';
 const duplicateEnv = 'env: [{name: A, value: a}, {name: A, value: b}]';

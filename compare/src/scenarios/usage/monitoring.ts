@@ -1,7 +1,7 @@
 // Compares the types, labels and buckets of the apiserver metrics of Kubernetes and kubelab.
 
 import type { Scenario } from '../../contract.js';
-import { crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
+import { crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { header } from './script-fragments.js';
 import { registerWebhook, webhookScenario } from './webhooks.js';
 
@@ -63,7 +63,8 @@ export const monitoringScenario: Scenario = {
     await warmUpScenario.run(session);
     await session.request({
       path: '/metrics',
-      select: ({ body }) => Object.fromEntries(metricNames.map((name) => [name, parseMetricSchema(String(body), name)])),
+      select: ({ body }) =>
+        Object.fromEntries(metricNames.map((name) => [name, parseMetricSchema(String(body), name)])),
     });
   },
 };

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
+import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { scriptedScenario } from '../api/script.js';
 import { header, podTemplate, webSelector } from './script-fragments.js';
 

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, podTemplate, webSelector, webHeader } from './script-fragments.js';
+import { header, podTemplate, webHeader, webSelector } from './script-fragments.js';
 
 const rbacApi = 'rbac.authorization.k8s.io/v1';
 const networkingApi = 'networking.k8s.io/v1';

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
+import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { idleSpec, scriptedScenario } from '../api/script.js';
 import { header } from './script-fragments.js';
 import { registerWebhook, webhookScenario } from './webhooks.js';

@@ -6,7 +6,8 @@
 export const header = (apiVersion: string, kind: string, name: string, metadata = '') =>
   `apiVersion: ${apiVersion}, kind: ${kind}, metadata: {name: ${name}, ${metadata}}`;
 
-export const listYaml = (...objects: string[]) => `{apiVersion: v1, kind: List, items: [${objects.join(', ')}]}`;
+export const listYaml = (...objects: string[]) =>
+  `{apiVersion: v1, kind: List, items: [${objects.join(', ')}]}`;
 
 export const webSelector = 'selector: {matchLabels: {app: web}}';
 

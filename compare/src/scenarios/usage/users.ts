@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, listYaml, podTemplate, webSelector, webHeader } from './script-fragments.js';
+import { header, listYaml, podTemplate, webHeader, webSelector } from './script-fragments.js';
 
 const labelledConfigMap = (name: string) => `{${header('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';

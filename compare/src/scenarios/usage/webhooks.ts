@@ -4,10 +4,10 @@
 import type { KubeObject } from '@kubelab/api';
 import { sendResponse, serveHttps } from '@kubelab/e2e/https-server';
 import type { Scenario, Session } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
+import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { runScript } from '../api/script.js';
-import { issueServingCert, createCa } from '../authority.js';
-import { header, podTemplate, webSelector, webHeader } from './script-fragments.js';
+import { createCa, issueServingCert } from '../authority.js';
+import { header, podTemplate, webHeader, webSelector } from './script-fragments.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
 interface Review {
@@ -25,10 +25,17 @@ type Respond = (review: Review, session: Session) => object;
 export function webhookScenario(name: string, respond: Respond, steps: string): Scenario {
   const run = async (session: Session) => {
     const authority = await createCa('webhooks');
-    const server = await serveHttps(await issueServingCert(authority, ['127.0.0.1']), (body, httpResponse) => {
-      const { apiVersion, kind, request } = JSON.parse(body);
-      sendResponse(httpResponse, { apiVersion, kind, response: { uid: request.uid, ...respond(request, session) } });
-    });
+    const server = await serveHttps(
+      await issueServingCert(authority, ['127.0.0.1']),
+      (body, httpResponse) => {
+        const { apiVersion, kind, request } = JSON.parse(body);
+        sendResponse(httpResponse, {
+          apiVersion,
+          kind,
+          response: { uid: request.uid, ...respond(request, session) },
+        });
+      },
+    );
     const clientConfig = `{url: 'https://127.0.0.1:${server.port}', caBundle: ${btoa(authority.certPem)}}`;
     try {
       await runScript(session, steps.replaceAll('$CLIENT', clientConfig));

@@ -3,7 +3,7 @@
 
 import type { Event } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { makeAutoscaler, labels, makeReplicaSet, makeTemplate } from './manifests.js';
+import { labels, makeAutoscaler, makeReplicaSet, makeTemplate } from './manifests.js';
 import { withMetrics } from './metrics-adapter.js';
 import { untilCondition, untilCount, untilStatus } from './steps.js';
 

@@ -3,7 +3,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeBudget, makeDeployment, makeJob, makePod, makeStatefulSet, makeTemplate } from './manifests.js';
-import { untilCondition, makeReady, untilStatus, waitForRunningPod, setImage, setSpec } from './steps.js';
+import { makeReady, setImage, setSpec, untilCondition, untilStatus, waitForRunningPod } from './steps.js';
 
 const webBudget = 'poddisruptionbudgets/web';
 
@@ -59,7 +59,10 @@ export const budgetScenarios: readonly Scenario[] = [
     name: 'budget-scale',
     covers: ['disruption'],
     run: async (session) => {
-      await session.create(makeDeployment({ replicas: 2, template: makeTemplate('unready') }), makeStatefulSet());
+      await session.create(
+        makeDeployment({ replicas: 2, template: makeTemplate('unready') }),
+        makeStatefulSet(),
+      );
       await makeReady(session, 2);
       await session.create(makeBudget({ maxUnavailable: '34%' }));
       await session.snapshot('two owners');

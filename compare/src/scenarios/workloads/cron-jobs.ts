@@ -3,7 +3,7 @@
 import type { Job } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { makeCronJob } from './manifests.js';
-import { untilCondition, untilCount, exitPod, untilStatus, setSpec } from './steps.js';
+import { exitPod, setSpec, untilCondition, untilCount, untilStatus } from './steps.js';
 
 const webCronJob = 'cronjobs/web';
 
@@ -12,7 +12,9 @@ const webCronJob = 'cronjobs/web';
  */
 async function makeDue(session: Session, month: number, lastRunYear = 2020): Promise<void> {
   await setSpec(session, webCronJob, { suspend: true, schedule: `0 0 1 ${month} *` });
-  await session.patch(`${webCronJob}/status`, { status: { lastScheduleTime: `${lastRunYear}-01-01T00:00:00Z` } });
+  await session.patch(`${webCronJob}/status`, {
+    status: { lastScheduleTime: `${lastRunYear}-01-01T00:00:00Z` },
+  });
   await setSpec(session, webCronJob, { suspend: false });
 }
 

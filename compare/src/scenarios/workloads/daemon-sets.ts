@@ -2,8 +2,8 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeDaemonSet, labels, makeTemplate } from './manifests.js';
-import { untilCount, exitPod, makeReady, untilStatus, setImage, setSpec } from './steps.js';
+import { labels, makeDaemonSet, makeTemplate } from './manifests.js';
+import { exitPod, makeReady, setImage, setSpec, untilCount, untilStatus } from './steps.js';
 
 const webDaemonSet = 'daemonsets/web';
 
@@ -29,7 +29,9 @@ export const daemonSetScenarios: readonly Scenario[] = [
       const affinity = {
         nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
       };
-      await startDaemonSet(session, { template: makeTemplate('web:1', { hostNetwork: true, tolerations, affinity }) });
+      await startDaemonSet(session, {
+        template: makeTemplate('web:1', { hostNetwork: true, tolerations, affinity }),
+      });
       await session.snapshot('ready');
       await session.kubectl('get daemonsets,controllerrevisions -o wide');
       await session.kubectl('describe daemonset web');
@@ -57,7 +59,9 @@ export const daemonSetScenarios: readonly Scenario[] = [
     name: 'daemonset-surge',
     covers: ['daemonset'],
     run: async (session) => {
-      await startDaemonSet(session, { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } });
+      await startDaemonSet(session, {
+        updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+      });
       await setImage(session, webDaemonSet, 'unready:2');
       await session.snapshot('two pods');
       await setImage(session, webDaemonSet, 'unready:3');

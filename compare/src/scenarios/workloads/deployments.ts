@@ -2,8 +2,16 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeDeployment, labels, makeReplicaSet, serviceAccount, makeTemplate } from './manifests.js';
-import { untilCondition, untilCount, makeReady, untilStatus, waitForRunningPod, setImage, setSpec } from './steps.js';
+import { labels, makeDeployment, makeReplicaSet, makeTemplate, serviceAccount } from './manifests.js';
+import {
+  makeReady,
+  setImage,
+  setSpec,
+  untilCondition,
+  untilCount,
+  untilStatus,
+  waitForRunningPod,
+} from './steps.js';
 
 const webDeployment = 'deployments/web';
 const rollingUpdateSpec = (maxSurge: number | string, maxUnavailable: number | string) => ({
@@ -223,7 +231,9 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-no-account',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(makeDeployment({ template: makeTemplate('unready', { serviceAccountName: 'late' }) }));
+      await session.create(
+        makeDeployment({ template: makeTemplate('unready', { serviceAccountName: 'late' }) }),
+      );
       await untilCondition(session, webDeployment, 'ReplicaFailure');
       await session.snapshot('refused');
       await session.create(serviceAccount('late'));

@@ -3,14 +3,18 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeConfigMap, makeDeployment, makeTemplate } from './manifests.js';
-import { untilCount, makeReady, ownerReferenceTo } from './steps.js';
+import { makeReady, ownerReferenceTo, untilCount } from './steps.js';
 
 const withFinalizer = { finalizers: ['example.com/keep'] };
 const blocksOwnerDeletion = { blockOwnerDeletion: true };
 const foregroundDeletion = { propagationPolicy: 'Foreground' };
 
 /** Returns metadata with an owner reference to each of the named ConfigMaps. */
-async function ownedBy(session: Session, ownerNames: readonly string[], overrides: object = {}): Promise<object> {
+async function ownedBy(
+  session: Session,
+  ownerNames: readonly string[],
+  overrides: object = {},
+): Promise<object> {
   return {
     ownerReferences: await Promise.all(
       ownerNames.map((name) => ownerReferenceTo(session, `configmaps/${name}`, overrides)),
@@ -53,7 +57,9 @@ export const garbageCollectionScenarios: readonly Scenario[] = [
     covers: ['garbage-collector'],
     run: async (session) => {
       await session.create(makeConfigMap('a'), makeConfigMap('b'), makeConfigMap('c'));
-      await session.create(makeConfigMap('shared', await ownedBy(session, ['a', 'b', 'c'], blocksOwnerDeletion)));
+      await session.create(
+        makeConfigMap('shared', await ownedBy(session, ['a', 'b', 'c'], blocksOwnerDeletion)),
+      );
       await session.settle();
       await session.delete('configmaps/a');
       await session.delete('configmaps/b', foregroundDeletion);
@@ -68,9 +74,14 @@ export const garbageCollectionScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(makeConfigMap('owner'));
       await session.create(
-        makeConfigMap('blocks', { ...withFinalizer, ...(await ownedBy(session, ['owner'], blocksOwnerDeletion)) }),
+        makeConfigMap('blocks', {
+          ...withFinalizer,
+          ...(await ownedBy(session, ['owner'], blocksOwnerDeletion)),
+        }),
       );
-      await session.create(makeConfigMap('free', { ...withFinalizer, ...(await ownedBy(session, ['owner'])) }));
+      await session.create(
+        makeConfigMap('free', { ...withFinalizer, ...(await ownedBy(session, ['owner'])) }),
+      );
       await session.settle();
       await session.delete('configmaps/owner', foregroundDeletion);
       await session.snapshot('blocked');
@@ -91,7 +102,10 @@ export const garbageCollectionScenarios: readonly Scenario[] = [
           makeConfigMap(name, { finalizers: [finalizer], ...(await ownedBy(session, ['top'])) }),
         );
         await session.create(
-          makeConfigMap(`below-${name}`, { ...withFinalizer, ...(await ownedBy(session, [name], blocksOwnerDeletion)) }),
+          makeConfigMap(`below-${name}`, {
+            ...withFinalizer,
+            ...(await ownedBy(session, [name], blocksOwnerDeletion)),
+          }),
         );
       }
       await session.settle();
@@ -141,7 +155,10 @@ export const garbageCollectionScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(makeConfigMap('owner'), makeConfigMap('marked', { finalizers: ['orphan'] }));
       await session.create(
-        makeConfigMap('blocks', { ...withFinalizer, ...(await ownedBy(session, ['owner'], blocksOwnerDeletion)) }),
+        makeConfigMap('blocks', {
+          ...withFinalizer,
+          ...(await ownedBy(session, ['owner'], blocksOwnerDeletion)),
+        }),
       );
       await session.create(makeConfigMap('below', await ownedBy(session, ['marked'])));
       await session.settle();

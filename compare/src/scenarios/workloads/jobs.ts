@@ -1,11 +1,15 @@
 // The Job controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeJob, makeJobTemplate, labels, makePod } from './manifests.js';
-import { untilCondition, untilCount, exitPod, untilStatus, waitForRunningPod, setSpec } from './steps.js';
+import { labels, makeJob, makeJobTemplate, makePod } from './manifests.js';
+import { exitPod, setSpec, untilCondition, untilCount, untilStatus, waitForRunningPod } from './steps.js';
 
 const webJob = 'jobs/web';
-const indexedSpec = (podCount: number) => ({ completionMode: 'Indexed', completions: podCount, parallelism: podCount });
+const indexedSpec = (podCount: number) => ({
+  completionMode: 'Indexed',
+  completions: podCount,
+  parallelism: podCount,
+});
 const exitCodeRule = (code: number, action: string) => ({
   action,
   onExitCodes: { operator: 'In', values: [code] },

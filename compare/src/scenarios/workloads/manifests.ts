@@ -23,8 +23,13 @@ function manifestBuilder(apiVersion: string, kind: string, defaults: object) {
 const selectorAndTemplate = { selector, template: makeTemplate() };
 export const makeDeployment = manifestBuilder('apps/v1', 'Deployment', selectorAndTemplate);
 export const makeReplicaSet = manifestBuilder('apps/v1', 'ReplicaSet', selectorAndTemplate);
-export const makeReplicationController = manifestBuilder('v1', 'ReplicationController', { template: makeTemplate() });
-export const makeStatefulSet = manifestBuilder('apps/v1', 'StatefulSet', { ...selectorAndTemplate, serviceName: 'web' });
+export const makeReplicationController = manifestBuilder('v1', 'ReplicationController', {
+  template: makeTemplate(),
+});
+export const makeStatefulSet = manifestBuilder('apps/v1', 'StatefulSet', {
+  ...selectorAndTemplate,
+  serviceName: 'web',
+});
 export const makeDaemonSet = manifestBuilder('apps/v1', 'DaemonSet', selectorAndTemplate);
 export const makeJob = manifestBuilder('batch/v1', 'Job', { template: makeJobTemplate() });
 export const makeBudget = manifestBuilder('policy/v1', 'PodDisruptionBudget', { selector });

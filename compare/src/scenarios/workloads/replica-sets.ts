@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { labels, makePod, makeReplicaSet, makeReplicationController, makeTemplate } from './manifests.js';
-import { untilCondition, untilCount, exitPod, untilStatus, waitForRunningPod, setSpec } from './steps.js';
+import { exitPod, setSpec, untilCondition, untilCount, untilStatus, waitForRunningPod } from './steps.js';
 
 const webReplicaSet = 'replicasets/web';
 
@@ -45,7 +45,11 @@ export const replicaSetScenarios: readonly Scenario[] = [
       const withDeletionCost = (value: string) => ({
         annotations: { 'controller.kubernetes.io/pod-deletion-cost': value },
       });
-      await session.create(makePod('dear', 'web:1', withDeletionCost('5')), makePod('cheap', 'web:1', withDeletionCost('-5')), makePod('plain'));
+      await session.create(
+        makePod('dear', 'web:1', withDeletionCost('5')),
+        makePod('cheap', 'web:1', withDeletionCost('-5')),
+        makePod('plain'),
+      );
       await session.create(
         makePod('waiting', 'pending', withDeletionCost('9')),
         makePod('unready', 'unready'),

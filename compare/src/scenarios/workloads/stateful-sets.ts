@@ -2,8 +2,8 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makePod, serviceAccount, makeStatefulSet, makeTemplate } from './manifests.js';
-import { untilCount, makeReady, untilStatus, setImage, setSpec } from './steps.js';
+import { makePod, makeStatefulSet, makeTemplate, serviceAccount } from './manifests.js';
+import { makeReady, setImage, setSpec, untilCount, untilStatus } from './steps.js';
 
 const webStatefulSet = 'statefulsets/web';
 const parallelPolicy = { podManagementPolicy: 'Parallel' };
@@ -152,7 +152,9 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await startStatefulSet(session, 2, specWithPvcs);
       await setSpec(session, webStatefulSet, { replicas: 1 });
       await session.snapshot('retained', ignoreFailedBinding);
-      await setSpec(session, webStatefulSet, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
+      await setSpec(session, webStatefulSet, {
+        persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+      });
       await session.snapshot('owned by the set', ignoreFailedBinding);
       await session.delete(webStatefulSet);
       await untilCount(session, 'persistentvolumeclaims', 1);

@@ -33,7 +33,10 @@ export function untilCondition(session: Session, target: string, typeOrReason: s
 }
 
 export function untilCount(session: Session, resource: string, expectedCount: number): Promise<void> {
-  return session.until(`${expectedCount} ${resource}`, async () => (await session.list(resource)).length === expectedCount);
+  return session.until(
+    `${expectedCount} ${resource}`,
+    async () => (await session.list(resource)).length === expectedCount,
+  );
 }
 
 export async function setSpec(session: Session, target: string, spec: object): Promise<void> {

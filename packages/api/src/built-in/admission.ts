@@ -91,7 +91,11 @@ export const validatingAdmissionPolicy: BuiltInKind = {
   validator: validatingPolicyValidator,
   columns: [
     nameColumn,
-    column<ValidatingAdmissionPolicy>('Validations', ({ spec }) => (spec?.validations ?? []).length, integerType),
+    column<ValidatingAdmissionPolicy>(
+      'Validations',
+      ({ spec }) => (spec?.validations ?? []).length,
+      integerType,
+    ),
     column<ValidatingAdmissionPolicy>('ParamKind', paramKindOf),
     ageColumn,
   ],

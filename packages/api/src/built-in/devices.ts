@@ -2,7 +2,7 @@
 
 import type { DeviceTaintRule, ResourceResourceClaim, ResourceSlice } from '../generated/types.js';
 import { isObject } from '../json/json.js';
-import { ageText, ageColumn, column, nameColumn } from '../printing/column.js';
+import { ageColumn, ageText, column, nameColumn } from '../printing/column.js';
 import { claimTemplateValidator, resourceClaimValidator } from '../validate/devices/claims.js';
 import {
   deviceClassValidator,

@@ -32,7 +32,11 @@ const eventColumns = [
     wide,
   ),
   column<Event>('Message', ({ message }) => message?.trim() ?? ''),
-  column<Event>('First Seen', (object, nowMs) => ageText(object.firstTimestamp ?? object.eventTime, nowMs), wide),
+  column<Event>(
+    'First Seen',
+    (object, nowMs) => ageText(object.firstTimestamp ?? object.eventTime, nowMs),
+    wide,
+  ),
   column<Event>('Count', ({ count, series }) => series?.count ?? count ?? 1, wide),
   { ...nameColumn, priority: 1 },
 ];

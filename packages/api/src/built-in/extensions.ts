@@ -12,7 +12,7 @@ import {
   nameColumn,
   wide,
 } from '../printing/column.js';
-import { trueConditionTypes, migrationValidator } from '../validate/cluster/migration.js';
+import { migrationValidator, trueConditionTypes } from '../validate/cluster/migration.js';
 import { apiServiceValidator } from '../validate/extension/api-service.js';
 import { definitionValidator, definitionWarner } from '../validate/extension/definition-fields.js';
 import type { BuiltInKind } from './contract.js';
@@ -79,7 +79,9 @@ function apiServiceTarget({ spec }: APIService): string {
 function formatAvailability({ status }: APIService): string {
   const availableCondition = (status?.conditions ?? []).find(({ type }) => type === 'Available');
   if (availableCondition === undefined) return 'Unknown';
-  return availableCondition.status === 'True' ? 'True' : `${availableCondition.status} (${availableCondition.reason ?? ''})`;
+  return availableCondition.status === 'True'
+    ? 'True'
+    : `${availableCondition.status} (${availableCondition.reason ?? ''})`;
 }
 
 export const apiService: BuiltInKind = {

@@ -2,8 +2,8 @@
 
 import type { CronJob, Job } from '../generated/types.js';
 import {
-  ageText,
   ageColumn,
+  ageText,
   column,
   integerType,
   nameColumn,

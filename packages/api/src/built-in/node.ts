@@ -12,7 +12,8 @@ function nodeAddress(object: Node, type: string): string {
 
 function nodeStatus(object: Node): string {
   const readyCondition = object.status?.conditions?.find((condition) => condition.type === 'Ready');
-  const state = readyCondition === undefined ? 'Unknown' : readyCondition.status === 'True' ? 'Ready' : 'NotReady';
+  const state =
+    readyCondition === undefined ? 'Unknown' : readyCondition.status === 'True' ? 'Ready' : 'NotReady';
   return object.spec?.unschedulable === true ? `${state},SchedulingDisabled` : state;
 }
 

@@ -1,7 +1,15 @@
 // Defines the Pod and PodTemplate kinds: their names, validation and `kubectl get` columns.
 
 import type { Pod, PodTemplate } from '../generated/types.js';
-import { ageColumn, column, containerFieldText, nameColumn, noneText, selectorText, wide } from '../printing/column.js';
+import {
+  ageColumn,
+  column,
+  containerFieldText,
+  nameColumn,
+  noneText,
+  selectorText,
+  wide,
+} from '../printing/column.js';
 import { readinessGatesText, readyText, restartsText, statusText } from '../printing/pod-status.js';
 import { podTemplateValidator, podValidator } from '../validate/pod/pod.js';
 import { podTemplateWarner, podWarner } from '../warnings/workloads.js';

@@ -41,7 +41,9 @@ function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
   });
   if (targets.length === 0) return noneText;
   const shownText = targets.slice(0, shownMetricsMax).join(', ');
-  return targets.length > shownMetricsMax ? `${shownText} + ${targets.length - shownMetricsMax} more...` : shownText;
+  return targets.length > shownMetricsMax
+    ? `${shownText} + ${targets.length - shownMetricsMax} more...`
+    : shownText;
 }
 
 const autoscalerColumns = [

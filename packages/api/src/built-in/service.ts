@@ -2,9 +2,9 @@
 
 import type { EndpointSlice, Endpoints, Service } from '../generated/types.js';
 import { ageColumn, column, nameColumn, noneText, selectorText, wide } from '../printing/column.js';
-import { endpointsValidator, endpointSliceValidator } from '../validate/network/endpoints.js';
+import { endpointSliceValidator, endpointsValidator } from '../validate/network/endpoints.js';
 import { serviceValidator } from '../validate/network/service.js';
-import { endpointsWarner, serviceWarner, endpointSliceWarner } from '../warnings/network.js';
+import { endpointSliceWarner, endpointsWarner, serviceWarner } from '../warnings/network.js';
 import type { BuiltInKind } from './contract.js';
 
 function externalIp({ spec, status }: Service): string {

@@ -51,7 +51,10 @@ export const persistentVolume: BuiltInKind = {
       spec?.claimRef === undefined ? '' : `${spec.claimRef.namespace ?? ''}/${spec.claimRef.name ?? ''}`,
     ),
     column<PersistentVolume>('StorageClass', storageClassOf),
-    column<PersistentVolume>('VolumeAttributesClass', ({ spec }) => spec?.volumeAttributesClassName ?? unsetText),
+    column<PersistentVolume>(
+      'VolumeAttributesClass',
+      ({ spec }) => spec?.volumeAttributesClassName ?? unsetText,
+    ),
     column<PersistentVolume>('Reason', ({ status }) => status?.reason ?? ''),
     ageColumn,
     column<PersistentVolume>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unsetText, wide),

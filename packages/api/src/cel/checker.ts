@@ -222,7 +222,9 @@ class Checker {
     this.overloads.set(expr, matchingOverloads);
     if (result !== undefined) return result;
     const typeTexts = argTypes.map((type) => formatType(this.bindings.resolve(type, true)));
-    const signature = isMember ? `${typeTexts[0]}.(${typeTexts.slice(1).join(', ')})` : `(${typeTexts.join(', ')})`;
+    const signature = isMember
+      ? `${typeTexts[0]}.(${typeTexts.slice(1).join(', ')})`
+      : `(${typeTexts.join(', ')})`;
     return this.#report(expr.at, `found no matching overload for '${name}' applied to '${signature}'`);
   }
 
@@ -251,7 +253,8 @@ class Checker {
     if (type === undefined) return this.#reportUndeclared(at, name);
     for (const { field, value, at: position, isOptional: isOptionalField } of fields) {
       const valueType = this.typeOf(value);
-      const actualType = isOptionalField && isOptional(valueType) ? (valueType.params[0] ?? types.dyn) : valueType;
+      const actualType =
+        isOptionalField && isOptional(valueType) ? (valueType.params[0] ?? types.dyn) : valueType;
       const expected = declaredType(type, field);
       if (expected === undefined) this.#report(position, `undefined field '${field}'`);
       else if (!this.bindings.tryAssign([actualType], [expected])) {
@@ -266,7 +269,11 @@ class Checker {
     const range = this.bindings.resolve(this.typeOf(fold.range));
     const accumulator = this.typeOf(fold.init);
     this.#locals.push([fold.accumulator, accumulator]);
-    const [firstType, secondType] = this.#loopVariableTypes(fold.range.at, range, fold.variable2 !== undefined);
+    const [firstType, secondType] = this.#loopVariableTypes(
+      fold.range.at,
+      range,
+      fold.variable2 !== undefined,
+    );
     this.#locals.push([fold.variable, firstType]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, secondType]);
     this.#expectType(fold.condition, types.bool);
@@ -279,7 +286,8 @@ class Checker {
 
   #expectType(expr: Expr, expected: Type): void {
     const actualType = this.typeOf(expr);
-    if (!this.bindings.tryAssign([expected], [actualType])) this.#reportMismatch(expr.at, expected, actualType);
+    if (!this.bindings.tryAssign([expected], [actualType]))
+      this.#reportMismatch(expr.at, expected, actualType);
   }
 
   /** The types of the variables of a comprehension. */

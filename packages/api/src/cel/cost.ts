@@ -1,7 +1,7 @@
 // Cost rules for CEL functions. Each rule gives an estimate at compile time and the actual cost at run time.
 
 import { isOptional, type Type } from './types.js';
-import { isList, MapValue, sizeOf, type Value, countVisitedValues } from './values.js';
+import { countVisitedValues, isList, MapValue, sizeOf, type Value } from './values.js';
 
 /** A cost or size that is only known to lie between two limits. Costs are in the units of cel-go. */
 export interface Range {
@@ -93,11 +93,15 @@ export const prefixCost: CostRule = {
 export const containsCost: CostRule = {
   actual: (args) => readCost(valueSizeAt(args, 0)) * readCost(valueSizeAt(args, 1)),
   estimate: (args) => ({
-    cost: product(scaleRange(sizeAt(args, 0), costPerCharacter), scaleRange(sizeAt(args, 1), costPerCharacter)),
+    cost: product(
+      scaleRange(sizeAt(args, 0), costPerCharacter),
+      scaleRange(sizeAt(args, 1), costPerCharacter),
+    ),
   }),
 };
 
-const matchCost = (text: number, pattern: number) => readCost(text + 1) * Math.ceil(pattern * costPerPatternCharacter);
+const matchCost = (text: number, pattern: number) =>
+  readCost(text + 1) * Math.ceil(pattern * costPerPatternCharacter);
 
 /**
  * The rule for regex matching. Normally the second argument is the pattern. A function with a built-in

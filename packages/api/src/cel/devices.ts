@@ -20,7 +20,9 @@ const deviceFields = Object.entries({
 
 /** Compiles a selector of a DeviceClass or ResourceClaim (KEP-4381). Throws CompileError. */
 export function compileDeviceSelector(source: string): CelProgram {
-  return new CelEnvironment({ variables: { device: structOf(typeName, new Map(deviceFields)) } }).compile(source);
+  return new CelEnvironment({ variables: { device: structOf(typeName, new Map(deviceFields)) } }).compile(
+    source,
+  );
 }
 
 /**

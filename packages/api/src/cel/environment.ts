@@ -4,7 +4,7 @@ import { type CheckedExpr, check } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';
 import { type Functions, indexOverloads } from './functions.js';
-import { plan, Evaluation, type Evaluator } from './interpreter.js';
+import { Evaluation, type Evaluator, plan } from './interpreter.js';
 import { authorizerLibrary } from './library/authorizer.js';
 import { listLibrary } from './library/lists.js';
 import { mathLibrary } from './library/math.js';

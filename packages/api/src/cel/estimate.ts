@@ -55,7 +55,10 @@ class Estimator {
     const cachedEstimate = this.#cache.get(expr);
     if (cachedEstimate !== undefined) return cachedEstimate;
     const baseEstimate = this.#estimateUncached(expr);
-    const estimate = { ...baseEstimate, size: baseEstimate.size ?? sizeFor(baseEstimate.source) ?? this.#sizeOfType(expr) };
+    const estimate = {
+      ...baseEstimate,
+      size: baseEstimate.size ?? sizeFor(baseEstimate.source) ?? this.#sizeOfType(expr),
+    };
     this.#cache.set(expr, estimate);
     return estimate;
   }
@@ -67,10 +70,10 @@ class Estimator {
   }
 
   /**
-   * Returns the declared type of a field, key or element of `parentType`. This reproduces a quirk: Kubernetes looks
-   * up types by path, and assumes that the first path segment is `self`. An element of a computed value, such
-   * as `(has(self.a) ? self.a : [])`, therefore gets the type of `self`. Some real rules, for example in
-   * Istio's CRDs, only stay within the cost limit because of this quirk.
+   * Returns the declared type of a field, key or element of `parentType`. This reproduces a quirk: Kubernetes
+   * looks up types by path, and assumes that the first path segment is `self`. An element of a computed
+   * value, such as `(has(self.a) ? self.a : [])`, therefore gets the type of `self`. Some real rules, for
+   * example in Istio's CRDs, only stay within the cost limit because of this quirk.
    */
   #childType(parentType: SchemaType | undefined, selectChild: (type: Type) => Type | undefined): SchemaType {
     if (parentType === undefined) return this.#selfType;
@@ -117,7 +120,9 @@ class Estimator {
         };
       }
       case 'struct':
-        return { cost: sum(creationCost.struct, ...expr.fields.map(({ value }) => this.estimate(value).cost)) };
+        return {
+          cost: sum(creationCost.struct, ...expr.fields.map(({ value }) => this.estimate(value).cost)),
+        };
       case 'fold':
         return this.#estimateFold(expr);
       default:
@@ -165,7 +170,11 @@ class Estimator {
       size: sizes.length === 0 ? undefined : sizes.reduce(union),
     };
     if (name === '_[_]')
-      return { ...callEstimate, size: first?.entries?.value, source: this.#childType(first?.source, elementOf) };
+      return {
+        ...callEstimate,
+        size: first?.entries?.value,
+        source: this.#childType(first?.source, elementOf),
+      };
     return name === '_+_'
       ? { ...callEstimate, entries: unionEntries(first?.entries, second?.entries) }
       : callEstimate;
@@ -175,7 +184,8 @@ class Estimator {
     return {
       size: size ?? unknownSize,
       type: expr === undefined ? { kind: 'dyn', name: '', params: [] } : this.#checkedExpr.typeOf(expr),
-      itemSize: (source === undefined ? undefined : sizeFor(this.#childType(source, elementOf))) ?? unknownSize,
+      itemSize:
+        (source === undefined ? undefined : sizeFor(this.#childType(source, elementOf))) ?? unknownSize,
       literal: expr?.node === 'const' ? expr.value : undefined,
     };
   }
@@ -204,7 +214,12 @@ class Estimator {
     const result = this.estimate(fold.result);
     this.#locals.pop();
     const iterationCount = range.size ?? unknownSize;
-    const cost = sum(range.cost, init.cost, result.cost, product(iterationCount, sum(step.cost, condition.cost)));
+    const cost = sum(
+      range.cost,
+      init.cost,
+      result.cost,
+      product(iterationCount, sum(step.cost, condition.cost)),
+    );
     if (fold.init.node === 'const') return { cost, size: init.size };
     return { cost, size: iterationCount, entries: step.entries };
   }

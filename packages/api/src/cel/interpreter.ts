@@ -154,16 +154,22 @@ class Planner {
       if (name === '_&&_') return planLogicalOperator(a, b, false);
       if (name === '_||_') return planLogicalOperator(a, b, true);
       if (name === '_?_:_' && c !== undefined) return planConditional(a, b, c);
-      if (name === '_?._') return (evaluation) => selectOptionalField(evaluation, a(evaluation), b(evaluation));
+      if (name === '_?._')
+        return (evaluation) => selectOptionalField(evaluation, a(evaluation), b(evaluation));
     }
     const overloads = this.#checkedExpr.overloadsOf(expr);
     const isMember = target !== undefined && overloads[0]?.isMember === true;
     const operands = isMember ? [this.evaluatorFor(target), ...evaluators] : evaluators;
     const operandExprs = isMember ? [target, ...args] : args;
     const isOverloadResolved =
-      overloads.length === 1 && operandExprs.every((arg) => isStaticallyChecked(this.#checkedExpr.typeOf(arg)));
+      overloads.length === 1 &&
+      operandExprs.every((arg) => isStaticallyChecked(this.#checkedExpr.typeOf(arg)));
     // Any number can be an index, so only the list or map selects the overload of an index operator.
-    return planOverloadCall(operands, overloads, isOverloadResolved ? 0 : name.startsWith('_[') ? 1 : operands.length);
+    return planOverloadCall(
+      operands,
+      overloads,
+      isOverloadResolved ? 0 : name.startsWith('_[') ? 1 : operands.length,
+    );
   }
 
   /**
@@ -173,7 +179,9 @@ class Planner {
   #planAppendedItem([left, right]: readonly Expr[]): Evaluator | undefined {
     if (left?.node !== 'ident' || left.name !== accumulatorName || right?.node !== 'list') return undefined;
     const [item, ...otherItems] = right.items;
-    return item === undefined || item.isOptional || otherItems.length > 0 ? undefined : this.evaluatorFor(item.value);
+    return item === undefined || item.isOptional || otherItems.length > 0
+      ? undefined
+      : this.evaluatorFor(item.value);
   }
 
   #planList({ items }: Expr & { readonly node: 'list' }): Evaluator {
@@ -288,12 +296,18 @@ function deferErrors(step: () => Value): Value {
  * Plans a call to the first overload that accepts the arguments. Only the given number of leading arguments
  * is type-checked at run time.
  */
-function planOverloadCall(operands: readonly Evaluator[], overloads: readonly Overload[], checkCount: number): Evaluator {
+function planOverloadCall(
+  operands: readonly Evaluator[],
+  overloads: readonly Overload[],
+  checkCount: number,
+): Evaluator {
   const [firstOverload] = overloads;
   return (evaluation) => {
     const values = operands.map((operand) => operand(evaluation));
     const chosenOverload =
-      checkCount === 0 ? firstOverload : overloads.find((overload) => matchesOverload(overload, values, checkCount));
+      checkCount === 0
+        ? firstOverload
+        : overloads.find((overload) => matchesOverload(overload, values, checkCount));
     if (chosenOverload === undefined) throw noOverloadError();
     const result = chosenOverload.call(values);
     evaluation.charge(chosenOverload.cost.actual(values, result));
@@ -315,7 +329,10 @@ function planAppend(list: Evaluator, item: Evaluator): Evaluator {
   };
 }
 
-/** `false && error` and `error && false` are false. `shortCircuitValue` is the value that decides the result alone. */
+/**
+ * `false && error` and `error && false` are false. `shortCircuitValue` is the value that decides the result
+ * alone.
+ */
 function planLogicalOperator(left: Evaluator, right: Evaluator, shortCircuitValue: boolean): Evaluator {
   return (evaluation) => {
     const leftValue = deferErrors(() => left(evaluation));

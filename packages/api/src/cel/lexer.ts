@@ -62,14 +62,23 @@ export function tokenize(source: string): Token[] {
       const value = decodeStringLiteral(parts[0] ?? '', parts[1] ?? '', start);
       tokens.push({ type: 'literal', text: stringMatch[0], at: start, value });
     } else if (numberMatch !== null)
-      tokens.push({ type: 'literal', text: numberMatch[0], at: start, value: decodeNumberLiteral(numberMatch[0], start) });
+      tokens.push({
+        type: 'literal',
+        text: numberMatch[0],
+        at: start,
+        value: decodeNumberLiteral(numberMatch[0], start),
+      });
     else tokens.push(readWordOrSymbol(consume, start, source));
   }
 }
 
 const keywordLiterals: Readonly<Record<string, Value>> = { true: true, false: false, null: null };
 
-function readWordOrSymbol(consume: (pattern: RegExp) => RegExpExecArray | null, at: number, source: string): Token {
+function readWordOrSymbol(
+  consume: (pattern: RegExp) => RegExpExecArray | null,
+  at: number,
+  source: string,
+): Token {
   const word = consume(identifierPattern);
   if (word !== null) {
     const [name] = word;

@@ -17,7 +17,8 @@ export function expandMacro(call: MacroCall): Expr | undefined {
   if (target === undefined) return name === 'has' && args.length === 1 ? expandHas(call) : undefined;
   if (name === 'bind' && args.length === 3 && target.node === 'ident' && target.name === 'cel')
     return expandBind(call);
-  const isLeastOrGreatest = target.node === 'ident' && target.name === 'math' && /^(least|greatest)$/.test(name);
+  const isLeastOrGreatest =
+    target.node === 'ident' && target.name === 'math' && /^(least|greatest)$/.test(name);
   if (isLeastOrGreatest && args.length > 2) {
     const make = createNodeFactory(call.at);
     return make.call(`math.${name}`, make.list(...args));
@@ -167,7 +168,8 @@ const createTransformExpander =
   };
 
 const append = (make: NodeFactory, body: Expr) => make.call('_+_', make.result, make.list(body));
-const transformList = (hasTwoVariables: boolean) => createTransformExpander(hasTwoVariables, (make) => make.list(), append);
+const transformList = (hasTwoVariables: boolean) =>
+  createTransformExpander(hasTwoVariables, (make) => make.list(), append);
 const transformMap = createTransformExpander(
   true,
   (make) => make.emptyMap,
@@ -199,7 +201,13 @@ const optMapExpander =
         variable?.at ?? position,
         `${name}() variable name must be a simple identifier`,
       );
-    const callMethod = (method: string): Expr => ({ node: 'call', at: position, name: method, target, args: [] });
+    const callMethod = (method: string): Expr => ({
+      node: 'call',
+      at: position,
+      name: method,
+      target,
+      args: [],
+    });
     const result = make.fold({
       range: make.list(),
       variable: '#unused',

@@ -51,7 +51,8 @@ class Parser {
     const expr = this.#parseExpr();
     const { type, text, at } = this.#token;
     if (type === 'end') return expr;
-    const problemKind = (this.#tokens[this.#tokenIndex + 1]?.type ?? 'end') === 'end' ? 'extraneous' : 'mismatched';
+    const problemKind =
+      (this.#tokens[this.#tokenIndex + 1]?.type ?? 'end') === 'end' ? 'extraneous' : 'mismatched';
     throw new SyntaxProblem(at, `Syntax error: ${problemKind} input '${text}' expecting <EOF>`);
   }
 
@@ -84,13 +85,17 @@ class Parser {
     this.#depth += 1;
     if (this.#depth > depthMax)
       throw new SyntaxProblem(this.#token.at, `expression recursion limit exceeded: ${depthMax}`);
-    const condition = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#parseRelation()));
+    const condition = this.#parseChain('||', '_||_', () =>
+      this.#parseChain('&&', '_&&_', () => this.#parseRelation()),
+    );
     const questionMark = this.#accept('?');
     if (questionMark === undefined) {
       this.#depth -= 1;
       return condition;
     }
-    const whenTrue = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#parseRelation()));
+    const whenTrue = this.#parseChain('||', '_||_', () =>
+      this.#parseChain('&&', '_&&_', () => this.#parseRelation()),
+    );
     this.#expect(':');
     const whenFalse = this.#parseExpr();
     this.#depth -= 1;
@@ -109,7 +114,12 @@ class Parser {
       const middle = Math.floor((from + to + 1) / 2);
       const first = terms[from];
       if (from === to && first !== undefined) return first;
-      return callNode(positions[middle - 1] ?? 0, name, buildBalancedTree(from, middle - 1), buildBalancedTree(middle, to));
+      return callNode(
+        positions[middle - 1] ?? 0,
+        name,
+        buildBalancedTree(from, middle - 1),
+        buildBalancedTree(middle, to),
+      );
     };
     return buildBalancedTree(0, terms.length - 1);
   }
@@ -148,7 +158,10 @@ class Parser {
     }
     let operatorCount = 0;
     while (this.#accept(firstToken.text) !== undefined) operatorCount += 1;
-    const operand = this.#isAtSymbol('!') || this.#isAtSymbol('-') ? this.#parseUnary() : this.#parseMember(this.#parsePrimary());
+    const operand =
+      this.#isAtSymbol('!') || this.#isAtSymbol('-')
+        ? this.#parseUnary()
+        : this.#parseMember(this.#parsePrimary());
     if (operatorCount % 2 === 0) return operand;
     return callNode(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
   }
@@ -200,7 +213,8 @@ class Parser {
     }
     if (type === 'ident' || (type === 'symbol' && text === '.')) {
       const name = type === 'ident' ? text : `.${this.#parseIdentifier()}`;
-      if (reservedWords.has(name.replace('.', ''))) throw new SyntaxProblem(at, `reserved identifier: ${name}`);
+      if (reservedWords.has(name.replace('.', '')))
+        throw new SyntaxProblem(at, `reserved identifier: ${name}`);
       return this.#isAtSymbol('(') ? this.#parseCall(name, undefined) : { node: 'ident', at, name };
     }
     if (type === 'symbol' && text === '(') {

@@ -1,6 +1,6 @@
 import { declare, type Library } from './functions.js';
 import { type Field, structOf, type Type, types } from './types.js';
-import { EntryMap, isList, type Value, countVisitedValues } from './values.js';
+import { countVisitedValues, EntryMap, isList, type Value } from './values.js';
 
 /**
  * Types and functions of mutations in a MutatingAdmissionPolicy

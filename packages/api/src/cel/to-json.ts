@@ -1,4 +1,5 @@
 import {
+  countVisitedValues,
   Duration,
   EvaluationError,
   formatDuration,
@@ -9,7 +10,6 @@ import {
   typeNameOf,
   Uint,
   type Value,
-  countVisitedValues,
 } from './values.js';
 
 /**

@@ -1,4 +1,4 @@
-import { listOf, mapOf, opaqueType, isSameType, type Type, typeOf, types } from './types.js';
+import { isSameType, listOf, mapOf, opaqueType, type Type, typeOf, types } from './types.js';
 
 const wildcardKinds = new Set(['dyn', 'error']);
 /** Kinds whose values may always be null. */

@@ -418,7 +418,10 @@ export function parseTimestamp(text: string): Timestamp {
 }
 
 export function formatTimestamp({ nanos }: Timestamp): string {
-  const fraction = (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond).toString().padStart(9, '0').replace(/0+$/, '');
+  const fraction = (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)
+    .toString()
+    .padStart(9, '0')
+    .replace(/0+$/, '');
   const truncatedMs = (nanos - (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)) / 1_000_000n;
   const text = new Date(Number(truncatedMs)).toISOString().replace('.000Z', '');
   return `${text}${fraction === '' ? '' : `.${fraction}`}Z`;

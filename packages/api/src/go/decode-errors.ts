@@ -49,7 +49,9 @@ export class MismatchError extends Error {
     this.#type = type;
     this.#expectedType = goTypeName(type).replace(/^v1\.(Micro)?Time$/, 'string');
     this.#actualType =
-      typeof value === 'number' && this.#expectedType.startsWith('int') ? `number ${value}` : jsonTypeOf(value);
+      typeof value === 'number' && this.#expectedType.startsWith('int')
+        ? `number ${value}`
+        : jsonTypeOf(value);
   }
 
   addField(typeName: string, field: Field): void {
@@ -65,7 +67,8 @@ export class MismatchError extends Error {
   }
 
   get text(): string {
-    const target = this.#structName === '' ? 'value' : `struct field ${this.#structName}.${this.#path.join('.')}`;
+    const target =
+      this.#structName === '' ? 'value' : `struct field ${this.#structName}.${this.#path.join('.')}`;
     return `json: cannot unmarshal ${this.#actualType} into Go ${target} of type ${this.#expectedType}`;
   }
 }
@@ -106,6 +109,8 @@ export function goKindOf(name: string): string {
   if (name.startsWith('[]')) return 'slice';
   if (name.startsWith('map[') || name === 'v1.ResourceList') return 'map';
   if (!name.includes('.')) return name;
-  const isNamedStringType = Object.values(namedGoTypes).some((row) => row.split(/ |=(?:\[\])?/).includes(name));
+  const isNamedStringType = Object.values(namedGoTypes).some((row) =>
+    row.split(/ |=(?:\[\])?/).includes(name),
+  );
   return isNamedStringType ? 'string' : 'struct';
 }

@@ -31,12 +31,21 @@ export function goDifference(old: unknown, current: unknown): string {
   return hunks.map((changes) => formatHunk(changes, oldLines, newLines)).join('');
 }
 
-function formatHunk(changes: readonly Span[], oldLines: readonly string[], newLines: readonly string[]): string {
-  const prefixLines = (prefix: string, lines: readonly string[]) => lines.map((line) => `${prefix}${line}\n`).join('');
+function formatHunk(
+  changes: readonly Span[],
+  oldLines: readonly string[],
+  newLines: readonly string[],
+): string {
+  const prefixLines = (prefix: string, lines: readonly string[]) =>
+    lines.map((line) => `${prefix}${line}\n`).join('');
   const { oldFrom = 0, newFrom = 0 } = changes[0] ?? {};
   const { oldTo = 0, newTo = 0 } = changes.at(-1) ?? {};
-  const [leadingCount, trailingCount] = [Math.min(contextLines, oldFrom), Math.min(contextLines, oldLines.length - oldTo)];
-  const formatRange = (from: number, to: number) => `${from - leadingCount + 1},${to - from + leadingCount + trailingCount}`;
+  const [leadingCount, trailingCount] = [
+    Math.min(contextLines, oldFrom),
+    Math.min(contextLines, oldLines.length - oldTo),
+  ];
+  const formatRange = (from: number, to: number) =>
+    `${from - leadingCount + 1},${to - from + leadingCount + trailingCount}`;
   let text = `@@ -${formatRange(oldFrom, oldTo)} +${formatRange(newFrom, newTo)} @@\n`;
   let at = oldFrom - leadingCount;
   for (const change of changes) {
@@ -69,7 +78,11 @@ function changedSpans(oldLines: readonly string[], newLines: readonly string[]):
 }
 
 /** Returns the longest block of common lines, or the first such block if there is a tie. */
-function longestCommonBlock(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
+function longestCommonBlock(
+  oldLines: readonly string[],
+  newLines: readonly string[],
+  span: Span,
+): Span | undefined {
   let [bestBlock, bestLength]: [Span | undefined, number] = [undefined, 0];
   // The lengths of the blocks that end in the previous line, by their diagonal.
   const lengths = new Int32Array(span.oldTo - span.oldFrom + span.newTo - span.newFrom);
@@ -80,13 +93,22 @@ function longestCommonBlock(oldLines: readonly string[], newLines: readonly stri
       lengths[diagonal] = length;
       if (length <= bestLength) continue;
       bestLength = length;
-      bestBlock = { oldFrom: oldAt + 1 - length, oldTo: oldAt + 1, newFrom: newAt + 1 - length, newTo: newAt + 1 };
+      bestBlock = {
+        oldFrom: oldAt + 1 - length,
+        oldTo: oldAt + 1,
+        newFrom: newAt + 1 - length,
+        newTo: newAt + 1,
+      };
     }
   return bestBlock;
 }
 
 /** Returns the common lines at the start or else at the end, which takes linear time. */
-function commonPrefixOrSuffix(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
+function commonPrefixOrSuffix(
+  oldLines: readonly string[],
+  newLines: readonly string[],
+  span: Span,
+): Span | undefined {
   const { oldFrom, oldTo, newFrom, newTo } = span;
   const lengthMax = Math.min(oldTo - oldFrom, newTo - newFrom);
   let length = 0;

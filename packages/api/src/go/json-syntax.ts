@@ -12,7 +12,8 @@ export function jsonSyntaxError(text: string): string {
   const [at, errorContext] = findFirstError(text);
   if (at >= text.length) return 'unexpected end of JSON input';
   const character = text.charAt(at);
-  const escapedCharacter = character === '"' ? character : JSON.stringify(character).slice(1, -1).replace("'", "\\'");
+  const escapedCharacter =
+    character === '"' ? character : JSON.stringify(character).slice(1, -1).replace("'", "\\'");
   return `invalid character '${escapedCharacter}' ${errorContext}`;
 }
 
@@ -53,7 +54,11 @@ function unexpectedTokenContext(
   return closingBracket === ']' ? 'after array element' : 'after object key:value pair';
 }
 
-function nextExpected(character: string, expectedToken: ExpectedToken, closingBracket: string | undefined): ExpectedToken {
+function nextExpected(
+  character: string,
+  expectedToken: ExpectedToken,
+  closingBracket: string | undefined,
+): ExpectedToken {
   if (character === '[') return 'first value';
   if (character === '{') return 'first key';
   if (character === ',') return closingBracket === '}' ? 'key' : 'value';

@@ -39,7 +39,8 @@ export function parseExact(text: string): unknown {
   if (!hasLongNumber(text)) return value;
   let hasBigint = false;
   const markedJson = text.replace(stringOrNumberPattern, (token) => {
-    if (token.startsWith('"')) return token.startsWith(escapedMarker) ? escapedMarker + token.slice(1) : token;
+    if (token.startsWith('"'))
+      return token.startsWith(escapedMarker) ? escapedMarker + token.slice(1) : token;
     const integer = parseExactNumber(token);
     if (typeof integer !== 'bigint') return token;
     hasBigint = true;

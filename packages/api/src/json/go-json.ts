@@ -5,11 +5,13 @@ import { isObject } from './json.js';
 export function goJson(value: unknown, indent = ''): string {
   const serialize = (item: unknown, margin: string): string => {
     const innerMargin = margin + indent;
-    const joinMembers = (parts: string[]) => (parts.length === 0 ? '' : innerMargin + parts.join(`,${innerMargin}`) + margin);
+    const joinMembers = (parts: string[]) =>
+      parts.length === 0 ? '' : innerMargin + parts.join(`,${innerMargin}`) + margin;
     if (Array.isArray(item)) return `[${joinMembers(item.map((part) => serialize(part, innerMargin)))}]`;
     if (!isObject(item)) return typeof item === 'bigint' ? String(item) : JSON.stringify(item ?? null);
     const keys = Object.keys(item).filter((key) => item[key] !== undefined);
-    const formatEntry = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], innerMargin)}`;
+    const formatEntry = (key: string) =>
+      `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], innerMargin)}`;
     return `{${joinMembers(keys.sort().map(formatEntry))}}`;
   };
   return serialize(value, indent && '\n').replace(

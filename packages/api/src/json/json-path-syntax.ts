@@ -78,7 +78,8 @@ export function parseTemplate(text: string, isForgiving: boolean): Path[] {
   const paths: Path[] = [];
   for (let at = 0; at < text.length; ) {
     const braceIndex = text.indexOf('{', at);
-    if (braceIndex !== at) paths.push([{ is: 'constant', value: text.slice(at, braceIndex < 0 ? undefined : braceIndex) }]);
+    if (braceIndex !== at)
+      paths.push([{ is: 'constant', value: text.slice(at, braceIndex < 0 ? undefined : braceIndex) }]);
     if (braceIndex < 0) break;
     const { path, end } = parsePathAt(text, braceIndex + 1, isForgiving ? forgivingRules : kubernetesRules);
     paths.push(path);
@@ -96,7 +97,8 @@ function parsePathAt(text: string, start: number, rules: readonly Rule[]): { pat
     return pattern.exec(text);
   };
   while (text[end] !== '}') {
-    const [pattern, toSteps] = rules.find(([candidate]) => matchAtCursor(candidate)) ?? failOnCharacter(text[end]);
+    const [pattern, toSteps] =
+      rules.find(([candidate]) => matchAtCursor(candidate)) ?? failOnCharacter(text[end]);
     const [matchedText = '', capturedText = ''] = matchAtCursor(pattern) ?? [];
     end += matchedText.length;
     path.push(...toSteps(capturedText, rules));

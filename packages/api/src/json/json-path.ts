@@ -1,5 +1,5 @@
 import { goText } from '../patch/go-text.js';
-import { goJson, formatGoNumber } from './go-json.js';
+import { formatGoNumber, goJson } from './go-json.js';
 import { isObject } from './json.js';
 import { fail, JsonPathError, type Path, parseTemplate, type Step } from './json-path-syntax.js';
 
@@ -33,7 +33,8 @@ export function parseJsonPath(
   const [path] = emptyOnError(() => parseTemplate(`{${text}}`, isForgiving));
   if (path === undefined || path.some(({ is }) => is === 'word' || (isForgiving && is === 'constant')))
     return undefined;
-  return (value) => emptyOnError(() => new PathEvaluator(isForgiving, pathValuesMax).evaluatePath(path, [value]));
+  return (value) =>
+    emptyOnError(() => new PathEvaluator(isForgiving, pathValuesMax).evaluatePath(path, [value]));
 }
 
 /** Prints a result as `kubectl get -o jsonpath` does. */
@@ -80,7 +81,9 @@ class PathEvaluator {
       // Without an {end}, the rest is printed for each item, and once more for the value itself.
       end = rangeEndIndex(paths, at);
       const body = paths.slice(at + 1, end < 0 ? undefined : end);
-      return this.evaluatePath(path.slice(1), [value]).flatMap((item) => this.evaluateTemplate(body, item, depth + 1));
+      return this.evaluatePath(path.slice(1), [value]).flatMap((item) =>
+        this.evaluateTemplate(body, item, depth + 1),
+      );
     });
   }
 

@@ -73,7 +73,8 @@ function decodeBody(bytes: Uint8Array): string {
 }
 
 function parseBodyText(text: string): unknown {
-  const tooDeepError = () => statusErrors.badRequest(`error decoding JSON: nested deeper than ${depthMax} levels`);
+  const tooDeepError = () =>
+    statusErrors.badRequest(`error decoding JSON: nested deeper than ${depthMax} levels`);
   try {
     const value = parseExact(text);
     if (isDeeperThan(value, depthMax)) throw tooDeepError();

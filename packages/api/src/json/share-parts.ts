@@ -36,7 +36,8 @@ function shareFields(fields: JsonObject, reference: JsonObject): boolean {
   for (const key in fields) {
     const isInOrder = key === referenceKeys[keyCount];
     keyCount += 1;
-    const isShared = (isInOrder || Object.hasOwn(reference, key)) && shareIfEqual(fields[key], reference[key]);
+    const isShared =
+      (isInOrder || Object.hasOwn(reference, key)) && shareIfEqual(fields[key], reference[key]);
     if (isShared) fields[key] = reference[key];
     isEqual &&= isShared && isInOrder;
   }

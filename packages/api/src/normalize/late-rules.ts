@@ -3,7 +3,13 @@
 
 import type { KindInfo, KubeObject } from '../contract.js';
 import { defaultPullPolicy } from '../defaults.js';
-import { type FeatureName, featureOfField, featureWarning, hasFeature, isFeatureEnabled } from '../features.js';
+import {
+  type FeatureName,
+  featureOfField,
+  featureWarning,
+  hasFeature,
+  isFeatureEnabled,
+} from '../features.js';
 import type { ImageVolumeSource, PersistentVolumeClaim, PodSpec } from '../generated/types.js';
 import { isObject, type JsonObject } from '../json/json.js';
 import { shortType } from '../rules/index.js';
@@ -88,7 +94,9 @@ function rulesOfType(cluster: Versioned, typeName: string): Rule[] {
     return warning === undefined ? [] : [{ applies, warning }];
   });
   const isActive = ({ type, ifEnabled, ifDisabled }: TypeRule) =>
-    type === shortType(typeName) && (!ifEnabled || hasFeature(cluster, ifEnabled)) && !(ifDisabled && hasFeature(cluster, ifDisabled));
+    type === shortType(typeName) &&
+    (!ifEnabled || hasFeature(cluster, ifEnabled)) &&
+    !(ifDisabled && hasFeature(cluster, ifDisabled));
   return [...fieldRules, ...typeRules.filter(isActive)];
 }
 
@@ -155,7 +163,11 @@ function collectMatches(plan: TraversalPlan, value: unknown, matches: Match[]): 
   for (const field of plan.fields) {
     const fieldValue = value[field.name];
     if (fieldValue === undefined) continue;
-    collectMatches(field.plan, field.isMap && isObject(fieldValue) ? Object.values(fieldValue) : fieldValue, matches);
+    collectMatches(
+      field.plan,
+      field.isMap && isObject(fieldValue) ? Object.values(fieldValue) : fieldValue,
+      matches,
+    );
   }
   return matches;
 }

@@ -33,7 +33,8 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
   );
   if (quantities.length === 0) return;
   const storedQuantities = new Set(collectSubMilliQuantities(plan, old, []).map(({ text }) => text));
-  for (const { resourceList, name, text } of quantities) if (!storedQuantities.has(text)) setField(resourceList, name, roundUp(text, '1m'));
+  for (const { resourceList, name, text } of quantities)
+    if (!storedQuantities.has(text)) setField(resourceList, name, roundUp(text, '1m'));
 }
 
 /**
@@ -77,7 +78,8 @@ function collectSubMilliQuantities(
   }
   for (const name in value) {
     const text = value[name];
-    if (typeof text === 'string' && roundUp(text, '1m') !== text) quantities.push({ resourceList: value, name, text });
+    if (typeof text === 'string' && roundUp(text, '1m') !== text)
+      quantities.push({ resourceList: value, name, text });
   }
   return quantities;
 }

@@ -35,7 +35,9 @@ function atomicPathsIn(type: FieldType, field: Field | undefined, value: unknown
   if (Array.isArray(value)) {
     const isMerged = field?.listType === 'map' || field?.listType === 'set';
     const itemType = type.is === 'list' ? type.of : anyType;
-    const nestedPaths = value.flatMap((item, at) => atomicPathsIn(itemType, undefined, item, `${path}[${at}]`));
+    const nestedPaths = value.flatMap((item, at) =>
+      atomicPathsIn(itemType, undefined, item, `${path}[${at}]`),
+    );
     return isMerged ? nestedPaths : [path, ...nestedPaths];
   }
   if (!isObject(value)) return [];

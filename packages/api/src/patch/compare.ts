@@ -5,14 +5,14 @@ import {
   elementsOf,
   emptySet,
   type FieldSet,
+  fieldSetOf,
   isEmpty,
   isLeaf,
   metadataType,
+  omitFields,
   selfElement,
   untrackedFields,
   untrackedMetadata,
-  fieldSetOf,
-  omitFields,
 } from './field-set.js';
 
 export interface Changes {
@@ -33,7 +33,11 @@ export function compareObjects(typeName: string, before: JsonObject, after: Json
     oldValue: metadataOf(before),
     newValue: metadataOf(after),
   });
-  comparison.compareFields({ is: 'object', name: typeName }, omitFields(before, untrackedFields), omitFields(after, untrackedFields));
+  comparison.compareFields(
+    { is: 'object', name: typeName },
+    omitFields(before, untrackedFields),
+    omitFields(after, untrackedFields),
+  );
   return comparison;
 }
 
@@ -61,13 +65,23 @@ class Comparison implements Changes {
     const compare = (name: string, oldValue: unknown, newValue: unknown) => {
       if (oldValue === newValue) return;
       const declaredField = fields?.get(name);
-      this.compareValue(declaredField?.element ?? `f:${name}`, declaredField?.field.type ?? defaultType, declaredField?.field, { oldValue, newValue });
+      this.compareValue(
+        declaredField?.element ?? `f:${name}`,
+        declaredField?.field.type ?? defaultType,
+        declaredField?.field,
+        { oldValue, newValue },
+      );
     };
     for (const name in after) compare(name, getField(before, name), after[name]);
     for (const name in before) if (!Object.hasOwn(after, name)) compare(name, before[name], undefined);
   }
 
-  compareValue(element: string, type: FieldType, field: Field | undefined, { oldValue, newValue }: BeforeAndAfter): void {
+  compareValue(
+    element: string,
+    type: FieldType,
+    field: Field | undefined,
+    { oldValue, newValue }: BeforeAndAfter,
+  ): void {
     if (oldValue === undefined || newValue === undefined) {
       const set = oldValue === undefined ? this.changed : this.removed;
       set[element] = fieldSetOf(type, field, oldValue === undefined ? newValue : oldValue, 'all') ?? emptySet;
@@ -81,11 +95,19 @@ class Comparison implements Changes {
       return;
     }
     const nestedChanges = new Comparison();
-    if (type.is === 'list' && field !== undefined) nestedChanges.#compareItems(type.of, field, { oldValue, newValue });
-    else nestedChanges.compareFields(type, isObject(oldValue) ? oldValue : {}, isObject(newValue) ? newValue : {});
+    if (type.is === 'list' && field !== undefined)
+      nestedChanges.#compareItems(type.of, field, { oldValue, newValue });
+    else
+      nestedChanges.compareFields(
+        type,
+        isObject(oldValue) ? oldValue : {},
+        isObject(newValue) ? newValue : {},
+      );
     // A value without a schema may change between a map and a scalar. Null counts as an empty container.
     if (wasLeaf !== becomesLeaf && oldValue !== null && newValue !== null)
-      this.changed[element] = isEmpty(nestedChanges.changed) ? emptySet : { [selfElement]: emptySet, ...nestedChanges.changed };
+      this.changed[element] = isEmpty(nestedChanges.changed)
+        ? emptySet
+        : { [selfElement]: emptySet, ...nestedChanges.changed };
     else if (!isEmpty(nestedChanges.changed)) this.changed[element] = nestedChanges.changed;
     if (!isEmpty(nestedChanges.removed)) this.removed[element] = nestedChanges.removed;
   }
@@ -106,7 +128,8 @@ class Comparison implements Changes {
         if (oldItems.length === 1) this.removed[element] = pathsOfItems(oldItems);
       }
     }
-    for (const [element, items] of oldValue) if (!newValue.has(element)) this.removed[element] = pathsOfItems(items);
+    for (const [element, items] of oldValue)
+      if (!newValue.has(element)) this.removed[element] = pathsOfItems(items);
   }
 }
 

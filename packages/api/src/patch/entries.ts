@@ -59,7 +59,8 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
   for (const [element, oldSubset] of Object.entries(set)) {
     const childField = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
     const childType = type.is === 'object' ? childField?.type : type.of;
-    const newSubset = childType === undefined ? oldSubset : withoutAtomicParts(childType, childField, oldSubset);
+    const newSubset =
+      childType === undefined ? oldSubset : withoutAtomicParts(childType, childField, oldSubset);
     if (newSubset !== oldSubset) result = { ...result, [element]: newSubset };
   }
   return result;
@@ -69,8 +70,8 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
 export function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
   const sortKey = (entry: Entry) =>
     `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
-  const sortedEntries = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.ownedFields))).sort((a, b) =>
-    sortKey(a) < sortKey(b) ? -1 : 1,
+  const sortedEntries = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.ownedFields))).sort(
+    (a, b) => (sortKey(a) < sortKey(b) ? -1 : 1),
   );
   object.metadata.managedFields = sortedEntries.map(
     ({ manager, operation, apiVersion, subresource, time, ownedFields }): ManagedFieldsEntry => ({
@@ -97,10 +98,18 @@ function mergeOldUpdates(entries: readonly Entry[]): Entry[] {
     const entry = updates.shift();
     if (entry === undefined) break;
     const olderEntry = oldestByVersion.get(entry.apiVersion);
-    const mergedFields = olderEntry && { manager: ancientManager, subresource: '', ownedFields: union(olderEntry.ownedFields, entry.ownedFields) };
+    const mergedFields = olderEntry && {
+      manager: ancientManager,
+      subresource: '',
+      ownedFields: union(olderEntry.ownedFields, entry.ownedFields),
+    };
     oldestByVersion.set(entry.apiVersion, { ...entry, ...mergedFields });
   }
-  return [...entries.filter((entry) => entry.operation !== 'Update'), ...oldestByVersion.values(), ...updates];
+  return [
+    ...entries.filter((entry) => entry.operation !== 'Update'),
+    ...oldestByVersion.values(),
+    ...updates,
+  ];
 }
 
 /** Returns why managedFields cannot be read, or undefined if they can. */

@@ -86,7 +86,12 @@ function addObjectFields(
     const value = object[name];
     if (value === undefined) continue;
     const declaredField = fields.get(name);
-    const childSet = fieldSetOf(declaredField?.field.type ?? deducedType, declaredField?.field, value, selection);
+    const childSet = fieldSetOf(
+      declaredField?.field.type ?? deducedType,
+      declaredField?.field,
+      value,
+      selection,
+    );
     if (childSet !== undefined) set[declaredField?.element ?? `f:${name}`] = childSet;
   }
   return set;
@@ -119,10 +124,13 @@ export function fieldSetOf(
       const element = elementOf(field, item);
       // Items with the same key are owned together.
       set[element] =
-        set[element] !== undefined ? emptySet : (fieldSetOf(itemType, undefined, item, selection) ?? emptySet);
+        set[element] !== undefined
+          ? emptySet
+          : (fieldSetOf(itemType, undefined, item, selection) ?? emptySet);
     }
   } else if (type.is === 'map' && isObject(value)) {
-    for (const key in value) set[`f:${key}`] = fieldSetOf(type.of, undefined, value[key], selection) ?? emptySet;
+    for (const key in value)
+      set[`f:${key}`] = fieldSetOf(type.of, undefined, value[key], selection) ?? emptySet;
   } else if (type.is === 'object' && isObject(value)) addObjectFields(type.name, value, selection, set);
   if (hasChildren(set)) return set;
   return isMember || (isObject(value) && Object.keys(value).length === 0) ? emptySet : undefined;

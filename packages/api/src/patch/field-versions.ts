@@ -80,10 +80,10 @@ export function changesInVersion(
 }
 
 /**
- * Returns the fields of `mergedObject` that an apply leaves without an owner. `previousApply` holds the fields of the
- * manager's previous apply, and `owners` the fields of all managers. The function removes the previous fields
- * from the object, then converts the object to each manager's API version and restores the fields that are
- * still owned. (structured-merge-diff, Updater.prune)
+ * Returns the fields of `mergedObject` that an apply leaves without an owner. `previousApply` holds the
+ * fields of the manager's previous apply, and `owners` the fields of all managers. The function removes the
+ * previous fields from the object, then converts the object to each manager's API version and restores the
+ * fields that are still owned. (structured-merge-diff, Updater.prune)
  */
 export function abandonedFields(
   context: ConversionContext,
@@ -108,7 +108,12 @@ export function abandonedFields(
       .reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
     const retainedFields = union(fieldsOf(to.schema, prunedObject), ownedFields);
     if (to === kind)
-      return removablePaths(kindOf(previousApply), context, mergedObject, difference(fieldsOf(to.schema, fullObject), retainedFields));
+      return removablePaths(
+        kindOf(previousApply),
+        context,
+        mergedObject,
+        difference(fieldsOf(to.schema, fullObject), retainedFields),
+      );
     remainingObject = keepOnlyFields(to, fullObject, retainedFields);
     from = to;
   }
@@ -127,13 +132,28 @@ function removablePaths(
 ): FieldSet {
   const { kind } = context;
   if (previousKind === kind || isEmpty(candidates)) return candidates;
-  const withoutCandidates = keepOnlyFields(kind, mergedObject, difference(fieldsOf(kind.schema, mergedObject), candidates));
-  const [fullObject = mergedObject, prunedObject = withoutCandidates] = convertObjects(context, [mergedObject, withoutCandidates], {
-    from: kind,
-    to: previousKind,
+  const withoutCandidates = keepOnlyFields(
+    kind,
+    mergedObject,
+    difference(fieldsOf(kind.schema, mergedObject), candidates),
+  );
+  const [fullObject = mergedObject, prunedObject = withoutCandidates] = convertObjects(
+    context,
+    [mergedObject, withoutCandidates],
+    {
+      from: kind,
+      to: previousKind,
+    },
+  );
+  const remainingObject = keepOnlyFields(
+    previousKind,
+    fullObject,
+    fieldsOf(previousKind.schema, prunedObject),
+  );
+  const [result = remainingObject] = convertObjects(context, [remainingObject], {
+    from: previousKind,
+    to: kind,
   });
-  const remainingObject = keepOnlyFields(previousKind, fullObject, fieldsOf(previousKind.schema, prunedObject));
-  const [result = remainingObject] = convertObjects(context, [remainingObject], { from: previousKind, to: kind });
   return difference(candidates, fieldsOf(kind.schema, result));
 }
 

@@ -128,7 +128,8 @@ class Document {
         `${op} operation failed to decode from: operation, missing from field: missing value`,
       );
     const location = this.#locate(op, from, `doc is missing from path: ${from}`);
-    if (op === 'move') return removeAt({ ...location, errorPrefix: `error in move for path: '${location.key}'` });
+    if (op === 'move')
+      return removeAt({ ...location, errorPrefix: `error in move for path: '${location.key}'` });
     const copiedValue = read({ ...location, errorPrefix: `error in copy for from: '${from}'` });
     if (isDeeperThan(copiedValue, depthMax)) throw tooDeepError();
     this.#copiedBytes += jsonText(copiedValue).length;
@@ -160,10 +161,13 @@ function childAt(parent: unknown, key: string): unknown {
 
 /** Parses the key as a list index below `count`. A negative index counts from the end. */
 function parseIndex({ key, errorPrefix }: Location, count: number): number {
-  if (!integerPattern.test(key)) throw new NotApplicable(`${errorPrefix}: strconv.Atoi: parsing "${key}": invalid syntax`);
+  if (!integerPattern.test(key))
+    throw new NotApplicable(`${errorPrefix}: strconv.Atoi: parsing "${key}": invalid syntax`);
   const index = Number(key);
   if (index >= -count && index < count) return (index + count) % count;
-  throw new NotApplicable(`${errorPrefix}: Unable to access invalid index: ${index}: invalid index referenced`);
+  throw new NotApplicable(
+    `${errorPrefix}: Unable to access invalid index: ${index}: invalid index referenced`,
+  );
 }
 
 function read(location: Location): unknown {

@@ -12,7 +12,6 @@ import { apiError } from '../status-errors.js';
 import { timestamp } from '../values/names-and-times.js';
 import { isAtomicItem } from './atomic.js';
 import { compareObjects, isEmptyContainer } from './compare.js';
-import { intentSchemaError } from './intent-schema.js';
 import { type Entry, managedFieldsError, readEntries, writeEntries } from './entries.js';
 import {
   difference,
@@ -34,6 +33,7 @@ import {
   isInSameGroup,
   kindInOtherVersion,
 } from './field-versions.js';
+import { intentSchemaError } from './intent-schema.js';
 import { kubectlManager, lastAppliedFields, updateLastApplied } from './last-applied.js';
 import { mergeOrder } from './merge-order.js';
 import { removePaths } from './remove-paths.js';
@@ -76,7 +76,11 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
     delete after.metadata.managedFields;
     return;
   }
-  const { changed, removed } = compareObjects(kind.schema, withNulls(kind, baseObject), withNulls(kind, after));
+  const { changed, removed } = compareObjects(
+    kind.schema,
+    withNulls(kind, baseObject),
+    withNulls(kind, after),
+  );
   if (isEmpty(changed) && isEmpty(removed)) {
     writeEntries(after, entries);
     return;
@@ -165,31 +169,44 @@ export function applyIntent(
   // Values are compared as sent: `cpu: 0.5` counts as a change from `500m`. A null also counts as a change,
   // and clears its field.
   const [before, result] =
-    sent === undefined ? [baseObject, mergedObject] : [withNulls(kind, baseObject), decodeObject(kind, mergedObject).object];
+    sent === undefined
+      ? [baseObject, mergedObject]
+      : [withNulls(kind, baseObject), decodeObject(kind, mergedObject).object];
   const changed =
     otherEntries.length === 0 && sent === undefined
       ? emptySet
       : compareObjects(kind.schema, before, mergedObject).changed;
   const conflicts = otherEntries.map((entry) => {
     const otherKind = kindInOtherVersion(kind, entry.apiVersion);
-    const inEntryVersion = otherKind === undefined ? changed : changesInVersion(otherKind, context, baseObject, result).changed;
+    const inEntryVersion =
+      otherKind === undefined ? changed : changesInVersion(otherKind, context, baseObject, result).changed;
     return { entry, set: intersection(entry.ownedFields, inEntryVersion) };
   });
   if (!context.force) {
     const appliedFields =
       context.manager === kubectlManager ? lastAppliedFields(kind.schema, baseObject) : emptySet;
-    const withoutLastAppliedFields = ({ entry, set }: Conflict) => ({ entry, set: difference(set, appliedFields) });
+    const withoutLastAppliedFields = ({ entry, set }: Conflict) => ({
+      entry,
+      set: difference(set, appliedFields),
+    });
     throwConflicts(
-      conflicts.map((conflict) => withoutLastAppliedFields(withoutEmptyValueConflicts(kind, baseObject, sent ?? intent, conflict))),
+      conflicts.map((conflict) =>
+        withoutLastAppliedFields(withoutEmptyValueConflicts(kind, baseObject, sent ?? intent, conflict)),
+      ),
     );
   }
   const abandonedPaths =
-    writerEntry === undefined ? emptySet : removeAbandoned(context, result, { mine: writerEntry, others: otherEntries, wanted: intentFields });
+    writerEntry === undefined
+      ? emptySet
+      : removeAbandoned(context, result, { mine: writerEntry, others: otherEntries, wanted: intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
-  const removed = isEmpty(abandonedPaths) ? emptySet : compareObjects(kind.schema, baseObject, result).removed;
+  const removed = isEmpty(abandonedPaths)
+    ? emptySet
+    : compareObjects(kind.schema, baseObject, result).removed;
   const remainingEntries = conflicts.map(({ entry, set }) => {
     const otherKind = kindInOtherVersion(kind, entry.apiVersion);
-    const inEntryVersion = otherKind === undefined ? removed : changesInVersion(otherKind, context, baseObject, result).removed;
+    const inEntryVersion =
+      otherKind === undefined ? removed : changesInVersion(otherKind, context, baseObject, result).removed;
     return { ...entry, ownedFields: difference(entry.ownedFields, union(set, inEntryVersion)) };
   });
   const time =
@@ -212,16 +229,25 @@ function removeAbandoned(
   }: { readonly mine: Entry; readonly others: readonly Entry[]; readonly wanted: FieldSet },
 ): FieldSet {
   const { kind } = context;
-  const fieldsOwnedBy = (entries: readonly Entry[]) => entries.reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
+  const fieldsOwnedBy = (entries: readonly Entry[]) =>
+    entries.reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
   const hasMixedVersions = [writerEntry, ...otherEntries].some(
     ({ apiVersion }) => kindInOtherVersion(kind, apiVersion) !== undefined,
   );
   const abandonedPaths = hasMixedVersions
-    ? abandonedFields(context, mergedObject, writerEntry, [...otherEntries, { apiVersion: groupVersionOf(kind), ownedFields: intentFields }])
-    : otherEntries.reduce((rest, { ownedFields }) => difference(rest, ownedFields), difference(writerEntry.ownedFields, intentFields));
+    ? abandonedFields(context, mergedObject, writerEntry, [
+        ...otherEntries,
+        { apiVersion: groupVersionOf(kind), ownedFields: intentFields },
+      ])
+    : otherEntries.reduce(
+        (rest, { ownedFields }) => difference(rest, ownedFields),
+        difference(writerEntry.ownedFields, intentFields),
+      );
   if (isEmpty(abandonedPaths)) return abandonedPaths;
   // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
-  const ownedByOthers = hasMixedVersions ? difference(fieldsOf(kind.schema, mergedObject), abandonedPaths) : fieldsOwnedBy(otherEntries);
+  const ownedByOthers = hasMixedVersions
+    ? difference(fieldsOf(kind.schema, mergedObject), abandonedPaths)
+    : fieldsOwnedBy(otherEntries);
   const appliedByOthers = fieldsOwnedBy(otherEntries.filter(({ operation }) => operation === 'Apply'));
   removePaths(kind.schema, mergedObject, abandonedPaths, {
     ownedByOthers,
@@ -283,7 +309,12 @@ interface Conflict {
  * earlier kubelab releases listed them. An Apply entry can own an empty atomic list (`args: []`), but not an
  * empty merged list (`env: []`).
  */
-function withoutEmptyValueConflicts(kind: KindInfo, live: KubeObject, intent: KubeObject, conflict: Conflict): Conflict {
+function withoutEmptyValueConflicts(
+  kind: KindInfo,
+  live: KubeObject,
+  intent: KubeObject,
+  conflict: Conflict,
+): Conflict {
   const { entry, set } = conflict;
   if (isEmpty(set) || kind.custom !== undefined || kindInOtherVersion(kind, entry.apiVersion) !== undefined)
     return conflict;
@@ -370,7 +401,8 @@ function findDuplicateIn(
   const seenElements = new Set<string>();
   for (const item of value) {
     const element = elementOf(field, item);
-    if (seenElements.has(element)) return `${pathText(path)}: duplicate entries for key ${pathText([element])}`;
+    if (seenElements.has(element))
+      return `${pathText(path)}: duplicate entries for key ${pathText([element])}`;
     seenElements.add(element);
     const duplicateMessage = findDuplicateIn(type.of, undefined, item, [...path, element]);
     if (duplicateMessage !== undefined) return duplicateMessage;
@@ -416,7 +448,12 @@ function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, in
   }
 }
 
-function mergeTypedList(itemType: FieldType, field: Field | undefined, live: unknown, intent: unknown): unknown {
+function mergeTypedList(
+  itemType: FieldType,
+  field: Field | undefined,
+  live: unknown,
+  intent: unknown,
+): unknown {
   if (!Array.isArray(live) || !Array.isArray(intent)) return intent;
   if (field?.listType !== 'map' && field?.listType !== 'set') return intent;
   const keyOf = (item: unknown) => elementOf(field, item);

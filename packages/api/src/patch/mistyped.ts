@@ -14,7 +14,12 @@ export function typeMismatchMessages(typeName: string, intent: unknown): string[
   return findTypeMismatches({ is: 'object', name: typeName }, undefined, intent, '').slice(0, messagesMax);
 }
 
-function findTypeMismatches(type: FieldType, field: Field | undefined, value: unknown, path: string): string[] {
+function findTypeMismatches(
+  type: FieldType,
+  field: Field | undefined,
+  value: unknown,
+  path: string,
+): string[] {
   if (value === null || type === deducedType) return [];
   if (type.is === 'scalar') {
     const text = scalarMismatch(type.scalar, value);
@@ -36,7 +41,9 @@ function findTypeMismatches(type: FieldType, field: Field | undefined, value: un
   return Object.entries(value).flatMap(([name, item]) => {
     if (type.is === 'map') return findTypeMismatches(type.of, undefined, item, `${path}.${name}`);
     const childField = objectType(type.name).get(name);
-    return childField === undefined ? [] : findTypeMismatches(childField.type, childField, item, `${path}.${name}`);
+    return childField === undefined
+      ? []
+      : findTypeMismatches(childField.type, childField, item, `${path}.${name}`);
   });
 }
 

@@ -2,7 +2,7 @@ import { parseExact } from '../json/exact-json.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
 import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
-import { type FieldSet, itemAt, type ItemCache, memberPaths, subtree, union } from './field-set.js';
+import { type FieldSet, type ItemCache, itemAt, memberPaths, subtree, union } from './field-set.js';
 
 interface RemovalOptions {
   /** The fields that other managers own. */
@@ -35,7 +35,9 @@ export function removePaths(
   for (const path of memberPaths(abandonedFields).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(appliedByOthers, path) ?? subtree(intentFields, path)) !== undefined;
-    const shouldKeep = isOwned(path) ? isApplied || !isMapEntry(rootType, path) : isKeyOfOwnedItem(ownedByOthers, path);
+    const shouldKeep = isOwned(path)
+      ? isApplied || !isMapEntry(rootType, path)
+      : isKeyOfOwnedItem(ownedByOthers, path);
     if (isItem || !shouldKeep) removePath(removal, object, path);
   }
 }
@@ -91,7 +93,12 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       steps.push({ inside: container, remove: () => void delete container[name] });
       field = type.is === 'object' ? objectType(type.name).get(name) : undefined;
       const containerPath = path.slice(0, depth + 1);
-      if (field !== undefined && !(depth === 0 && permanentFields.includes(element)) && !isOwned(containerPath)) break;
+      if (
+        field !== undefined &&
+        !(depth === 0 && permanentFields.includes(element)) &&
+        !isOwned(containerPath)
+      )
+        break;
       type = type.is === 'map' ? type.of : (field?.type ?? { is: 'scalar', scalar: 'any' });
       value = container[name];
     } else {
@@ -119,6 +126,10 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const parent = steps[length - 2]?.inside;
     if (removal.isCustom && isOwned(containerPath) && containerPath[0] !== 'f:metadata' && isObject(parent))
       setField(parent, containerPath.at(-1)?.slice(2) ?? '', null);
-    if ((containerPath.length === 1 && permanentFields.includes(containerPath[0] ?? '')) || isOwned(containerPath)) return;
+    if (
+      (containerPath.length === 1 && permanentFields.includes(containerPath[0] ?? '')) ||
+      isOwned(containerPath)
+    )
+      return;
   }
 }

@@ -48,7 +48,10 @@ export function managedFieldsFromScale(
   );
   const existingEntries = (object.metadata.managedFields ?? []).map((entry) => {
     const setOperation = scaleEntries.delete(keyOf(entry)) ? union : difference;
-    return { ...entry, fieldsV1: setOperation(fieldsIn(entry), fieldSetOfPath(replicasPathOf(entry.apiVersion))) };
+    return {
+      ...entry,
+      fieldsV1: setOperation(fieldsIn(entry), fieldSetOfPath(replicasPathOf(entry.apiVersion))),
+    };
   });
   const addedEntries = [...scaleEntries.values()].map(({ time: _time, ...entry }) => ({
     ...entry,

@@ -30,7 +30,8 @@ function mergeObject(typeName: string | undefined, target: JsonObject, patch: Js
       : Object.fromEntries(Object.entries(target).filter(([key]) => keysToRetain.has(key)));
   for (const [key, value] of Object.entries(patch)) {
     if (key === '__proto__') continue;
-    if (key.startsWith(deleteFromListPrefix)) removeFromList(result, key.slice(deleteFromListPrefix.length), value);
+    if (key.startsWith(deleteFromListPrefix))
+      removeFromList(result, key.slice(deleteFromListPrefix.length), value);
     if (key.startsWith('$')) continue;
     const isNew = result[key] === undefined && orderOf(patch, key) === undefined;
     if (value === null || (isNew && hasDirective(value))) delete result[key];
@@ -156,7 +157,10 @@ function createKeyGetter(mergeKey: string | undefined): (item: unknown) => unkno
  * the item itself is the key. The function uses a map, because a linear search for each item would take
  * quadratic time.
  */
-function createIndexLookup(list: readonly unknown[], mergeKey: string | undefined): (item: unknown) => number {
+function createIndexLookup(
+  list: readonly unknown[],
+  mergeKey: string | undefined,
+): (item: unknown) => number {
   const keyOf = createKeyGetter(mergeKey);
   const indexByKey = new Map<string, number>();
   for (const [at, item] of list.entries()) {
@@ -193,14 +197,21 @@ function sortMergedList(
   liveItems: readonly unknown[],
   mergeKey: string | undefined,
 ): unknown[] {
-  const [indexInOrder, indexInLive] = [createIndexLookup(order, mergeKey), createIndexLookup(liveItems, mergeKey)];
+  const [indexInOrder, indexInLive] = [
+    createIndexLookup(order, mergeKey),
+    createIndexLookup(liveItems, mergeKey),
+  ];
   const indexedItems = list.map((item) => ({ item, at: indexInOrder(item), liveAt: indexInLive(item) }));
   const listedItems = indexedItems.filter(({ at }) => at >= 0).sort((a, b) => a.at - b.at);
   const unlistedItems = indexedItems.filter(({ at }) => at < 0);
   const result: unknown[] = [];
   let unlistedIndex = 0;
   for (const { item, liveAt } of listedItems) {
-    for (let other = unlistedItems[unlistedIndex]; other !== undefined && other.liveAt < liveAt; other = unlistedItems[unlistedIndex]) {
+    for (
+      let other = unlistedItems[unlistedIndex];
+      other !== undefined && other.liveAt < liveAt;
+      other = unlistedItems[unlistedIndex]
+    ) {
       result.push(other.item);
       unlistedIndex += 1;
     }

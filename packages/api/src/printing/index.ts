@@ -1,6 +1,6 @@
 export {
-  ageText,
   ageColumn,
+  ageText,
   type Cell,
   type Column,
   column,

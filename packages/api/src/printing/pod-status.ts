@@ -34,7 +34,9 @@ function countedStatuses(pod: Pod): { init: ContainerStatus[]; main: readonly Co
 export function readyText(pod: Pod): string {
   const { init, main } = countedStatuses(pod);
   const sidecars = init.filter((status) => status.started === true && isSidecar(pod, status));
-  const readyContainers = [...sidecars, ...main].filter(({ ready, state }) => ready && state?.running !== undefined);
+  const readyContainers = [...sidecars, ...main].filter(
+    ({ ready, state }) => ready && state?.running !== undefined,
+  );
   return `${readyContainers.length}/${(pod.spec?.containers ?? []).length + sidecarsOf(pod).length}`;
 }
 
@@ -59,7 +61,9 @@ export function restartsText(pod: Pod, nowMs: number): string {
   const restarts = statuses.reduce((sum, status) => sum + status.restartCount, 0);
   const finishTimes = statuses.flatMap((status) => status.lastState?.terminated?.finishedAt ?? []).sort();
   const lastFinishTime = finishTimes.at(-1);
-  return restarts === 0 || lastFinishTime === undefined ? String(restarts) : `${restarts} (${ageText(lastFinishTime, nowMs)} ago)`;
+  return restarts === 0 || lastFinishTime === undefined
+    ? String(restarts)
+    : `${restarts} (${ageText(lastFinishTime, nowMs)} ago)`;
 }
 
 /**

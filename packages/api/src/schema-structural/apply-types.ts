@@ -3,8 +3,8 @@ import {
   defineType,
   type Field,
   type FieldType,
-  unregisterTypes,
   type ObjectType,
+  unregisterTypes,
 } from '../schema.js';
 import {
   additionalPropertiesOf,
@@ -33,7 +33,8 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
     const mapValueSchema = additionalPropertiesOf(subschema);
     const isAtomic = subschema['x-kubernetes-map-type'] === 'atomic';
     if (itemSchema !== undefined) return { is: 'list', of: defineFieldType(itemSchema, `${typeName}[]`) };
-    if (mapValueSchema !== undefined) return { is: 'map', of: defineFieldType(mapValueSchema, `${typeName}{}`), isAtomic };
+    if (mapValueSchema !== undefined)
+      return { is: 'map', of: defineFieldType(mapValueSchema, `${typeName}{}`), isAtomic };
     if (
       subschema.properties === undefined &&
       !isEmbedded(subschema) &&
@@ -41,7 +42,8 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
       (preservesUnknown(subschema) || subschema.additionalProperties === true)
     )
       return deducedType;
-    if (subschema.type !== 'object') return subschema.type === undefined ? deducedType : scalarTypeOf(subschema);
+    if (subschema.type !== 'object')
+      return subschema.type === undefined ? deducedType : scalarTypeOf(subschema);
     defineObject(subschema, typeName, isEmbedded(subschema));
     return { is: 'object', name: typeName, isAtomic };
   };
@@ -62,7 +64,8 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
 function scalarTypeOf({ type, format }: Schema): FieldType {
   if (type === 'integer') return { is: 'scalar', scalar: 'int64' };
   // A string with a format stays untyped, because CEL may treat it as a time, a duration or bytes.
-  const isPlainScalar = type === 'number' || type === 'boolean' || (type === 'string' && format === undefined);
+  const isPlainScalar =
+    type === 'number' || type === 'boolean' || (type === 'string' && format === undefined);
   return isPlainScalar ? { is: 'scalar', scalar: type } : anyType;
 }
 

@@ -22,7 +22,8 @@ export function approvalCondition({ metadata, spec }: CustomResourceDefinition) 
   if (approval === '') return buildCondition('Missing', `${requirementText}, ${referenceText}`);
   if (approval.startsWith('unapproved'))
     return buildCondition('Unapproved', `not approved: ${JSON.stringify(approval)}`);
-  if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(approval)) return buildCondition('Approved', `approved in ${approval}`);
+  if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(approval))
+    return buildCondition('Approved', `approved in ${approval}`);
   return buildCondition(
     'Invalid',
     `${requirementText} with either a URL or a reason starting with "unapproved", ${referenceText}`,

@@ -50,7 +50,12 @@ export function conversionErrors(
  */
 function caBundleErrors(caBundle: string, old: CustomResourceDefinition | undefined): FieldError[] {
   const oldBundle = old?.spec?.conversion?.webhook?.clientConfig?.caBundle ?? '';
-  if (caBundle === '' || isCaBundle(caBundle) || old === undefined || (oldBundle !== '' && !isCaBundle(oldBundle)))
+  if (
+    caBundle === '' ||
+    isCaBundle(caBundle) ||
+    old === undefined ||
+    (oldBundle !== '' && !isCaBundle(oldBundle))
+  )
     return [];
   const detail = 'unable to load root certificates: unable to parse bytes as PEM block';
   return [fieldErrors.invalid(`${clientConfigField}.caBundle`, caBundle, detail)];

@@ -8,7 +8,12 @@ import { resolveFieldPath } from './path.js';
 const supportedTypes = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 const listTypes = ['atomic', 'set', 'map'];
 const mapTypes = ['atomic', 'granular'];
-const supportedReasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
+const supportedReasons = [
+  'FieldValueDuplicate',
+  'FieldValueForbidden',
+  'FieldValueInvalid',
+  'FieldValueRequired',
+];
 const unsupportedKeywords = [
   'id',
   'additionalItems',
@@ -58,12 +63,16 @@ function childLocation(
   const path = `${parentPath}.${relativePath}`;
   if (isMeta && relativePath === 'additionalProperties')
     return { path, isMeta, noDefaultsReason: 'inside additionalProperties applying to object metadata' };
-  const name = (isRoot || isEmbedded(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(relativePath)?.[1];
+  const name =
+    (isRoot || isEmbedded(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(relativePath)?.[1];
   if (!name) return { path, isMeta, noDefaultsReason };
   return { path, isMeta: true, noDefaultsReason: isRoot ? `in top-level ${name}` : noDefaultsReason };
 }
 
-function* keywordErrors(schema: Schema, { path, isMeta, noDefaultsReason }: SchemaLocation): Iterable<FieldError> {
+function* keywordErrors(
+  schema: Schema,
+  { path, isMeta, noDefaultsReason }: SchemaLocation,
+): Iterable<FieldError> {
   const { type, additionalProperties = true } = schema;
   if (type && !supportedTypes.includes(type)) yield notSupported(`${path}.type`, type, supportedTypes);
   if (schema.default !== undefined && noDefaultsReason)
@@ -117,7 +126,8 @@ function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
       `${path}.items.nullable`,
       `cannot be nullable when x-kubernetes-list-type is ${listType}`,
     );
-  if (listType === 'map' && itemSchema !== undefined) yield* optionalKeyErrors(itemSchema, `${path}.items`, mapKeys);
+  if (listType === 'map' && itemSchema !== undefined)
+    yield* optionalKeyErrors(itemSchema, `${path}.items`, mapKeys);
 }
 
 /** Items of a set must be scalars or atomic. Kubernetes quotes the list type in both errors. */
@@ -137,9 +147,14 @@ function* mapListErrors(
 ): Iterable<FieldError> {
   const [field, mapListClause] = [`${path}.x-kubernetes-list-map-keys`, 'x-kubernetes-list-type is map'];
   if (mapKeys.length === 0) yield required(field, `must not be empty if ${mapListClause}`);
-  if (itemSchema === undefined) return yield required(`${path}.items`, `must have a schema if ${mapListClause}`);
+  if (itemSchema === undefined)
+    return yield required(`${path}.items`, `must have a schema if ${mapListClause}`);
   if (itemSchema.type !== 'object')
-    return yield invalid(`${path}.items.type`, itemSchema.type ?? '', `must be object if parent array's ${mapListClause}`);
+    return yield invalid(
+      `${path}.items.type`,
+      itemSchema.type ?? '',
+      `must be object if parent array's ${mapListClause}`,
+    );
   for (const key of mapKeys)
     if (['array', 'object'].includes(propertyOf(itemSchema, key)?.type ?? ''))
       yield invalid(
@@ -149,10 +164,15 @@ function* mapListErrors(
       );
   if (mapKeys.some((key) => propertyOf(itemSchema, key) === undefined))
     yield invalid(field, mapKeys, 'entries must all be names of item properties');
-  if (new Set(mapKeys).size < mapKeys.length) yield invalid(field, mapKeys, 'must not contain duplicate entries');
+  if (new Set(mapKeys).size < mapKeys.length)
+    yield invalid(field, mapKeys, 'must not contain duplicate entries');
 }
 
-function* optionalKeyErrors(itemSchema: Schema, path: string, mapKeys: readonly string[]): Iterable<FieldError> {
+function* optionalKeyErrors(
+  itemSchema: Schema,
+  path: string,
+  mapKeys: readonly string[],
+): Iterable<FieldError> {
   const mapKeyClause = 'this property is in x-kubernetes-list-map-keys, so it';
   for (const key of mapKeys) {
     const [property, field] = [propertyOf(itemSchema, key), `${path}.properties[${key}]`];

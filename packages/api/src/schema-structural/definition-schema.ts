@@ -41,7 +41,11 @@ function statusRootErrors(schema: Schema, path: string): FieldError[] {
   const locationText = 'at the root of the schema if the status subresource is enabled';
   if (schema.type && schema.type !== 'object')
     return [
-      fieldErrors.invalid(`${path}.type`, schema.type, `only "object" is allowed as the type ${locationText}`),
+      fieldErrors.invalid(
+        `${path}.type`,
+        schema.type,
+        `only "object" is allowed as the type ${locationText}`,
+      ),
     ];
   const fields = Object.entries(toCrdGoStruct('schema', { ...schema, properties: undefined }));
   if (fields.every(([name, value]) => !value || allowedRootFields.split(' ').includes(name))) return [];
@@ -55,8 +59,8 @@ function statusRootErrors(schema: Schema, path: string): FieldError[] {
 }
 
 function structureAndDefaultErrors(schema: Schema, path: string): FieldError[] {
-  const errors = [...structuralErrors(schema, 'root', path), ...completenessErrors(schema, path)].sort((a, b) =>
-    `${a.field}: ${a.message}` < `${b.field}: ${b.message}` ? -1 : 1,
+  const errors = [...structuralErrors(schema, 'root', path), ...completenessErrors(schema, path)].sort(
+    (a, b) => (`${a.field}: ${a.message}` < `${b.field}: ${b.message}` ? -1 : 1),
   );
   // Defaults can be checked only if the schema itself is valid.
   return errors.length > 0 ? errors : defaultErrors(schema, path, false);

@@ -107,7 +107,9 @@ function resourceFieldErrors(schema: Schema, level: Level, path: string): FieldE
       properties = {},
       ...otherKeywords
     } = metadata;
-    const otherProperties = Object.keys(properties).filter((name) => name !== 'name' && name !== 'generateName');
+    const otherProperties = Object.keys(properties).filter(
+      (name) => name !== 'name' && name !== 'generateName',
+    );
     if (otherProperties.length > 0 || Object.keys(otherKeywords).length > 0)
       errors.push(
         fieldErrors.forbidden(
@@ -183,7 +185,10 @@ function branchErrors(schema: Schema, path: string): FieldError[] {
   for (const [name, detail] of forbiddenInBranches) {
     const keywordValue = schema[name];
     const isEmpty =
-      keywordValue === undefined || keywordValue === '' || keywordValue === false || (Array.isArray(keywordValue) && keywordValue.length === 0);
+      keywordValue === undefined ||
+      keywordValue === '' ||
+      keywordValue === false ||
+      (Array.isArray(keywordValue) && keywordValue.length === 0);
     if (!isEmpty) errors.push(fieldErrors.forbidden(`${path}.${name}`, detail));
   }
   if (propertyOf(schema, 'metadata') !== undefined)
@@ -206,7 +211,8 @@ export function completenessErrors(schema: Schema, path: string): FieldError[] {
   checkBranches(schema.allOf, 'allOf');
   checkBranches(schema.anyOf, 'anyOf');
   checkBranches(schema.oneOf, 'oneOf');
-  if (schema.not !== undefined) errors.push(...branchCompletenessErrors(schema.not, schema, path, `${path}.not`));
+  if (schema.not !== undefined)
+    errors.push(...branchCompletenessErrors(schema.not, schema, path, `${path}.not`));
   return errors;
 }
 
@@ -216,11 +222,14 @@ function branchCompletenessErrors(
   path: string,
   branchPath: string,
 ): FieldError[] {
-  if (outerSchema === undefined) return [fieldErrors.required(path, `because it is defined in ${branchPath}`)];
+  if (outerSchema === undefined)
+    return [fieldErrors.required(path, `because it is defined in ${branchPath}`)];
   const errors: FieldError[] = [];
   const itemSchema = itemsOf(branchSchema);
   if (itemSchema !== undefined)
-    errors.push(...branchCompletenessErrors(itemSchema, itemsOf(outerSchema), `${path}.items`, `${branchPath}.items`));
+    errors.push(
+      ...branchCompletenessErrors(itemSchema, itemsOf(outerSchema), `${path}.items`, `${branchPath}.items`),
+    );
   for (const [name, property] of propertiesOf(branchSchema))
     errors.push(
       ...branchCompletenessErrors(
@@ -233,6 +242,7 @@ function branchCompletenessErrors(
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
     for (const [index, branch] of (branchSchema[name] ?? []).entries())
       errors.push(...branchCompletenessErrors(branch, outerSchema, path, `${branchPath}.${name}[${index}]`));
-  if (branchSchema.not !== undefined) errors.push(...branchCompletenessErrors(branchSchema.not, outerSchema, path, `${branchPath}.not`));
+  if (branchSchema.not !== undefined)
+    errors.push(...branchCompletenessErrors(branchSchema.not, outerSchema, path, `${branchPath}.not`));
   return errors;
 }

@@ -16,7 +16,10 @@ type VersionFields = Pick<Version, (typeof versionFieldNames)[number]>;
 /**
  * Kubernetes moves a field that is equal in all versions of a CRD up to `spec`, and reports its errors there.
  */
-export function splitSharedFields(versions: readonly Version[]): { sharedFields: VersionFields; perVersion: Version[] } {
+export function splitSharedFields(versions: readonly Version[]): {
+  sharedFields: VersionFields;
+  perVersion: Version[];
+} {
   const sharedFields: VersionFields = { ...versions[0] };
   const perVersion = versions.map((version) => ({ ...version }));
   for (const name of versionFieldNames) {
@@ -43,7 +46,11 @@ export function versionSchemas(versions: readonly Version[]): { schema: Schema; 
 }
 
 /** `path` is `spec.versions[N]`, or `spec` for the fields that all versions share. */
-export function versionFieldErrors(versionFields: VersionFields, path: string, hasStatus: boolean): FieldError[] {
+export function versionFieldErrors(
+  versionFields: VersionFields,
+  path: string,
+  hasStatus: boolean,
+): FieldError[] {
   const schema = versionFields.schema?.openAPIV3Schema;
   return [
     ...(schema === undefined ? [] : definitionSchemaErrors(schema, schemaPath(path), hasStatus)),
@@ -121,7 +128,9 @@ function* selectableFieldErrors(
   if (selectableFields.length === 0) return;
   const rootSchema = schema?.openAPIV3Schema;
   if (rootSchema === undefined) {
-    const conditionText = path.includes('[') ? '`version.schema.openAPIV3Schema` is not' : 'validations.schema is';
+    const conditionText = path.includes('[')
+      ? '`version.schema.openAPIV3Schema` is not'
+      : 'validations.schema is';
     return yield fieldErrors.invalid(path, '', `may only be set when ${conditionText} included`);
   }
   const seenPaths = new Set<string>();
@@ -141,5 +150,6 @@ function* selectableFieldErrors(
       seenPaths.add(jsonPath);
     }
   }
-  if (seenPaths.size > selectableFieldsMax) yield fieldErrors.tooMany(path, seenPaths.size, selectableFieldsMax);
+  if (seenPaths.size > selectableFieldsMax)
+    yield fieldErrors.tooMany(path, seenPaths.size, selectableFieldsMax);
 }

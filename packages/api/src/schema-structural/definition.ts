@@ -5,7 +5,12 @@ import { immutableErrors } from '../validate/common.js';
 import { dns1035Label, dnsSubdomain } from '../validate/formats.js';
 import { approvalErrors } from './definition-approval.js';
 import { conversionErrors } from './definition-conversion.js';
-import { deprecationErrors, splitSharedFields, versionFieldErrors, versionSchemas } from './definition-version.js';
+import {
+  deprecationErrors,
+  splitSharedFields,
+  versionFieldErrors,
+  versionSchemas,
+} from './definition-version.js';
 import { kindErrors } from './embedded.js';
 import { isKnownFormat } from './formats.js';
 import { toCrdGoStruct } from './go-structs.js';
@@ -134,7 +139,8 @@ function* storedVersionErrors({
   const field = 'status.storedVersions';
   const storageVersions = versions.filter((version) => version.storage).map(({ name }) => name);
   const storedVersions = status?.storedVersions?.length ? status.storedVersions : storageVersions.slice(0, 1);
-  if (storedVersions.length === 0) yield fieldErrors.invalid(field, null, 'must have at least one stored version');
+  if (storedVersions.length === 0)
+    yield fieldErrors.invalid(field, null, 'must have at least one stored version');
   for (const name of storageVersions)
     if (!storedVersions.includes(name))
       yield fieldErrors.invalid(field, storedVersions, `must have the storage version ${name}`);

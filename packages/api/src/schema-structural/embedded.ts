@@ -30,7 +30,12 @@ export function kindErrors(field: string, kind: string): FieldError[] {
     : [fieldErrors.invalid(field, kind, `may have mixed case, but should otherwise match: ${detail}`)];
 }
 
-function checkEmbeddedObjects(schema: Schema | undefined, value: unknown, path: string, check: Check): FieldError[] {
+function checkEmbeddedObjects(
+  schema: Schema | undefined,
+  value: unknown,
+  path: string,
+  check: Check,
+): FieldError[] {
   if (schema === undefined) return [];
   if (Array.isArray(value))
     return value.flatMap((item, at) => checkEmbeddedObjects(itemsOf(schema), item, `${path}[${at}]`, check));

@@ -1,6 +1,6 @@
 import { durationMs } from '@kubelab/world/duration';
 import { getField } from '../json/json.js';
-import { isIP, parseCidr, canonicalCidr, standardIp } from '../values/ip.js';
+import { canonicalCidr, isIP, parseCidr, standardIp } from '../values/ip.js';
 
 /**
  * The string formats that Kubernetes validates in custom resources (go-openapi's strfmt). Other formats are

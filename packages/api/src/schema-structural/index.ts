@@ -9,11 +9,11 @@ export { listTypeErrors } from './list-types.js';
 export {
   additionalPropertiesOf,
   allSchemas,
+  findOldItem,
   isEmbedded,
   isIntOrString,
   isUnchangedValue,
   itemsOf,
-  findOldItem,
   preservesUnknown,
   propertiesOf,
   propertyOf,

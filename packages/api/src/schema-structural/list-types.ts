@@ -11,7 +11,9 @@ export function listTypeErrors(schema: Schema, value: unknown, path: string): Fi
   if (Array.isArray(value)) {
     const itemSchema = itemsOf(schema);
     const nestedErrors =
-      itemSchema === undefined ? [] : value.flatMap((item, at) => listTypeErrors(itemSchema, item, `${path}[${at}]`));
+      itemSchema === undefined
+        ? []
+        : value.flatMap((item, at) => listTypeErrors(itemSchema, item, `${path}[${at}]`));
     return [...duplicateErrors(schema, value, path), ...nestedErrors];
   }
   if (!isObject(value)) return [];

@@ -50,7 +50,8 @@ export function listKeyOf(schema: Schema, item: JsonObject): JsonObject {
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   return Object.fromEntries(
     keys.toSorted().flatMap((key) => {
-      const value = item[key] ?? (itemSchema === undefined ? undefined : propertyOf(itemSchema, key)?.default);
+      const value =
+        item[key] ?? (itemSchema === undefined ? undefined : propertyOf(itemSchema, key)?.default);
       return value === undefined ? [] : [[key, value]];
     }),
   );
@@ -72,7 +73,8 @@ function keyText(schema: Schema, item: JsonObject): string {
 /** Returns the direct subschemas of a schema, each with its relative path. */
 export function childSchemas(schema: Schema): [string, Schema][] {
   const schemas: [string, Schema][] = [];
-  const addChild = (relativePath: string, subschema: Schema | undefined) => subschema && schemas.push([relativePath, subschema]);
+  const addChild = (relativePath: string, subschema: Schema | undefined) =>
+    subschema && schemas.push([relativePath, subschema]);
   addChild('additionalProperties', additionalPropertiesOf(schema));
   for (const [name, property] of propertiesOf(schema)) addChild(`properties[${name}]`, property);
   addChild('not', schema.not);

@@ -29,9 +29,13 @@ export function resolveFieldPath(
     if (name === undefined)
       return { fault: step === '.' ? 'unexpected end of JSON path' : `expected [ or . but got: ${step}` };
     const property = propertyOf(schema, name);
-    const fieldSchema = property ?? (schema.additionalProperties === true ? {} : additionalPropertiesOf(schema));
+    const fieldSchema =
+      property ?? (schema.additionalProperties === true ? {} : additionalPropertiesOf(schema));
     if (fieldSchema === undefined) return { fault: 'does not refer to a valid field' };
-    [schema, path] = [fieldSchema, property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`];
+    [schema, path] = [
+      fieldSchema,
+      property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`,
+    ];
   }
   return { schema, path };
 }

@@ -1,7 +1,14 @@
 import { isObject, type JsonObject } from '../json/json.js';
 import { normalize } from '../normalize/normalize.js';
 import { type FieldType, objectType } from '../schema.js';
-import { additionalPropertiesOf, isEmbedded, itemsOf, preservesUnknown, propertyOf, type Schema } from './model.js';
+import {
+  additionalPropertiesOf,
+  isEmbedded,
+  itemsOf,
+  preservesUnknown,
+  propertyOf,
+  type Schema,
+} from './model.js';
 
 const resourceFields = new Set(['apiVersion', 'kind', 'metadata']);
 const metadataType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' } as const;
@@ -54,7 +61,14 @@ function pruneObject(
     }
     const fieldSchema = propertyOf(schema, name) ?? mapValueSchema;
     if (fieldSchema !== undefined)
-      pruneValue(fieldSchema, value, fieldPath, isEmbedded(fieldSchema), droppedPaths, fieldSchema === mapValueSchema && keepsUnknown);
+      pruneValue(
+        fieldSchema,
+        value,
+        fieldPath,
+        isEmbedded(fieldSchema),
+        droppedPaths,
+        fieldSchema === mapValueSchema && keepsUnknown,
+      );
     else if (!keepsUnknown && schema.additionalProperties === undefined) {
       delete object[name];
       droppedPaths.push(fieldPath);

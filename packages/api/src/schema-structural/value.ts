@@ -7,10 +7,10 @@ import { compilePattern } from '../values/regex.js';
 import { isKnownFormat, matchesFormat } from './formats.js';
 import {
   additionalPropertiesOf,
+  findOldItem,
   isIntOrString,
   isUnchangedValue,
   itemsOf,
-  findOldItem,
   preservesUnknown,
   propertiesOf,
   propertyOf,
@@ -124,7 +124,8 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
   if (anyOf.length > 0) {
     const results = anyOf.map((branch) => checkValue(branch, value, path, undefined));
     const firstValid = results.find((outcome) => outcome.errors.length === 0);
-    if (firstValid === undefined) errors.push(compositeError(path, 'must validate at least one schema (anyOf)'));
+    if (firstValid === undefined)
+      errors.push(compositeError(path, 'must validate at least one schema (anyOf)'));
     mergeResult(result, firstValid ?? bestMatch(results));
   }
   if (oneOf.length > 0) {
@@ -132,7 +133,8 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
     const validResults = results.filter((outcome) => outcome.errors.length === 0);
     const [firstValid] = validResults;
     if (validResults.length !== 1) {
-      const countText = validResults.length === 0 ? 'Found none valid' : `Found ${validResults.length} valid alternatives`;
+      const countText =
+        validResults.length === 0 ? 'Found none valid' : `Found ${validResults.length} valid alternatives`;
       errors.push(compositeError(path, `must validate one and only one schema (oneOf). ${countText}`));
     }
     if (firstValid === undefined) mergeResult(result, bestMatch(results));
@@ -218,11 +220,19 @@ function checkList(
 function checkEnum(schema: Schema, value: unknown, path: string, { errors }: CheckResult): void {
   const values = schema.enum ?? [];
   if (values.length === 0 || values.some((allowed) => deepEqual(allowed, value))) return;
-  const supportedValues = values.map((allowed) => (typeof allowed === 'string' ? allowed : jsonText(allowed)));
+  const supportedValues = values.map((allowed) =>
+    typeof allowed === 'string' ? allowed : jsonText(allowed),
+  );
   errors.push(fieldErrors.notSupported(displayPath(path), value, supportedValues));
 }
 
-function checkObject(schema: Schema, object: JsonObject, path: string, old: unknown, result: CheckResult): void {
+function checkObject(
+  schema: Schema,
+  object: JsonObject,
+  path: string,
+  old: unknown,
+  result: CheckResult,
+): void {
   const { errors } = result;
   const { minProperties, maxProperties, required = [] } = schema;
   const propertyCount = Object.keys(object).length;
@@ -240,10 +250,12 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
           fieldErrors.invalid(displayPath(path), name, `${fieldPath(name)} in body is a forbidden property`),
         );
   for (const [name, property] of propertiesOf(schema))
-    if (Object.hasOwn(object, name)) mergeResult(result, checkValue(property, object[name], fieldPath(name), oldObject[name]));
+    if (Object.hasOwn(object, name))
+      mergeResult(result, checkValue(property, object[name], fieldPath(name), oldObject[name]));
   if (mapValueSchema !== undefined)
     for (const [name, value] of Object.entries(object))
       if (propertyOf(schema, name) === undefined)
         mergeResult(result, checkValue(mapValueSchema, value, fieldPath(name), oldObject[name]));
-  for (const name of required) if (!Object.hasOwn(object, name)) errors.push(fieldErrors.required(fieldPath(name)));
+  for (const name of required)
+    if (!Object.hasOwn(object, name)) errors.push(fieldErrors.required(fieldPath(name)));
 }

@@ -1,7 +1,7 @@
 import { goQuote } from '../go/scalars.js';
 import { statusErrors } from '../status-errors.js';
 import { labelValue, qualifiedName } from '../validate/formats.js';
-import { parseInt64, matchesAll, type Requirement } from './selectors.js';
+import { matchesAll, parseInt64, type Requirement } from './selectors.js';
 
 /** The names in error messages follow k8s.io/apimachinery pkg/labels. */
 type TokenType =
@@ -97,12 +97,14 @@ class Parser {
     assertKey(key);
     const tokenAfterKey = this.peek();
     if (isNegated) return { key, operator: 'DoesNotExist', values: [] };
-    if (tokenAfterKey.type === 'end' || tokenAfterKey.type === ',') return { key, operator: 'Exists', values: [] };
+    if (tokenAfterKey.type === 'end' || tokenAfterKey.type === ',')
+      return { key, operator: 'Exists', values: [] };
     const token = this.take(true);
     const operator = operators[token.type];
     if (operator === undefined)
       throw parseError(`${foundText(token)}, expected: in, notin, =, ==, !=, gt, lt`);
-    const values = token.type === 'in' || token.type === 'notin' ? this.#parseValueList() : [this.#parseValue()];
+    const values =
+      token.type === 'in' || token.type === 'notin' ? this.#parseValueList() : [this.#parseValue()];
     assertValues(key, operator, values);
     return { key, operator, values };
   }

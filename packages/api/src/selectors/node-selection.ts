@@ -26,7 +26,8 @@ export function compileRequiredAffinity(pod: Pod): NodeMatcher | undefined {
   const selectorEntries = Object.entries(pod.spec?.nodeSelector ?? {});
   const requiredAffinity = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (selectorEntries.length === 0 && requiredAffinity === undefined) return undefined;
-  const matchesTerms = requiredAffinity === undefined ? undefined : compileNodeTerms(requiredAffinity.nodeSelectorTerms);
+  const matchesTerms =
+    requiredAffinity === undefined ? undefined : compileNodeTerms(requiredAffinity.nodeSelectorTerms);
   return (node) =>
     selectorEntries.every(([key, value]) => node.metadata.labels?.[key] === value) &&
     (matchesTerms === undefined || matchesTerms(node));

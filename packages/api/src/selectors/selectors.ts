@@ -61,12 +61,15 @@ function parseOperator(text: string): Requirement['operator'] {
   const matchingOperator = (['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'] as const).find(
     (operator) => operator === text,
   );
-  if (matchingOperator === undefined) throw statusErrors.badRequest(`"${text}" is not a valid label selector operator`);
+  if (matchingOperator === undefined)
+    throw statusErrors.badRequest(`"${text}" is not a valid label selector operator`);
   return matchingOperator;
 }
 
 export function matchesAll(requirements: readonly Requirement[], labels: Labels): boolean {
-  return requirements.every((requirement) => matchesRequirement(requirement, getField(labels, requirement.key)));
+  return requirements.every((requirement) =>
+    matchesRequirement(requirement, getField(labels, requirement.key)),
+  );
 }
 
 function matchesRequirement({ operator, values }: Requirement, value: string | undefined): boolean {
@@ -131,7 +134,8 @@ function splitTerms(text: string): string[] {
 function unescapeValue(value: string): string {
   return value.replace(/\\.?|=/gs, (sequence) => {
     if (/^\\[,=\\]$/.test(sequence)) return sequence.slice(1);
-    const detail = sequence === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${sequence}`;
+    const detail =
+      sequence === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${sequence}`;
     throw statusErrors.badRequest(`invalid field selector: ${detail}`);
   });
 }
@@ -194,7 +198,11 @@ export function assertSelectable(
   { group, kind, custom, namespaced }: Pick<KindInfo, 'group' | 'kind'> & Partial<KindInfo>,
   requirements: readonly FieldRequirement[],
 ): void {
-  const kindFields = custom?.selectableFields ?? selectableFieldsByKind[`${group} ${kind}`] ?? selectableFieldsByKind[kind] ?? [];
+  const kindFields =
+    custom?.selectableFields ??
+    selectableFieldsByKind[`${group} ${kind}`] ??
+    selectableFieldsByKind[kind] ??
+    [];
   for (const { field } of requirements) {
     // A cluster-scoped kind rejects `metadata.namespace` if it is a custom resource or has additional
     // selectable fields.

@@ -20,15 +20,25 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
     for (const { hostPort = 0, hostIP = '', protocol = 'TCP' } of container.ports ?? []) {
       if (hostPort <= 0) continue;
       hostPorts ??= [];
-      hostPorts.push({ ip: hostIP === '' || hostIP === '::' ? wildcardAddress : hostIP, protocol, port: hostPort });
+      hostPorts.push({
+        ip: hostIP === '' || hostIP === '::' ? wildcardAddress : hostIP,
+        protocol,
+        port: hostPort,
+      });
     }
   }
   return hostPorts ?? noPorts;
 }
 
 /** Whether a requested port is already in use, with the same protocol and an overlapping address. */
-export function hostPortsConflict(requestedPorts: readonly HostPort[], usedPorts: readonly HostPort[]): boolean {
-  return usedPorts.length > 0 && requestedPorts.some((port) => usedPorts.some((usedPort) => overlaps(port, usedPort)));
+export function hostPortsConflict(
+  requestedPorts: readonly HostPort[],
+  usedPorts: readonly HostPort[],
+): boolean {
+  return (
+    usedPorts.length > 0 &&
+    requestedPorts.some((port) => usedPorts.some((usedPort) => overlaps(port, usedPort)))
+  );
 }
 
 function overlaps(a: HostPort, b: HostPort): boolean {

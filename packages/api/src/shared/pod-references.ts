@@ -28,7 +28,8 @@ export function referencedObjects({ metadata, spec }: Pod): string[] {
     addReference('configmaps', volume.configMap?.name);
     addReference('persistentvolumeclaims', volume.persistentVolumeClaim?.claimName);
     // The ephemeral-volume controller names the PVC after the pod and the volume.
-    if (volume.ephemeral !== undefined) addReference('persistentvolumeclaims', `${metadata.name}-${volume.name}`);
+    if (volume.ephemeral !== undefined)
+      addReference('persistentvolumeclaims', `${metadata.name}-${volume.name}`);
     for (const source of volume.projected?.sources ?? []) {
       addReference('secrets', source.secret?.name);
       addReference('configmaps', source.configMap?.name);

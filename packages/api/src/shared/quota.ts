@@ -31,7 +31,8 @@ export function addResources(a: Resources, b: Resources): Resources {
 
 export function subtractResources(a: Resources, b: Resources): Resources {
   const remainder: Record<string, string> = { ...a };
-  for (const [name, value] of Object.entries(b)) remainder[name] = subtractQuantities(remainder[name] ?? '0', value);
+  for (const [name, value] of Object.entries(b))
+    remainder[name] = subtractQuantities(remainder[name] ?? '0', value);
   return remainder;
 }
 
@@ -121,7 +122,8 @@ function podUsage({ metadata, spec, status }: Pod, nowMs: number): Resources {
   const usage: Record<string, string> = { pods: '1' };
   for (const [name, value] of Object.entries(podResources(spec, 'requests'))) {
     usage[`requests.${name}`] = value;
-    const hasUnprefixedName = ['cpu', 'memory', 'ephemeral-storage'].includes(name) || name.startsWith('hugepages-');
+    const hasUnprefixedName =
+      ['cpu', 'memory', 'ephemeral-storage'].includes(name) || name.startsWith('hugepages-');
     if (hasUnprefixedName) usage[name] = value;
   }
   for (const [name, value] of Object.entries(podResources(spec, 'limits')))
@@ -140,7 +142,9 @@ function hasPodLevelResources({ resources }: PodSpec): boolean {
 
 /** Returns the resources that a pod needs. Amounts in `spec.resources` replace those of the containers. */
 export function podResources(spec: PodSpec, field: 'requests' | 'limits'): Resources {
-  const podLevelAmounts = Object.entries(spec.resources?.[field] ?? {}).filter(([name]) => isPodLevelResource(name));
+  const podLevelAmounts = Object.entries(spec.resources?.[field] ?? {}).filter(([name]) =>
+    isPodLevelResource(name),
+  );
   const amounts = { ...containerResources(spec, field), ...Object.fromEntries(podLevelAmounts) };
   // A resource without a limit stays unlimited.
   const overhead = Object.entries(spec.overhead ?? {}).filter(
@@ -196,7 +200,10 @@ function pvcUsage({ metadata, spec, status }: PersistentVolumeClaim): Resources 
   const requestedSize = spec?.resources?.requests?.storage ?? '0';
   const allocatedSize = status?.allocatedResources?.storage ?? '0';
   // If a PVC's request was lowered, the quota still charges the larger allocated size (KEP-1790).
-  const storage = roundUp(compareQuantities(allocatedSize, requestedSize) > 0 ? allocatedSize : requestedSize, '1');
+  const storage = roundUp(
+    compareQuantities(allocatedSize, requestedSize) > 0 ? allocatedSize : requestedSize,
+    '1',
+  );
   const className =
     metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName;
   const totals = { persistentvolumeclaims: '1', 'requests.storage': storage };

@@ -28,7 +28,10 @@ export function isReservedFor({ status }: ResourceClaim, { metadata }: Pod): boo
 
 export function withReservation(claim: ResourceClaim, { metadata: { name, uid = '' } }: Pod): ResourceClaim {
   const otherConsumers = (claim.status?.reservedFor ?? []).filter((consumer) => consumer.uid !== uid);
-  return { ...claim, status: { ...claim.status, reservedFor: [...otherConsumers, { resource: 'pods', name, uid }] } };
+  return {
+    ...claim,
+    status: { ...claim.status, reservedFor: [...otherConsumers, { resource: 'pods', name, uid }] },
+  };
 }
 
 /**
@@ -37,5 +40,8 @@ export function withReservation(claim: ResourceClaim, { metadata: { name, uid = 
 export function taintsDevice({ spec }: DeviceTaintRule, device: Required<DeviceTaintSelector>): boolean {
   const { deviceSelector: selector } = spec;
   const selectorFields = ['driver', 'pool', 'device'] as const;
-  return selector !== undefined && selectorFields.every((field) => (selector[field] ?? device[field]) === device[field]);
+  return (
+    selector !== undefined &&
+    selectorFields.every((field) => (selector[field] ?? device[field]) === device[field])
+  );
 }

@@ -41,8 +41,12 @@ function urlErrors(text: string, field: string): FieldError[] {
     ...(scheme.toLowerCase() === 'https'
       ? []
       : [invalidError(scheme, `'https' is the only allowed URL scheme${formatHint}`)]),
-    ...(authority.slice(atSignIndex + 1) === '' ? [invalidError('', `host must be specified${formatHint}`)] : []),
-    ...(atSignIndex < 0 ? [] : [invalidError(authority.slice(0, atSignIndex), 'user information is not permitted in the URL')]),
+    ...(authority.slice(atSignIndex + 1) === ''
+      ? [invalidError('', `host must be specified${formatHint}`)]
+      : []),
+    ...(atSignIndex < 0
+      ? []
+      : [invalidError(authority.slice(0, atSignIndex), 'user information is not permitted in the URL')]),
     ...(fragment === '' ? [] : [invalidError(fragment, 'fragments are not permitted in the URL')]),
     ...(query === '' ? [] : [invalidError(query, 'query parameters are not permitted in the URL')]),
   ];
@@ -65,7 +69,8 @@ function serviceErrors(service: ClientConfig['service'], field: string): FieldEr
       fieldErrors.invalid(`${field}.port`, port, 'port is not valid: must be between 1 and 65535, inclusive'),
     );
   if (path === '' || path === '/') return errors;
-  const reportInvalidPath = (detail: string) => void errors.push(fieldErrors.invalid(`${field}.path`, path, detail));
+  const reportInvalidPath = (detail: string) =>
+    void errors.push(fieldErrors.invalid(`${field}.path`, path, detail));
   if (path === '//') {
     reportInvalidPath('segment[0] may not be empty');
     return errors;

@@ -80,7 +80,8 @@ export class Cursor<T> {
   }
 
   get path(): string {
-    if (this.#pathOverride !== undefined) return `${this.#pathOverride.base?.path ?? ''}${this.#pathOverride.suffix}`;
+    if (this.#pathOverride !== undefined)
+      return `${this.#pathOverride.base?.path ?? ''}${this.#pathOverride.suffix}`;
     if (this.#parent === undefined) return '';
     const parentPath = this.#parent.path;
     if (typeof this.#pathSegment === 'number' || this.#parent.#resolveType()?.is === 'map')
@@ -100,7 +101,9 @@ export class Cursor<T> {
     if (this.#parent === undefined) return { is: 'object', name: String(this.#pathSegment) };
     const parentType = this.#parent.#resolveType();
     if (parentType === undefined || parentType.is === 'scalar') return undefined;
-    return parentType.is === 'object' ? objectType(parentType.name).get(String(this.#pathSegment))?.type : parentType.of;
+    return parentType.is === 'object'
+      ? objectType(parentType.name).get(String(this.#pathSegment))?.type
+      : parentType.of;
   }
 
   /** Returns the cursor of a field, whether or not it is set. */
@@ -186,7 +189,11 @@ export class Cursor<T> {
   invalid(detail: string, printedValue?: unknown): void {
     const characterCount = reportedCharacters.get(this.errors) ?? 0;
     if (characterCount > errorCharactersMax) return;
-    const error = fieldErrors.invalid(this.path, printedValue === undefined ? this.printedValue : printedValue, detail);
+    const error = fieldErrors.invalid(
+      this.path,
+      printedValue === undefined ? this.printedValue : printedValue,
+      detail,
+    );
     reportedCharacters.set(this.errors, characterCount + error.message.length);
     this.errors.push(error);
   }
@@ -224,7 +231,8 @@ export class Cursor<T> {
     const parent = this.#parent;
     if (parent !== undefined && typeof this.#pathSegment === 'number') return parent.#enumValues();
     const parentType = parent === undefined ? undefined : parent.#resolveType();
-    const values = parentType?.is === 'object' ? rulesOf(parentType.name).enums[this.#pathSegment] : undefined;
+    const values =
+      parentType?.is === 'object' ? rulesOf(parentType.name).enums[this.#pathSegment] : undefined;
     if (values === undefined) throw new Error(`rules/ has no enum for ${this.path}`);
     return values;
   }

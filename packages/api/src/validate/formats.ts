@@ -77,7 +77,9 @@ export const searchDomain = regexFormat(
 
 export const pathSegment: Format = (name) => {
   if (name === '.' || name === '..') return [`may not be '${name}'`];
-  return ['/', '%'].filter((character) => name.includes(character)).map((character) => `may not contain '${character}'`);
+  return ['/', '%']
+    .filter((character) => name.includes(character))
+    .map((character) => `may not contain '${character}'`);
 };
 
 const namePattern = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
@@ -120,7 +122,9 @@ const configKeyCharacters = regexFormat(
 /** A key of a ConfigMap or Secret, which may become the name of a file. */
 export const configKey: Format = (key) => {
   if (key === '.' || key === '..') return [`must not be '${key}'`];
-  return key.startsWith('..') ? [...configKeyCharacters(key), "must not start with '..'"] : configKeyCharacters(key);
+  return key.startsWith('..')
+    ? [...configKeyCharacters(key), "must not start with '..'"]
+    : configKeyCharacters(key);
 };
 
 const portNameRules: readonly (readonly [RegExp, string])[] = [

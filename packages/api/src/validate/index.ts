@@ -59,7 +59,8 @@ function builtInErrors(
   const validator = builtInOf(kind)?.validator ?? {};
   const { storedAs } = kind;
   const { schema } = storedAs === undefined ? kind : knownKind(storedAs.group, storedAs.version, kind.kind);
-  const toStoredVersion = (versionedObject: KubeObject) => (storedAs === undefined ? versionedObject : toStored(kind, versionedObject));
+  const toStoredVersion = (versionedObject: KubeObject) =>
+    storedAs === undefined ? versionedObject : toStored(kind, versionedObject);
   const root = Cursor.root(toStoredVersion(object), schema, cluster);
   const metadata = new Cursor(object.metadata, metadataType, undefined, root.errors).reportedAt('metadata');
   checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? dnsSubdomain);
@@ -67,7 +68,8 @@ function builtInErrors(
     for (const name of metadata.itemsAt('finalizers')) name.checkFormat(qualifiedFinalizer);
   if (old === undefined) validator.check?.(root, undefined);
   else if (subresource === 'status') validator.checkStatus?.(root, toStoredVersion(old));
-  else if (subresource !== '' && validator.checkSubresource) validator.checkSubresource(root, toStoredVersion(old), subresource);
+  else if (subresource !== '' && validator.checkSubresource)
+    validator.checkSubresource(root, toStoredVersion(old), subresource);
   else validator.check?.(root, toStoredVersion(old));
   return root.errors;
 }

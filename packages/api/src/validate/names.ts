@@ -1,5 +1,5 @@
 import type { Cursor } from './cursor.js';
-import { dnsSubdomain, type Format, caseInsensitive, regexFormat } from './formats.js';
+import { caseInsensitive, dnsSubdomain, type Format, regexFormat } from './formats.js';
 
 const urlPathFormat = regexFormat("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
 

@@ -9,8 +9,8 @@ export interface ConditionLike {
 }
 
 /**
- * Returns a copy of the status conditions with `newCondition` added or updated. The condition's lastTransitionTime
- * changes only if its status changes.
+ * Returns a copy of the status conditions with `newCondition` added or updated. The condition's
+ * lastTransitionTime changes only if its status changes.
  */
 export function withCondition<T extends ConditionLike>(
   conditions: readonly T[] | undefined,
@@ -25,7 +25,9 @@ export function withCondition<T extends ConditionLike>(
   const mergedCondition = { ...oldCondition, ...newCondition, lastTransitionTime };
   return oldCondition === undefined
     ? [...(conditions ?? []), mergedCondition]
-    : (conditions ?? []).map((condition) => (condition.type === newCondition.type ? mergedCondition : condition));
+    : (conditions ?? []).map((condition) =>
+        condition.type === newCondition.type ? mergedCondition : condition,
+      );
 }
 
 /**

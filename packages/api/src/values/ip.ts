@@ -51,9 +51,14 @@ function ipv6Bits(text: string): bigint {
   const lastGroupStart = text.lastIndexOf(':') + 1;
   const lastGroup = text.slice(lastGroupStart);
   if (lastGroup.includes('.')) return ipv6Bits(`${text.slice(0, lastGroupStart)}0:0`) + ipv4Bits(lastGroup);
-  const [leadingGroups = [], trailingGroups = []] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
+  const [leadingGroups = [], trailingGroups = []] = text
+    .split('::')
+    .map((half) => (half === '' ? [] : half.split(':')));
   const zeros = Array.from({ length: 8 - leadingGroups.length - trailingGroups.length }, () => '0');
-  return [...leadingGroups, ...zeros, ...trailingGroups].reduce((bits, group) => bits * 65_536n + BigInt(`0x${group}`), 0n);
+  return [...leadingGroups, ...zeros, ...trailingGroups].reduce(
+    (bits, group) => bits * 65_536n + BigInt(`0x${group}`),
+    0n,
+  );
 }
 
 /** Returns the canonical text of an address (RFC 5952). */

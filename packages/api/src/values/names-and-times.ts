@@ -53,7 +53,8 @@ let cachedTimestamp = { second: Number.NaN, text: '' };
  */
 export function timestamp(ms: number): string {
   const second = Math.floor(ms / 1_000);
-  if (second !== cachedTimestamp.second) cachedTimestamp = { second, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };
+  if (second !== cachedTimestamp.second)
+    cachedTimestamp = { second, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };
   return cachedTimestamp.text;
 }
 

@@ -6,7 +6,8 @@ export interface Quantity {
   readonly text: string;
 }
 
-const quantityPattern = /^([+-]?)(\d*(?:\.\d*)?)(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?0*\d{1,2}))?$/;
+const quantityPattern =
+  /^([+-]?)(\d*(?:\.\d*)?)(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?0*\d{1,2}))?$/;
 /** Longer texts are rejected. */
 const textLengthMax = 64;
 const nanosPerUnit = 1_000_000_000n;
@@ -52,12 +53,14 @@ function parseUncached(input: string): Quantity | undefined {
     return undefined;
   const mantissa = BigInt(`${integerPart === '' ? '0' : integerPart}${fraction}`);
   const isBinary = binarySuffixes.includes(suffix);
-  const power = (exponent === undefined ? (decimalExponents[suffix] ?? 0) : Number(exponent)) - fraction.length + 9;
+  const power =
+    (exponent === undefined ? (decimalExponents[suffix] ?? 0) : Number(exponent)) - fraction.length + 9;
   const multiplier = isBinary ? 1024n ** BigInt(binarySuffixes.indexOf(suffix) + 1) : 1n;
   const scaledMantissa = mantissa * multiplier;
   // Like in Kubernetes, amounts are rounded up to a billionth.
   const divisor = power < 0 ? 10n ** BigInt(-power) : 1n;
-  const uncappedNanos = power >= 0 ? scaledMantissa * 10n ** BigInt(power) : (scaledMantissa + divisor - 1n) / divisor;
+  const uncappedNanos =
+    power >= 0 ? scaledMantissa * 10n ** BigInt(power) : (scaledMantissa + divisor - 1n) / divisor;
   const magnitude = isBinary && uncappedNanos > nanosMax ? nanosMax : uncappedNanos;
   const nanos = sign === '-' ? -magnitude : magnitude;
   if (isBinary) return binaryQuantity(nanos);
@@ -82,14 +85,14 @@ export function compareQuantities(a: string, b: string): number {
  */
 function binaryQuantity(nanos: bigint): Quantity {
   const isSmall = nanos > -1024n * nanosPerUnit && nanos < 1024n * nanosPerUnit;
-  if (isSmall || nanos % nanosPerUnit !== 0n) return { nanos: nanos, text: decimalText(nanos) };
+  if (isSmall || nanos % nanosPerUnit !== 0n) return { nanos, text: decimalText(nanos) };
   let value = nanos / nanosPerUnit;
   let suffixIndex = -1;
   while (value % 1024n === 0n && suffixIndex < binarySuffixes.length - 1) {
     value /= 1024n;
     suffixIndex += 1;
   }
-  return { nanos: nanos, text: `${value}${suffixIndex < 0 ? '' : binarySuffixes[suffixIndex]}` };
+  return { nanos, text: `${value}${suffixIndex < 0 ? '' : binarySuffixes[suffixIndex]}` };
 }
 
 /** Formats with an exponent that is a multiple of three: `12e6`. */

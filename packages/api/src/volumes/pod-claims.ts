@@ -65,7 +65,9 @@ export function claimState(chain: ClaimChain, node: string): { text: string; isA
   const attachedNode = (attachment ?? otherNodeAttachment)?.spec.nodeName;
   if (attachedNode === undefined) return { text: unattachedText(volume), isAwaited: false };
   if ((attachment ?? otherNodeAttachment)?.metadata.deletionTimestamp !== undefined)
-    return waitingState(`being detached from ${attachedNode}${detachError ? `: ${detachError.message}` : ''}`);
+    return waitingState(
+      `being detached from ${attachedNode}${detachError ? `: ${detachError.message}` : ''}`,
+    );
   if (attachment !== undefined && attached === true) return { text: `attached to ${node}`, isAwaited: false };
   if (attachment !== undefined)
     return waitingState(`being attached to ${node}${attachError ? `: ${attachError.message}` : ''}`);

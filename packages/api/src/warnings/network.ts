@@ -5,7 +5,7 @@ import type { EndpointSlice, Endpoints, Ingress, NetworkPolicy, Service } from '
 import type { Cursor } from '../validate/cursor.js';
 import { ingressClassKey } from '../validate/network/ingress.js';
 import { topologyHintsKey, topologyModeKey } from '../validate/network/service.js';
-import { formatIp, isIP, networkOf, parseCidr, canonicalCidr, standardIp } from '../values/ip.js';
+import { canonicalCidr, formatIp, isIP, networkOf, parseCidr, standardIp } from '../values/ip.js';
 import type { Warner } from './contract.js';
 
 const futureRejectionText = 'will be considered invalid in a future Kubernetes release';
@@ -31,7 +31,9 @@ export function cidrWarnings(range: Cursor<string>): string[] {
   if (parseCidr(range.text)?.address.version !== cidr.address.version)
     messages.push(`non-standard CIDR value "${range.text}" ${futureRejectionText}: use "${networkCidr}"`);
   if (messages.length === 0 && range.text !== networkCidr)
-    messages.push(`IPv6 CIDR value "${range.text}" should be in RFC 5952 canonical format ("${networkCidr}")`);
+    messages.push(
+      `IPv6 CIDR value "${range.text}" should be in RFC 5952 canonical format ("${networkCidr}")`,
+    );
   return messages.map((text) => `${range.path}: ${text}`);
 }
 

@@ -2,9 +2,9 @@ import type { Affinity, Container, ContainerPort, PodSpec, PodTemplateSpec } fro
 import { deepEqual } from '../json/json.js';
 import { type Cursor, wasSeenBefore } from '../validate/cursor.js';
 import {
-  profileFromAnnotation,
   appArmorPrefix,
   podSeccompKey,
+  profileFromAnnotation,
   seccompPrefix,
 } from '../validate/pod/annotations.js';
 import { allContainers } from '../validate/pod/containers.js';
@@ -12,7 +12,7 @@ import { preferredTermsField, requiredTermsField } from '../validate/pod/schedul
 import { ipWarnings } from './network.js';
 import { deprecatedLabelWarnings, nodeTermWarnings } from './node-labels.js';
 import { overlapWarnings } from './overlaps.js';
-import { claimWarnings, fractionalByteWarnings, deprecatedSourceWarnings } from './storage.js';
+import { claimWarnings, deprecatedSourceWarnings, fractionalByteWarnings } from './storage.js';
 
 const obsoleteAnnotations = Object.entries({
   'scheduler.alpha.kubernetes.io/critical-pod': 'v1.16+; use the "priorityClassName" field',
@@ -59,7 +59,8 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
 function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   for (const [key] of spec.at('nodeSelector').entries()) yield* deprecatedLabelWarnings(key, '');
   const affinity = spec.at('affinity').at('nodeAffinity');
-  for (const term of affinity.at(requiredTermsField).itemsAt('nodeSelectorTerms')) yield* nodeTermWarnings(term);
+  for (const term of affinity.at(requiredTermsField).itemsAt('nodeSelectorTerms'))
+    yield* nodeTermWarnings(term);
   for (const term of affinity.itemsAt(preferredTermsField)) yield* nodeTermWarnings(term.at('preference'));
   for (const constraint of spec.itemsAt('topologySpreadConstraints')) {
     yield* deprecatedLabelWarnings(constraint.at('topologyKey'));
@@ -96,7 +97,8 @@ function* profileWarnings(
     annotations.ifSet(seccompPrefix + name),
     annotations.ifSet(appArmorPrefix + name),
   ];
-  if (seccompAnnotation && !securityContext?.seccompProfile) yield `${seccompAnnotation.path}: ${seccompText}`;
+  if (seccompAnnotation && !securityContext?.seccompProfile)
+    yield `${seccompAnnotation.path}: ${seccompText}`;
   // The apiserver copies a new pod's AppArmor annotation to the container's appArmorProfile, so that field is
   // checked only in templates.
   const profile =
@@ -132,7 +134,8 @@ function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string
       const conflict = conflictOf(port.fields, otherPort.fields);
       if (conflict !== undefined) yield `${port.path}: ${conflict} port definition with ${otherPort.path}`;
     }
-    if (earlierPorts.length < comparedPortsMax) portsByNumber.set(`${containerPort}/${protocol}`, [...earlierPorts, port]);
+    if (earlierPorts.length < comparedPortsMax)
+      portsByNumber.set(`${containerPort}/${protocol}`, [...earlierPorts, port]);
     const firstPortPath = portByName.get(name)?.path;
     if (firstPortPath !== undefined)
       yield `${port.path}: duplicate port name "${name}" with ${firstPortPath}, services and probes that select ports by name will use ${firstPortPath}`;

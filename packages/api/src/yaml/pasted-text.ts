@@ -38,7 +38,9 @@ const mistakes: readonly Mistake[] = [
  */
 export function parseWithPasteHints<T>(input: string, parse: (text: string) => T): T {
   const text = input.replace(/^\ufeff/gm, '');
-  const indentationError = specialSpace.test(text) ? findFirstMistake(text, [specialSpaceIndentation]) : undefined;
+  const indentationError = specialSpace.test(text)
+    ? findFirstMistake(text, [specialSpaceIndentation])
+    : undefined;
   if (indentationError !== undefined) throw indentationError;
   try {
     return parse(text);

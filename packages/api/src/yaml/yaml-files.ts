@@ -70,7 +70,8 @@ function toManifest(value: unknown, errorAt: (path: string, reason: string) => E
   for (const field of ['name', 'generateName', 'namespace'] as const) {
     const fieldValue: unknown = value.metadata[field];
     if (fieldValue === undefined || fieldValue === null || typeof fieldValue === 'string') continue;
-    const type = typeof fieldValue === 'boolean' ? 'bool' : Array.isArray(fieldValue) ? 'array' : typeof fieldValue;
+    const type =
+      typeof fieldValue === 'boolean' ? 'bool' : Array.isArray(fieldValue) ? 'array' : typeof fieldValue;
     throw errorAt(
       `metadata.${field}`,
       `${value.kind} in version "${value.apiVersion}" cannot be handled as a ${value.kind}: json: cannot unmarshal ${type} into Go struct field ObjectMeta.metadata.${field} of type string`,

@@ -11,7 +11,7 @@ import {
   SCALAR_STYLE_PLAIN,
   type ScalarEvent,
 } from 'js-yaml';
-import { parseValidatedEvents, firstDocument } from './yaml-parser.js';
+import { firstDocument, parseValidatedEvents } from './yaml-parser.js';
 
 /**
  * A node of a parsed YAML document, with its line number for error messages. Aliases and merge keys (`<<`)
@@ -94,7 +94,11 @@ class NodeReader {
   /** Reads nodes up to the end of the open document, list or map. */
   #readChildren(): YamlNode[] {
     const nodes: YamlNode[] = [];
-    for (let event = this.#takeEvent(); event !== undefined && event.type !== EVENT_POP; event = this.#takeEvent()) {
+    for (
+      let event = this.#takeEvent();
+      event !== undefined && event.type !== EVENT_POP;
+      event = this.#takeEvent()
+    ) {
       if (event.type === EVENT_DOCUMENT) throw new Error('a YAML document begins within another');
       const anchor = this.#text.slice(event.anchorStart, event.anchorEnd);
       const node = event.type === EVENT_ALIAS ? this.#anchors.get(anchor) : this.#readNode(event);
@@ -122,7 +126,8 @@ class NodeReader {
     const value = this.#parseResult.scalarValues[this.#scalarIndex];
     this.#scalarIndex += 1;
     const spelling = typeof value === 'string' ? '' : getScalarValue(this.#text, event);
-    const isAmbiguous = /^(y|yes|n|no|on|off)$/i.test(spelling) || /_|^[-+]?0[bBOX]|^[-+]0[ox]/.test(spelling);
+    const isAmbiguous =
+      /^(y|yes|n|no|on|off)$/i.test(spelling) || /_|^[-+]?0[bBOX]|^[-+]0[ox]/.test(spelling);
     const commentPattern = /[ \t]+#(.*)/y;
     commentPattern.lastIndex = style === SCALAR_STYLE_PLAIN ? valueEnd : valueEnd + 1;
     const comment = isBlock || valueEnd < 0 ? undefined : commentPattern.exec(this.#text)?.[1];

@@ -3,7 +3,7 @@
  * enough, because they do not say where a list or map ends.
  */
 import { EVENT_MAPPING, EVENT_SCALAR } from 'js-yaml';
-import { parseValidatedEvents, firstDocument } from './yaml-parser.js';
+import { firstDocument, parseValidatedEvents } from './yaml-parser.js';
 
 /** A range of the source, without the spaces and comments around it. */
 export interface Span {
@@ -51,9 +51,11 @@ export class YamlOutline {
   /** Returns the value of a field of the root, without its anchor. A missing value is an empty span. */
   valueSpan(key: string): Span | undefined {
     for (const { start, end } of this.root?.entries ?? []) {
-      const [keyAndAnchor = '', name = ''] = /^([^:]*):(\s*[&!]\S*)*/.exec(this.maskedSource.slice(start, end)) ?? [];
+      const [keyAndAnchor = '', name = ''] =
+        /^([^:]*):(\s*[&!]\S*)*/.exec(this.maskedSource.slice(start, end)) ?? [];
       const keyText = this.source.slice(start, start + name.length).trim();
-      if ([key, `"${key}"`, `'${key}'`].includes(keyText)) return this.#trimSpan(start + keyAndAnchor.length, end);
+      if ([key, `"${key}"`, `'${key}'`].includes(keyText))
+        return this.#trimSpan(start + keyAndAnchor.length, end);
     }
     return undefined;
   }
@@ -95,8 +97,12 @@ export class YamlOutline {
   #blockEntries({ start, end }: Span): Span[] {
     const firstCharacter = this.maskedSource[start] === '-' ? '-' : '[^\\s-]';
     const entryStartPattern = new RegExp(`\\n {${start - this.lineStart(start)}}${firstCharacter}`, 'g');
-    const entryBoundaries = [...this.maskedSource.slice(start, end).matchAll(entryStartPattern)].map(({ index }) => start + index);
-    return [start, ...entryBoundaries].map((from, index) => this.#trimSpan(from, entryBoundaries[index] ?? end));
+    const entryBoundaries = [...this.maskedSource.slice(start, end).matchAll(entryStartPattern)].map(
+      ({ index }) => start + index,
+    );
+    return [start, ...entryBoundaries].map((from, index) =>
+      this.#trimSpan(from, entryBoundaries[index] ?? end),
+    );
   }
 
   #trimSpan(from: number, to: number): Span {

@@ -116,8 +116,8 @@ interface ParsedEvents {
 }
 
 /**
- * Each line that `parseEventsLeniently` has to indent costs another parse. These limits bound the time for a hostile
- * text.
+ * Each line that `parseEventsLeniently` has to indent costs another parse. These limits bound the time for a
+ * hostile text.
  */
 const passesMax = 500;
 const reparsedCharactersMax = 4 * 2 ** 20;
@@ -165,7 +165,11 @@ function deepestIndentation(text: string): string {
   return ' '.repeat(width + 1);
 }
 
-function constructValues({ source, events }: ParsedEvents, tags: typeof scalarTags, duplicates?: string[]): unknown[] {
+function constructValues(
+  { source, events }: ParsedEvents,
+  tags: typeof scalarTags,
+  duplicates?: string[],
+): unknown[] {
   // The library's duplicate key error does not name the key, so this variable records the last key that was
   // looked up.
   let lastKey = '';
@@ -205,7 +209,8 @@ function toUserFileError(error: YAMLException, key = ''): UserFileError {
     'object-based map does not support complex keys': 'a key has to be a string',
   };
   const alias = /^unidentified alias "(.*)"$/.exec(reason)?.[1];
-  const text = alias === undefined ? (goYamlMessages[reason] ?? reason) : `unknown anchor '${alias}' referenced`;
+  const text =
+    alias === undefined ? (goYamlMessages[reason] ?? reason) : `unknown anchor '${alias}' referenced`;
   return new UserFileError({ line: lineOf(error) }, text);
 }
 

@@ -93,14 +93,16 @@ function formatBlockScalar(text: string, indent: string): string {
   const endsWithNewline = text.endsWith('\n');
   const lines = (endsWithNewline ? text.slice(0, -1) : text).split('\n');
   const blockIndent = indent === '' ? '  ' : indent;
-  return [endsWithNewline ? '|' : '|-', ...lines.map((line) => (line === '' ? '' : `${blockIndent}${line}`))].join(
-    '\n',
-  );
+  return [
+    endsWithNewline ? '|' : '|-',
+    ...lines.map((line) => (line === '' ? '' : `${blockIndent}${line}`)),
+  ].join('\n');
 }
 
 /** A JSON string is a valid YAML string in double quotes. */
 function quoteIfNeeded(text: string): string {
   if (plainScalarPattern.test(text) && !reservedWords.test(text)) return text;
-  const escapeCharacter = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const escapeCharacter = (character: string) =>
+    `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return JSON.stringify(text).replace(invisibleCharacters, escapeCharacter);
 }

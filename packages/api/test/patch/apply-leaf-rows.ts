@@ -1,5 +1,15 @@
 import { deploymentKind, podKind } from '../../src/index.js';
-import { apply, withData, deploymentWith, forceApply, withLabels, withContainerNames, pod, type ApplyCase, update } from './apply-steps.js';
+import {
+  type ApplyCase,
+  apply,
+  deploymentWith,
+  forceApply,
+  pod,
+  update,
+  withContainerNames,
+  withData,
+  withLabels,
+} from './apply-steps.js';
 
 /**
  * Server-side apply test cases for scalar fields, maps and structs, run by apply-table.test.ts. The first
@@ -72,7 +82,11 @@ export const leafRows: readonly ApplyCase[] = [
   },
   {
     name: 'applying the value that an update set shares the field',
-    steps: [apply('a', withData({ x: '1' })), update('b', withData({ x: '2' })), apply('a', withData({ x: '2' }))],
+    steps: [
+      apply('a', withData({ x: '1' })),
+      update('b', withData({ x: '2' })),
+      apply('a', withData({ x: '2' })),
+    ],
     owners: { 'a Apply': '.data.x', 'b Update': '.data.x' },
   },
   {
@@ -126,7 +140,11 @@ export const leafRows: readonly ApplyCase[] = [
   },
   {
     name: 'an omitted field stays if another manager also applied it',
-    steps: [apply('a', withData({ x: '1', y: '1' })), apply('b', withData({ y: '1' })), apply('a', withData({ x: '1' }))],
+    steps: [
+      apply('a', withData({ x: '1', y: '1' })),
+      apply('b', withData({ y: '1' })),
+      apply('a', withData({ x: '1' })),
+    ],
     expected: withData({ x: '1', y: '1' }),
     owners: { 'a Apply': '.data.x', 'b Apply': '.data.y' },
   },
@@ -153,12 +171,18 @@ export const leafRows: readonly ApplyCase[] = [
   },
   {
     name: 'a map is removed with its last key',
-    steps: [apply('a', { ...withData({ x: '1' }), ...withLabels({ l: '1' }) }), apply('a', withLabels({ l: '1' }))],
+    steps: [
+      apply('a', { ...withData({ x: '1' }), ...withLabels({ l: '1' }) }),
+      apply('a', withLabels({ l: '1' })),
+    ],
     expected: { data: undefined },
   },
   {
     name: 'a map in metadata is removed with its last key',
-    steps: [apply('a', { ...withData({ x: '1' }), ...withLabels({ l: '1' }) }), apply('a', withData({ x: '1' }))],
+    steps: [
+      apply('a', { ...withData({ x: '1' }), ...withLabels({ l: '1' }) }),
+      apply('a', withData({ x: '1' })),
+    ],
     expected: { metadata: { name: 'x', labels: undefined } },
   },
   {
@@ -205,7 +229,10 @@ export const leafRows: readonly ApplyCase[] = [
   {
     name: 'a nested object is removed with its last field',
     kind: podKind,
-    steps: [apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })), apply('a', withContainerNames('c'))],
+    steps: [
+      apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })),
+      apply('a', withContainerNames('c')),
+    ],
     expected: withContainerNames('c'),
     owners: { 'a Apply': '.spec.containers[name="c"] .spec.containers[name="c"].name' },
   },
@@ -220,7 +247,7 @@ export const leafRows: readonly ApplyCase[] = [
     expected: pod({ name: 'c', securityContext: { runAsGroup: 2 } }),
   },
   {
-    name: "applying {} empties a nested object but does not remove it",
+    name: 'applying {} empties a nested object but does not remove it',
     kind: podKind,
     steps: [
       apply('a', { spec: { volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] } }),
@@ -265,7 +292,9 @@ export const leafRows: readonly ApplyCase[] = [
     kind: deploymentKind,
     steps: [
       apply('a', deploymentWith({ selector: { matchLabels: { a: '1' } } })),
-      apply('b', deploymentWith({ selector: { matchLabels: { b: '1' } } }), { conflicts: ['a .spec.selector'] }),
+      apply('b', deploymentWith({ selector: { matchLabels: { b: '1' } } }), {
+        conflicts: ['a .spec.selector'],
+      }),
     ],
   },
   {

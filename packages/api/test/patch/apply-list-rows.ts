@@ -1,5 +1,15 @@
 import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
-import { apply, withData, withFinalizers, withContainerNames, pod, withPorts, type ApplyCase, withTemplate, update } from './apply-steps.js';
+import {
+  type ApplyCase,
+  apply,
+  pod,
+  update,
+  withContainerNames,
+  withData,
+  withFinalizers,
+  withPorts,
+  withTemplate,
+} from './apply-steps.js';
 
 const pathA = '.spec.containers[name="a"]';
 const pathB = '.spec.containers[name="b"]';
@@ -10,7 +20,7 @@ const pathB = '.spec.containers[name="b"]';
  */
 export const listRows: readonly ApplyCase[] = [
   {
-    name: "a list item is owned by the manager that applied it",
+    name: 'a list item is owned by the manager that applied it',
     kind: podKind,
     steps: [apply('one', withContainerNames('a')), apply('two', withContainerNames('b'))],
     expected: withContainerNames('a', 'b'),
@@ -19,13 +29,21 @@ export const listRows: readonly ApplyCase[] = [
   {
     name: 'a manager removes only its own items',
     kind: podKind,
-    steps: [apply('one', withContainerNames('a', 'b')), apply('two', withContainerNames('c')), apply('one', withContainerNames('a'))],
+    steps: [
+      apply('one', withContainerNames('a', 'b')),
+      apply('two', withContainerNames('c')),
+      apply('one', withContainerNames('a')),
+    ],
     expected: withContainerNames('a', 'c'),
   },
   {
     name: 'an item that two managers applied stays when one of them omits it',
     kind: podKind,
-    steps: [apply('one', withContainerNames('a', 'b', 'c')), apply('two', withContainerNames('c', 'd')), apply('one', withContainerNames('a'))],
+    steps: [
+      apply('one', withContainerNames('a', 'b', 'c')),
+      apply('two', withContainerNames('c', 'd')),
+      apply('one', withContainerNames('a')),
+    ],
     expected: withContainerNames('a', 'c', 'd'),
   },
   {
@@ -59,14 +77,22 @@ export const listRows: readonly ApplyCase[] = [
   {
     name: 'an item that an update added stays',
     kind: podKind,
-    steps: [apply('one', withContainerNames('a')), update('u', withContainerNames('a', 'b')), apply('one', withContainerNames('a'))],
+    steps: [
+      apply('one', withContainerNames('a')),
+      update('u', withContainerNames('a', 'b')),
+      apply('one', withContainerNames('a')),
+    ],
     expected: withContainerNames('a', 'b'),
     owners: { 'one Apply': `${pathA} ${pathA}.name`, 'u Update': `${pathB} ${pathB}.name` },
   },
   {
     name: 'the next apply restores an item that an update removed',
     kind: podKind,
-    steps: [apply('one', withContainerNames('a', 'b')), update('u', withContainerNames('a')), apply('one', withContainerNames('a', 'b'))],
+    steps: [
+      apply('one', withContainerNames('a', 'b')),
+      update('u', withContainerNames('a')),
+      apply('one', withContainerNames('a', 'b')),
+    ],
     expected: withContainerNames('a', 'b'),
   },
   {
@@ -89,7 +115,7 @@ export const listRows: readonly ApplyCase[] = [
     expected: pod({ name: 'a', env: [{ name: 'Y', value: '2' }] }),
   },
   {
-    name: "Service ports are keyed by port and protocol, and an omitted protocol means TCP",
+    name: 'Service ports are keyed by port and protocol, and an omitted protocol means TCP',
     kind: serviceKind,
     steps: [
       apply('one', withPorts({ port: 80, protocol: 'TCP', targetPort: 1 })),
@@ -104,7 +130,10 @@ export const listRows: readonly ApplyCase[] = [
   {
     name: 'changing the key of an item replaces the item',
     kind: serviceKind,
-    steps: [apply('one', withPorts({ port: 80, name: 'web' })), apply('one', withPorts({ port: 81, name: 'web' }))],
+    steps: [
+      apply('one', withPorts({ port: 80, name: 'web' })),
+      apply('one', withPorts({ port: 81, name: 'web' })),
+    ],
     expected: withPorts({ port: 81, name: 'web' }),
   },
   {
@@ -195,8 +224,14 @@ export const listRows: readonly ApplyCase[] = [
     name: 'volume mounts are keyed by mountPath',
     kind: deploymentKind,
     steps: [
-      apply('one', withTemplate({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/1' }] }] })),
-      apply('two', withTemplate({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/2' }] }] })),
+      apply(
+        'one',
+        withTemplate({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/1' }] }] }),
+      ),
+      apply(
+        'two',
+        withTemplate({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/2' }] }] }),
+      ),
     ],
     expected: withTemplate({
       containers: [

@@ -72,4 +72,6 @@ export const configMapWith = (data: Record<string, string>, metadata: object = {
   data,
 });
 export const deployment = (spec: object) => ({ metadata: { name: 'd' }, spec });
-export const templateWith = (...containerList: object[]) => ({ template: { spec: { containers: containerList } } });
+export const templateWith = (...containerList: object[]) => ({
+  template: { spec: { containers: containerList } },
+});

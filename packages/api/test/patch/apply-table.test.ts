@@ -15,7 +15,14 @@ import {
 import { type FieldSet, memberPaths, pathText } from '../../src/patch/field-set.js';
 import { leafRows } from './apply-leaf-rows.js';
 import { listRows } from './apply-list-rows.js';
-import { apply, withFinalizers, withContainerNames, type ApplyCase, type Step, update } from './apply-steps.js';
+import {
+  type ApplyCase,
+  apply,
+  type Step,
+  update,
+  withContainerNames,
+  withFinalizers,
+} from './apply-steps.js';
 
 /** Order of list items: in the stored object, in what another manager applies, and in the result. */
 const orderCases: readonly (readonly [live: string, intent: string, result: string])[] = [
@@ -43,7 +50,10 @@ const orderRows: readonly ApplyCase[] = orderCases.flatMap(([live, intent, resul
     {
       name: `items [${live}] with [${intent}] stand as [${result}]`,
       kind: podKind,
-      steps: [update('u', withContainerNames(...splitNames(live))), apply('m', withContainerNames(...splitNames(intent)))],
+      steps: [
+        update('u', withContainerNames(...splitNames(live))),
+        apply('m', withContainerNames(...splitNames(intent))),
+      ],
       expected: withContainerNames(...splitNames(result)),
     },
     {
@@ -72,7 +82,11 @@ function runCase(t: Test, row: ApplyCase): void {
   const { managedFields = [], ...metadata } = live.metadata;
   for (const [field, value] of Object.entries(expected ?? {})) {
     const actualValue: unknown = field === 'metadata' ? metadata : live[field];
-    t.strictSame(JSON.parse(JSON.stringify(actualValue ?? null)), JSON.parse(JSON.stringify(value ?? null)), field);
+    t.strictSame(
+      JSON.parse(JSON.stringify(actualValue ?? null)),
+      JSON.parse(JSON.stringify(value ?? null)),
+      field,
+    );
   }
   if (owners === undefined) return;
   const actualOwners = managedFields.map(({ manager, operation, subresource, fieldsV1 }) => {
@@ -88,7 +102,12 @@ function runCase(t: Test, row: ApplyCase): void {
   t.strictSame(Object.fromEntries(actualOwners), owners);
 }
 
-function performStep(kind: KindInfo, live: KubeObject | undefined, step: Step, stepIndex: number): KubeObject {
+function performStep(
+  kind: KindInfo,
+  live: KubeObject | undefined,
+  step: Step,
+  stepIndex: number,
+): KubeObject {
   const body = { ...(step.apply ?? step.update) };
   const bodyMetadata = propertiesOf(body).metadata;
   const metadata = { name: 'x', ...(typeof bodyMetadata === 'object' ? bodyMetadata : {}) };

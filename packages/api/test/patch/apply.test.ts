@@ -5,10 +5,10 @@ import {
   apply,
   catchConflict,
   configMapWith,
-  templateWith,
   deployment,
   fieldsOwnedBy,
   managersOf,
+  templateWith,
   update,
 } from './apply-support.js';
 
@@ -65,7 +65,12 @@ t.test('two managers that apply the same value share the field without a conflic
 });
 
 t.test('a field that its only manager leaves out is removed', async (t) => {
-  const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1', b: '2' }, { labels: { x: 'y' } }));
+  const afterFirst = apply(
+    configMapKind,
+    'one',
+    undefined,
+    configMapWith({ a: '1', b: '2' }, { labels: { x: 'y' } }),
+  );
   const afterSecond = apply(configMapKind, 'one', afterFirst, configMapWith({ a: '1' }));
   t.strictSame(afterSecond.data, { a: '1' });
   t.notOk('x' in (afterSecond.metadata.labels ?? {}));
@@ -102,9 +107,12 @@ t.test('changing the field of another manager is a conflict that names manager a
 });
 
 t.test('a conflict with an update shows its API version, and paths show the keys of items', async (t) => {
-  const deploymentWithImage = (image: string) => deployment({ replicas: image.length, ...templateWith({ name: 'c', image }) });
+  const deploymentWithImage = (image: string) =>
+    deployment({ replicas: image.length, ...templateWith({ name: 'c', image }) });
   const live = update(deploymentKind, 'kubectl', undefined, deploymentWithImage('i'));
-  const { message, causes } = catchConflict(() => apply(deploymentKind, 'two', live, deploymentWithImage('i:2')));
+  const { message, causes } = catchConflict(() =>
+    apply(deploymentKind, 'two', live, deploymentWithImage('i:2')),
+  );
   t.equal(
     message,
     'Apply failed with 2 conflicts: conflicts with "kubectl" using apps/v1:\n' +
@@ -123,7 +131,12 @@ const clientSideApply = (data: Record<string, string>) =>
   );
 
 t.test('kubectl can switch from client-side to server-side apply without conflicts', async (t) => {
-  const appliedObject = apply(configMapKind, 'kubectl', clientSideApply({ a: '1', b: '1' }), configMapWith({ a: '2', b: '1' }));
+  const appliedObject = apply(
+    configMapKind,
+    'kubectl',
+    clientSideApply({ a: '1', b: '1' }),
+    configMapWith({ a: '2', b: '1' }),
+  );
   t.strictSame(appliedObject.data, { a: '2', b: '1' });
   const lastApplied: unknown = JSON.parse(appliedObject.metadata.annotations?.[lastAppliedKey] ?? '');
   t.match(lastApplied, { data: { a: '2', b: '1' } }, 'the last-applied annotation is updated');
@@ -139,7 +152,10 @@ t.test('a change by another manager since the last client-side apply is a confli
     configMapKind,
     'kubectl-edit',
     clientSideApply({ a: '1', b: '1' }),
-    configMapWith({ a: '9', b: '1' }, { annotations: { [lastAppliedKey]: JSON.stringify(configMapWith({ a: '1', b: '1' })) } }),
+    configMapWith(
+      { a: '9', b: '1' },
+      { annotations: { [lastAppliedKey]: JSON.stringify(configMapWith({ a: '1', b: '1' })) } },
+    ),
   );
   const { message } = catchConflict(() =>
     apply(configMapKind, 'kubectl', changedObject, configMapWith({ a: '2', b: '2' })),
@@ -164,11 +180,26 @@ t.test('an update owns the fields that it changes, and removed fields lose their
 });
 
 t.test('each item of a map list belongs to the manager that applied it', async (t) => {
-  const afterFirst = apply(deploymentKind, 'one', undefined, deployment(templateWith({ name: 'a', image: 'a' })));
-  const withBothContainers = apply(deploymentKind, 'two', afterFirst, deployment(templateWith({ name: 'b', image: 'b' })));
+  const afterFirst = apply(
+    deploymentKind,
+    'one',
+    undefined,
+    deployment(templateWith({ name: 'a', image: 'a' })),
+  );
+  const withBothContainers = apply(
+    deploymentKind,
+    'two',
+    afterFirst,
+    deployment(templateWith({ name: 'b', image: 'b' })),
+  );
   const containerNamesOf = (object: KubeObject) => JSON.stringify(object.spec).match(/"name":"\w"/g);
   t.strictSame(containerNamesOf(withBothContainers), ['"name":"a"', '"name":"b"']);
-  const afterRemoval = apply(deploymentKind, 'one', withBothContainers, deployment({ template: { spec: {} } }));
+  const afterRemoval = apply(
+    deploymentKind,
+    'one',
+    withBothContainers,
+    deployment({ template: { spec: {} } }),
+  );
   t.strictSame(containerNamesOf(afterRemoval), ['"name":"b"']);
 });
 
@@ -179,15 +210,28 @@ t.test('an item that its first owner abandons keeps only the fields of its other
     undefined,
     deployment(templateWith({ name: 'a', image: 'a', tty: true })),
   );
-  const afterSecond = apply(deploymentKind, 'two', afterFirst, deployment(templateWith({ name: 'a', stdin: true })));
+  const afterSecond = apply(
+    deploymentKind,
+    'two',
+    afterFirst,
+    deployment(templateWith({ name: 'a', stdin: true })),
+  );
   const afterThird = apply(deploymentKind, 'one', afterSecond, deployment({ template: { spec: {} } }));
   t.match(afterThird.spec, { template: { spec: { containers: [{ name: 'a', stdin: true }] } } });
   t.notMatch(JSON.stringify(afterThird.spec), /tty|image/);
 });
 
 t.test('a port without a protocol matches the live port with the default protocol', async (t) => {
-  const serviceWithPorts = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
-  const afterFirst = apply(serviceKind, 'one', undefined, serviceWithPorts({ port: 80, protocol: 'TCP', targetPort: 1 }));
+  const serviceWithPorts = (...servicePorts: object[]) => ({
+    metadata: { name: 's' },
+    spec: { ports: servicePorts },
+  });
+  const afterFirst = apply(
+    serviceKind,
+    'one',
+    undefined,
+    serviceWithPorts({ port: 80, protocol: 'TCP', targetPort: 1 }),
+  );
   const afterSecond = apply(serviceKind, 'one', afterFirst, serviceWithPorts({ port: 80, targetPort: 2 }));
   t.match(afterSecond.spec, { ports: [{ port: 80, targetPort: 2 }] });
   t.equal(JSON.stringify(afterSecond.spec).match(/"port":80/g)?.length, 1);
@@ -214,8 +258,14 @@ t.test('each value of a set belongs to the manager that applied it', async (t) =
 });
 
 t.test('a duplicate key in an applied list is refused', async (t) => {
-  const serviceWithPorts = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
-  const withDuplicatePort = serviceWithPorts({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
+  const serviceWithPorts = (...servicePorts: object[]) => ({
+    metadata: { name: 's' },
+    spec: { ports: servicePorts },
+  });
+  const withDuplicatePort = serviceWithPorts(
+    { port: 80, name: 'a' },
+    { port: 80, protocol: 'TCP', name: 'b' },
+  );
   const afterFirst = apply(serviceKind, 'one', undefined, serviceWithPorts({ port: 80 }));
   const expectedError =
     '500 failed to create typed patch object (/s; /v1, Kind=Service): .spec.ports: duplicate entries for key [port=80,protocol="TCP"]';
@@ -229,7 +279,9 @@ t.test('a duplicate key in an applied list is refused', async (t) => {
     'on creation too',
   );
   t.match(
-    apiErrorOf(() => apply(configMapKind, 'one', undefined, configMapWith({}, { finalizers: ['a/a', 'a/a'] }))),
+    apiErrorOf(() =>
+      apply(configMapKind, 'one', undefined, configMapWith({}, { finalizers: ['a/a', 'a/a'] })),
+    ),
     /\.metadata\.finalizers: duplicate entries for key \[="a\/a"\]$/,
   );
 });

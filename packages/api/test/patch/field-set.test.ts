@@ -74,7 +74,11 @@ t.test('paths are formatted as in server-side apply conflict messages', async (t
 t.test('differences between two objects are listed by item and field', async (t) => {
   const podWith = (...containers: object[]) => ({ spec: { containers } });
   const oldPod = podWith({ name: 'a', image: '1', args: ['x'] }, { name: 'b', image: '1' });
-  const newPod = podWith({ name: 'b', image: '2' }, { name: 'a', image: '1', args: ['x', 'y'] }, { name: 'c' });
+  const newPod = podWith(
+    { name: 'b', image: '2' },
+    { name: 'a', image: '1', args: ['x', 'y'] },
+    { name: 'c' },
+  );
   const { changed, removed } = compareObjects(podKind.schema, oldPod, newPod);
   t.strictSame(uniqueSortedPaths(memberPaths(changed).map((path) => [pathText(path)])), [
     '.spec.containers[name="a"].args',
@@ -85,9 +89,9 @@ t.test('differences between two objects are listed by item and field', async (t)
   t.strictSame(memberPaths(removed), []);
   t.strictSame(
     uniqueSortedPaths(
-      memberPaths(compareObjects(podKind.schema, oldPod, podWith({ name: 'a', image: '1' })).removed).map((path) => [
-        pathText(path),
-      ]),
+      memberPaths(compareObjects(podKind.schema, oldPod, podWith({ name: 'a', image: '1' })).removed).map(
+        (path) => [pathText(path)],
+      ),
     ),
     [
       '.spec.containers[name="a"].args',

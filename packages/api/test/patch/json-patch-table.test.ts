@@ -16,11 +16,11 @@ const test = (path: string, value: unknown): Operation => ({ op: 'test', path, v
 
 const jsonPatchCases: readonly Row[] = [
   // RFC 6902, section 4.1
-  ["an empty list of operations changes nothing", { a: 1 }, [], { a: 1 }],
+  ['an empty list of operations changes nothing', { a: 1 }, [], { a: 1 }],
   ['add to an empty list', { a: [] }, [add('/a/0', 1)], { a: [1] }],
   ['add at the front', { a: [2] }, [add('/a/0', 1)], { a: [1, 2] }],
   ['add in the middle', { a: [1, 3] }, [add('/a/1', 2)], { a: [1, 2, 3] }],
-  ["add at the index after the last item", { a: [1] }, [add('/a/1', 2)], { a: [1, 2] }],
+  ['add at the index after the last item', { a: [1] }, [add('/a/1', 2)], { a: [1, 2] }],
   ['add beyond the length', { a: [1] }, [add('/a/2', 2)], 422],
   ['add at a negative index', { a: [1] }, [add('/a/-1', 2)], { a: [1, 2] }],
   ['remove the last item', { a: [1, 2] }, [remove('/a/-1')], { a: [1] }],
@@ -36,7 +36,7 @@ const jsonPatchCases: readonly Row[] = [
   ['add below null', { a: null }, [add('/a/b', 1)], 422],
   ['add below a missing parent', {}, [add('/a/b', 1)], 422],
   ['add an object', {}, [add('/a', { b: [1] })], { a: { b: [1] } }],
-  ["add replaces an existing value", { a: { b: 1 } }, [add('/a', 1)], { a: 1 }],
+  ['add replaces an existing value', { a: { b: 1 } }, [add('/a', 1)], { a: 1 }],
   ['add with a slash in the key', {}, [add('/a~1b', 1)], { 'a/b': 1 }],
   ['add with a tilde in the key', {}, [add('/a~0b', 1)], { 'a~b': 1 }],
   ['add with ~01, which decodes to ~1', {}, [add('/~01', 1)], { '~1': 1 }],
@@ -50,7 +50,7 @@ const jsonPatchCases: readonly Row[] = [
   ['remove a missing member', {}, [remove('/a')], 422],
   ['remove an item that is not there', { a: [1] }, [remove('/a/1')], 422],
   ['remove below a scalar', { a: 'text' }, [remove('/a/0')], 422],
-  ["remove the whole document", { a: 1 }, [remove('')], 422],
+  ['remove the whole document', { a: 1 }, [remove('')], 422],
   // 4.3
   ['replace by null', { a: 1 }, [replace('/a', null)], { a: null }],
   ['replace by another type', { a: [1] }, [replace('/a', 'x')], { a: 'x' }],
@@ -80,8 +80,8 @@ const jsonPatchCases: readonly Row[] = [
   ['copy an item to the front of its list', { a: [1, 2] }, [copy('/a/1', '/a/0')], { a: [2, 1, 2] }],
   // 4.6
   ['test a number', { a: 1 }, [test('/a', 1)], { a: 1 }],
-  ["test 1 against 1.0", { a: 1 }, [test('/a', 1.0)], { a: 1 }],
-  ["test a string against a number", { a: '1' }, [test('/a', 1)], 422],
+  ['test 1 against 1.0', { a: 1 }, [test('/a', 1.0)], { a: 1 }],
+  ['test a string against a number', { a: '1' }, [test('/a', 1)], 422],
   ['test null', { a: null }, [test('/a', null)], { a: null }],
   ['test null against a missing member', {}, [test('/a', null)], {}],
   ['test false against null', { a: false }, [test('/a', null)], 422],
@@ -95,7 +95,7 @@ const jsonPatchCases: readonly Row[] = [
   ['test an object against a part of it', { a: { b: 1, c: 2 } }, [test('/a', { b: 1 })], 422],
   ['test an empty list against an empty object', { a: [] }, [test('/a', {})], 422],
   ['test the document', { a: 1 }, [test('', { a: 1 })], { a: 1 }],
-  ["test compares strings without Unicode normalization", { a: '\u00e9' }, [test('/a', 'e\u0301')], 422],
+  ['test compares strings without Unicode normalization', { a: '\u00e9' }, [test('/a', 'e\u0301')], 422],
   // Section 5: either all operations are applied, or none
   ['a failing operation undoes the earlier ones', { a: 1 }, [replace('/a', 2), test('/a', 1)], 422],
   ['a test of what was just added', {}, [add('/a', 1), test('/a', 1)], { a: 1 }],
@@ -129,25 +129,30 @@ for (const [name, document, patch, result] of jsonPatchCases) {
 }
 
 /** RFC 7386: the target, the patch, and the result. */
-const mergePatchCases: readonly (readonly [name: string, target: unknown, patch: unknown, result: unknown])[] = [
+const mergePatchCases: readonly (readonly [
+  name: string,
+  target: unknown,
+  patch: unknown,
+  result: unknown,
+])[] = [
   ['an empty patch', { a: 1 }, {}, { a: 1 }],
-  ["an object replaces a scalar", { a: 1 }, { a: { b: 1 } }, { a: { b: 1 } }],
-  ["an object replaces a list", { a: [1] }, { a: { b: 1 } }, { a: { b: 1 } }],
-  ["an object replaces null", { a: null }, { a: { b: 1 } }, { a: { b: 1 } }],
+  ['an object replaces a scalar', { a: 1 }, { a: { b: 1 } }, { a: { b: 1 } }],
+  ['an object replaces a list', { a: [1] }, { a: { b: 1 } }, { a: { b: 1 } }],
+  ['an object replaces null', { a: null }, { a: { b: 1 } }, { a: { b: 1 } }],
   ['null within a new object is dropped', {}, { a: { b: null, c: 1 } }, { a: { c: 1 } }],
   ['null within a list is a value', {}, { a: [null, 1] }, { a: [null, 1] }],
   ['an object within a list loses its nulls', {}, { a: [{ b: null }] }, { a: [{}] }],
   [
-    "false, 0 and the empty string are set like other values",
+    'false, 0 and the empty string are set like other values',
     { a: 1, b: 1, c: 1 },
     { a: false, b: 0, c: '' },
     { a: false, b: 0, c: '' },
   ],
-  ["an empty list replaces the old list", { a: [1] }, { a: [] }, { a: [] }],
+  ['an empty list replaces the old list', { a: [1] }, { a: [] }, { a: [] }],
   ['an empty object changes nothing', { a: { b: 1 } }, { a: {} }, { a: { b: 1 } }],
   ['an empty object is added if the field is missing', {}, { a: {} }, { a: {} }],
   [
-    "removing a nested field keeps its siblings",
+    'removing a nested field keeps its siblings',
     { a: { b: { c: 1, d: 2 } } },
     { a: { b: { c: null } } },
     { a: { b: { d: 2 } } },

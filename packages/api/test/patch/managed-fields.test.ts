@@ -13,11 +13,11 @@ import {
   apply,
   catchConflict,
   configMapWith,
-  writeContext,
   deployment,
   fieldsOwnedBy,
   managersOf,
   update,
+  writeContext,
 } from './apply-support.js';
 
 t.test('fields without a manager belong to before-first-apply', async (t) => {
@@ -32,9 +32,12 @@ t.test('fields without a manager belong to before-first-apply', async (t) => {
 
 t.test('the name, the namespace and server-set metadata have no manager', async (t) => {
   const metadata = { namespace: 'n', uid: 'u', resourceVersion: '1', generation: 1 };
-  t.strictSame(fieldsOwnedBy(update(configMapKind, 'm', undefined, configMapWith({ a: '1' }, metadata)), 'm'), {
-    'f:data': { '.': {}, 'f:a': {} },
-  });
+  t.strictSame(
+    fieldsOwnedBy(update(configMapKind, 'm', undefined, configMapWith({ a: '1' }, metadata)), 'm'),
+    {
+      'f:data': { '.': {}, 'f:a': {} },
+    },
+  );
 });
 
 t.test('each subresource has a separate managedFields entry', async (t) => {
@@ -69,7 +72,12 @@ t.test('managedFields have at most ten updates: the oldest become ancient-change
 t.test('empty managedFields remove all owners', async (t) => {
   const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1' }));
   for (const managedFields of [[{}], []]) {
-    const clearedObject = update(configMapKind, 'two', afterFirst, configMapWith({ a: '1' }, { managedFields }));
+    const clearedObject = update(
+      configMapKind,
+      'two',
+      afterFirst,
+      configMapWith({ a: '1' }, { managedFields }),
+    );
     t.equal(clearedObject.metadata.managedFields, undefined);
   }
 });
@@ -79,9 +87,17 @@ t.test('invalid managedFields from a client do not break the next apply', async 
     { manager: 'x', operation: 'Update', fieldsV1: { 'k:{broken': {}, 'f:data': { 'f:a': {} } } },
     { manager: 'y', operation: 'Apply', fieldsV1: { 'f:data': 'text', 'v:': {} } },
   ];
-  const { object: live } = decodeObject(configMapKind, configMapWith({ a: '1' }, { managedFields: invalidEntries }));
-  t.match(catchConflict(() => apply(configMapKind, 'one', live, configMapWith({ a: '2' }))).message, /\.data\.a$/);
-  t.strictSame(apply(configMapKind, 'one', live, configMapWith({ a: '2' }), { force: true }).data, { a: '2' });
+  const { object: live } = decodeObject(
+    configMapKind,
+    configMapWith({ a: '1' }, { managedFields: invalidEntries }),
+  );
+  t.match(
+    catchConflict(() => apply(configMapKind, 'one', live, configMapWith({ a: '2' }))).message,
+    /\.data\.a$/,
+  );
+  t.strictSame(apply(configMapKind, 'one', live, configMapWith({ a: '2' }), { force: true }).data, {
+    a: '2',
+  });
 });
 
 t.test('a client may overwrite managedFields, but only with valid entries', async (t) => {
@@ -129,10 +145,21 @@ t.test('long lists with several managers take linear time', async (t) => {
     return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [container] } };
   };
   const cpuAtStart = process.cpuUsage();
-  const afterFirst = applyIntent({ ...writeContext(podKind, 'a'), force: false }, undefined, podWith('x', 4_000));
-  const afterSecond = applyIntent({ ...writeContext(podKind, 'b'), force: true }, afterFirst, podWith('y', 4_000, true));
+  const afterFirst = applyIntent(
+    { ...writeContext(podKind, 'a'), force: false },
+    undefined,
+    podWith('x', 4_000),
+  );
+  const afterSecond = applyIntent(
+    { ...writeContext(podKind, 'b'), force: true },
+    afterFirst,
+    podWith('y', 4_000, true),
+  );
   const changedObject = podWith('z', 4_000);
-  trackUpdate(writeContext(podKind, 'c'), afterSecond, { ...changedObject, metadata: structuredClone(afterSecond.metadata) });
+  trackUpdate(writeContext(podKind, 'c'), afterSecond, {
+    ...changedObject,
+    metadata: structuredClone(afterSecond.metadata),
+  });
   const finalPod = applyIntent({ ...writeContext(podKind, 'b'), force: true }, afterSecond, podWith('y', 1));
   const { user, system } = process.cpuUsage(cpuAtStart);
   t.equal(JSON.stringify(finalPod.spec).match(/"value":"y"/g)?.length, 1);
@@ -154,11 +181,18 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
   });
   const force = false;
   const pod = applyIntent({ ...writeContext(podKind, 'a'), force }, undefined, podWith(count, 'x'));
-  const largeConfigMap = applyIntent({ ...writeContext(configMapKind, 'a'), force }, undefined, configMapOfSize(2 * count));
+  const largeConfigMap = applyIntent(
+    { ...writeContext(configMapKind, 'a'), force },
+    undefined,
+    configMapOfSize(2 * count),
+  );
   const cpuAtStart = process.cpuUsage();
   const shrunkPod = applyIntent({ ...writeContext(podKind, 'a'), force }, pod, podWith(1, 'x'));
   t.strictSame(shrunkPod.spec, podWith(1, 'x').spec);
-  t.strictSame(applyIntent({ ...writeContext(configMapKind, 'a'), force }, largeConfigMap, configMapOfSize(1)).data, { k0: '' });
+  t.strictSame(
+    applyIntent({ ...writeContext(configMapKind, 'a'), force }, largeConfigMap, configMapOfSize(1)).data,
+    { k0: '' },
+  );
   const { causes } = catchConflict(() =>
     applyIntent({ ...writeContext(podKind, 'b'), force }, pod, podWith(count, 'y')),
   );
@@ -181,7 +215,10 @@ t.test('conflicts and ownership transfers work across API versions', async (t) =
     v1,
     update(v2, 'newer', undefined, { metadata, spec: { scaleTargetRef, maxReplicas: 3, metrics } }),
   );
-  const hpaWithCpuTarget = (percent: number) => ({ metadata, spec: { targetCPUUtilizationPercentage: percent } });
+  const hpaWithCpuTarget = (percent: number) => ({
+    metadata,
+    spec: { targetCPUUtilizationPercentage: percent },
+  });
   t.strictSame(
     catchConflict(() => apply(v1, 'older', live, hpaWithCpuTarget(50))).causes,
     [],

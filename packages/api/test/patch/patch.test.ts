@@ -113,7 +113,7 @@ const appendixA: readonly Row[] = [
 
 const additionalRows: readonly Row[] = [
   {
-    name: "adding an existing member replaces it",
+    name: 'adding an existing member replaces it',
     document: { a: 1 },
     patch: [{ op: 'add', path: '/a', value: 2 }],
     result: { a: 2 },
@@ -125,13 +125,13 @@ const additionalRows: readonly Row[] = [
     errorCode: 422,
   },
   {
-    name: "null can be added as a value",
+    name: 'null can be added as a value',
     document: {},
     patch: [{ op: 'add', path: '/a', value: null }],
     result: { a: null },
   },
   {
-    name: "the empty string is a valid key",
+    name: 'the empty string is a valid key',
     document: {},
     patch: [{ op: 'add', path: '/', value: 1 }],
     result: { '': 1 },
@@ -191,19 +191,29 @@ const additionalRows: readonly Row[] = [
     errorCode: 422,
   },
   { name: 'an unknown operation', document: {}, patch: [{ op: 'increment', path: '/a' }], errorCode: 422 },
-  { name: "an operation without \"op\" fails", document: {}, patch: [{ path: '/a' }], errorCode: 422 },
+  { name: 'an operation without "op" fails', document: {}, patch: [{ path: '/a' }], errorCode: 422 },
   { name: 'an operation that is not an object', document: {}, patch: ['add'], errorCode: 400 },
-  { name: "add without a value adds null", document: {}, patch: [{ op: 'add', path: '/a' }], result: { a: null } },
-  { name: "test without a value compares with null", document: { a: 1 }, patch: [{ op: 'test', path: '/a' }], errorCode: 422 },
+  {
+    name: 'add without a value adds null',
+    document: {},
+    patch: [{ op: 'add', path: '/a' }],
+    result: { a: null },
+  },
+  {
+    name: 'test without a value compares with null',
+    document: { a: 1 },
+    patch: [{ op: 'test', path: '/a' }],
+    errorCode: 422,
+  },
   { name: 'a move without "from"', document: {}, patch: [{ op: 'move', path: '/a' }], errorCode: 422 },
   {
-    name: "a path without a slash fails",
+    name: 'a path without a slash fails',
     document: { a: 1 },
     patch: [{ op: 'remove', path: 'a' }],
     errorCode: 422,
   },
   {
-    name: "an invalid escape is taken literally",
+    name: 'an invalid escape is taken literally',
     document: { '~2': 1 },
     patch: [{ op: 'remove', path: '/~2' }],
     result: {},
@@ -244,14 +254,17 @@ t.test('repeated copies of a document into itself are refused', async (t) => {
 });
 
 t.test('a patch cannot nest a document too deeply', async (t) => {
-  const buildNestedObject = (levels: number): object => (levels === 0 ? {} : { a: buildNestedObject(levels - 1) });
+  const buildNestedObject = (levels: number): object =>
+    levels === 0 ? {} : { a: buildNestedObject(levels - 1) };
   const deepestPath = '/a'.repeat(90);
   const nestingMoves = Array.from({ length: 90 }, (_, at) => ({
     op: 'move',
     from: `/${at}`,
     path: `/${at + 1}${deepestPath}`,
   }));
-  const nestedObjects = Object.fromEntries(Array.from({ length: 91 }, (_, at) => [String(at), buildNestedObject(90)]));
+  const nestedObjects = Object.fromEntries(
+    Array.from({ length: 91 }, (_, at) => [String(at), buildNestedObject(90)]),
+  );
   const expectedError = /^422 .*nested deeper than 100 levels$/;
   t.match(
     apiErrorOf(() => jsonPatch(nestedObjects, nestingMoves)),

@@ -16,7 +16,10 @@ const schemaOf = (name: string): string => {
 const nestAt = (path: string, value: unknown): object => {
   const [fieldName = '', ...remainingPath] = path.split('.');
   if (remainingPath.length === 0) return { [fieldName]: value };
-  const nestedValue = nestAt(remainingPath[0] === '0' ? remainingPath.slice(1).join('.') : remainingPath.join('.'), value);
+  const nestedValue = nestAt(
+    remainingPath[0] === '0' ? remainingPath.slice(1).join('.') : remainingPath.join('.'),
+    value,
+  );
   return { [fieldName]: remainingPath[0] === '0' ? [{ name: 'c', ...nestedValue }] : nestedValue };
 };
 
@@ -63,7 +66,8 @@ for (const [kind, path, mergeKey] of mergedLists) {
     const hasNumericKey = ['containerPort', 'port'].includes(mergeKey);
     const [firstKey, secondKey, thirdKey] = hasNumericKey ? [1, 2, 3] : ['a', 'b', 'c'];
     const itemWithKey = (value: unknown, fields: object = {}) => ({ [mergeKey]: value, ...fields });
-    const applyPatch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
+    const applyPatch = (target: object, changes: object) =>
+      strategicMergePatch(schemaOf(kind), target, changes);
     const target = nestAt(path, [itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(secondKey)]);
     t.strictSame(
       applyPatch(target, nestAt(path, [itemWithKey(firstKey, { y: 2 })])),
@@ -77,12 +81,12 @@ for (const [kind, path, mergeKey] of mergedLists) {
     t.strictSame(
       applyPatch(target, nestAt(path, [itemWithKey(firstKey, { $patch: 'delete' })])),
       nestAt(path, [itemWithKey(secondKey)]),
-      "an item is deleted",
+      'an item is deleted',
     );
     t.strictSame(
       applyPatch(target, nestAt(path, [{ $patch: 'replace' }, itemWithKey(thirdKey)])),
       nestAt(path, [itemWithKey(thirdKey)]),
-      "the list is replaced",
+      'the list is replaced',
     );
   });
 }
@@ -119,7 +123,8 @@ const replacedLists: readonly (readonly [kind: string, path: string])[] = [
 
 for (const [kind, path] of replacedLists) {
   t.test(`${kind} ${path} is replaced`, async (t) => {
-    const applyPatch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
+    const applyPatch = (target: object, changes: object) =>
+      strategicMergePatch(schemaOf(kind), target, changes);
     const target = nestAt(path, [{ name: 'a', x: 1 }]);
     t.strictSame(applyPatch(target, nestAt(path, [{ name: 'b' }])), nestAt(path, [{ name: 'b' }]));
     t.strictSame(applyPatch(target, nestAt(path, [])), nestAt(path, []));
@@ -162,7 +167,7 @@ const rows: readonly Row[] = [
     result: { spec: {} },
   },
   {
-    name: "null removes a field of a list item",
+    name: 'null removes a field of a list item',
     target: withContainers({ name: 'a', image: 'i' }),
     patch: withContainers({ name: 'a', image: null }),
     result: withContainers({ name: 'a' }),
@@ -180,7 +185,7 @@ const rows: readonly Row[] = [
     result: { metadata: { labels: { b: '1' } } },
   },
   {
-    name: "an empty patch changes nothing",
+    name: 'an empty patch changes nothing',
     target: withContainers({ name: 'a' }),
     patch: {},
     result: withContainers({ name: 'a' }),
@@ -192,7 +197,7 @@ const rows: readonly Row[] = [
     result: withContainers({ name: 'a' }),
   },
   {
-    name: "kubectl patch example: a new container is added at the front",
+    name: 'kubectl patch example: a new container is added at the front',
     kind: 'deployments',
     target: { spec: { template: { spec: { containers: [{ name: 'one', image: 'nginx' }] } } } },
     patch: { spec: { template: { spec: { containers: [{ name: 'two', image: 'redis' }] } } } },
@@ -210,14 +215,14 @@ const rows: readonly Row[] = [
     },
   },
   {
-    name: "kubectl patch example: tolerations are replaced",
+    name: 'kubectl patch example: tolerations are replaced',
     kind: 'deployments',
     target: { spec: { template: { spec: { tolerations: [{ key: 'dedicated' }] } } } },
     patch: { spec: { template: { spec: { tolerations: [{ key: 'disktype' }] } } } },
     result: { spec: { template: { spec: { tolerations: [{ key: 'disktype' }] } } } },
   },
   {
-    name: "kubectl patch example: retainKeys changes the strategy",
+    name: 'kubectl patch example: retainKeys changes the strategy',
     kind: 'deployments',
     target: { spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%' } } } },
     patch: { spec: { strategy: { $retainKeys: ['type'], type: 'Recreate' } } },
@@ -315,7 +320,7 @@ const rows: readonly Row[] = [
     result: { metadata: {} },
   },
   {
-    name: "kubectl apply: one patch reorders a list and changes an item",
+    name: 'kubectl apply: one patch reorders a list and changes an item',
     target: withContainers({ name: 'a', image: '1' }, { name: 'b' }),
     patch: {
       spec: {
@@ -337,19 +342,19 @@ const rows: readonly Row[] = [
     result: withContainers({ name: 'a' }, { name: 'b' }, { name: 'sidecar' }),
   },
   {
-    name: "setElementOrder reorders a list inside a list item",
+    name: 'setElementOrder reorders a list inside a list item',
     target: withContainers({ name: 'a', env: [{ name: 'X' }, { name: 'Y' }] }),
     patch: withContainers({ name: 'a', '$setElementOrder/env': [{ name: 'Y' }, { name: 'X' }] }),
     result: withContainers({ name: 'a', env: [{ name: 'Y' }, { name: 'X' }] }),
   },
   {
-    name: "setElementOrder reorders a list of strings",
+    name: 'setElementOrder reorders a list of strings',
     target: { metadata: { finalizers: ['a', 'b', 'c'] } },
     patch: { metadata: { '$setElementOrder/finalizers': ['c', 'a'], finalizers: ['c'] } },
     result: { metadata: { finalizers: ['b', 'c', 'a'] } },
   },
   {
-    name: "setElementOrder for a missing list changes nothing",
+    name: 'setElementOrder for a missing list changes nothing',
     target: { spec: {} },
     patch: { spec: { '$setElementOrder/containers': [{ name: 'a' }] } },
     result: { spec: {} },
@@ -373,26 +378,26 @@ const rows: readonly Row[] = [
     result: withContainers({ name: 'a', resources: { limits: { cpu: '2' } } }),
   },
   {
-    name: "an item without its merge key is rejected",
+    name: 'an item without its merge key is rejected',
     target: withContainers({ name: 'a' }),
     patch: withContainers({ image: 'i' }),
     expectedError: /does not contain declared merge key: name/,
   },
   {
-    name: "a nested item without its merge key is rejected",
+    name: 'a nested item without its merge key is rejected',
     target: withContainers({ name: 'a', env: [{ name: 'X' }] }),
     patch: withContainers({ name: 'a', env: [{ value: '1' }] }),
     expectedError: /does not contain declared merge key: name/,
   },
   {
-    name: "setting a key that retainKeys does not list is rejected",
+    name: 'setting a key that retainKeys does not list is rejected',
     kind: 'deployments',
     target: { spec: { strategy: {} } },
     patch: { spec: { strategy: { $retainKeys: ['type'], rollingUpdate: {} } } },
     expectedError: /invalid patch format of retainKeys/,
   },
   {
-    name: "an unknown directive is rejected",
+    name: 'an unknown directive is rejected',
     target: { metadata: { labels: {} } },
     patch: { metadata: { labels: { $patch: 'append' } } },
     expectedError: /unknown patch type: append/,

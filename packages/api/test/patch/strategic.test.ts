@@ -38,8 +38,12 @@ t.test('a list of objects is merged by its key', async (t) => {
 
 t.test('a patch adds items at the beginning of a list by default, as in Kubernetes', async (t) => {
   const spec = { containers: namedItems('a', 'b') };
-  t.strictSame(patchPodSpec(spec, { containers: namedItems('x') }), { containers: namedItems('x', 'a', 'b') });
-  t.strictSame(patchPodSpec(spec, { containers: namedItems('b', 'x') }), { containers: namedItems('a', 'b', 'x') });
+  t.strictSame(patchPodSpec(spec, { containers: namedItems('x') }), {
+    containers: namedItems('x', 'a', 'b'),
+  });
+  t.strictSame(patchPodSpec(spec, { containers: namedItems('b', 'x') }), {
+    containers: namedItems('a', 'b', 'x'),
+  });
 });
 
 t.test('container ports are merged by containerPort, and Service ports by port', async (t) => {
@@ -96,7 +100,10 @@ t.test('$patch: replace replaces an object or a whole list', async (t) => {
     containers: [{ $patch: 'replace' }, { name: 'c' }, { name: 'a', $patch: 'delete' }],
     securityContext: { $patch: 'replace', runAsGroup: 2 },
   };
-  t.strictSame(patchPodSpec(spec, patch), { containers: namedItems('c'), securityContext: { runAsGroup: 2 } });
+  t.strictSame(patchPodSpec(spec, patch), {
+    containers: namedItems('c'),
+    securityContext: { runAsGroup: 2 },
+  });
   t.strictSame(patchPodSpec(spec, { containers: [{ $patch: 'replace' }] }), {
     containers: [],
     securityContext: { runAsUser: 1 },

@@ -53,24 +53,24 @@ const buildVersion = (name: string, overrides: Partial<Version> = {}): Version =
 
 t.test('validation of CRD names, versions and conversion', async (t) => {
   const cases: readonly (readonly [string, CustomResourceDefinition, readonly (string | RegExp)[]])[] = [
-    ["a minimal CRD is valid", crdWith(), []],
+    ['a minimal CRD is valid', crdWith(), []],
     [
-      "the name must consist of the plural and the group",
+      'the name must consist of the plural and the group',
       crdWith({}, {}, 'ys.e.com'),
       ['metadata.name: Invalid value: "ys.e.com": must be spec.names.plural+"."+spec.group'],
     ],
     [
-      "the group must contain a dot",
+      'the group must contain a dot',
       crdWith({ group: 'e' }, {}, 'xs.e'),
       ['spec.group: Invalid value: "e": should be a domain with at least one dot'],
     ],
     [
-      "an unknown scope is rejected",
+      'an unknown scope is rejected',
       crdWith({ scope: 'Galaxy' }),
       ['spec.scope: Unsupported value: "Galaxy": supported values: "Cluster", "Namespaced"'],
     ],
     [
-      "exactly one version must be the storage version",
+      'exactly one version must be the storage version',
       crdWith({ versions: [buildVersion('v1'), buildVersion('v2')] }),
       [
         /^spec.versions: .*"Name":"v2".*: must have exactly one version marked as storage version/,
@@ -78,34 +78,34 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ],
     ],
     [
-      "version names must be unique",
+      'version names must be unique',
       crdWith({ versions: [buildVersion('v1', { storage: true }), buildVersion('v1')] }),
       [/^spec.versions: .*: must contain unique version names/],
     ],
     [
-      "each version needs a schema",
+      'each version needs a schema',
       crdWith({ versions: [{ name: 'v1', served: true, storage: true }] }),
       ['spec.versions[0].schema.openAPIV3Schema: Required value'],
     ],
     [
-      "an invalid kind name is rejected",
+      'an invalid kind name is rejected',
       crdWith({ names: { ...validNames, kind: 'x_y' } }),
       [
         /^spec.names.kind: Invalid value: "x_y": may have mixed case, but should otherwise match: a DNS-1035 label/,
       ],
     ],
     [
-      "kind and listKind must differ",
+      'kind and listKind must differ',
       crdWith({ names: { ...validNames, listKind: 'X' } }),
       ['spec.names.listKind: Invalid value: "X": kind and listKind may not be the same'],
     ],
     [
-      "an invalid short name is rejected",
+      'an invalid short name is rejected',
       crdWith({ names: { ...validNames, shortNames: ['A'] } }),
       [/^spec.names.shortNames\[0\]: Invalid value: "A": a DNS-1035 label/],
     ],
     [
-      "the Webhook strategy requires a webhook",
+      'the Webhook strategy requires a webhook',
       crdWith({ conversion: { strategy: 'Webhook' } }),
       [
         'spec.conversion.webhookClientConfig: Required value: required when strategy is set to Webhook',
@@ -113,7 +113,7 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ],
     ],
     [
-      "a conversion webhook needs a valid URL and valid review versions",
+      'a conversion webhook needs a valid URL and valid review versions',
       crdWith({
         conversion: {
           strategy: 'Webhook',
@@ -129,21 +129,21 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ],
     ],
     [
-      "a conversion webhook requires the Webhook strategy",
+      'a conversion webhook requires the Webhook strategy',
       crdWith({ conversion: { strategy: 'None', webhook: { conversionReviewVersions: ['v1'] } } }),
       [
         'spec.conversion.conversionReviewVersions: Forbidden: should not be set when strategy is not set to Webhook',
       ],
     ],
     [
-      "a k8s.io group requires an approval annotation",
+      'a k8s.io group requires an approval annotation',
       crdWith({ group: 'x.k8s.io' }, {}, 'xs.x.k8s.io'),
       [
         /^metadata.annotations\[api-approved.kubernetes.io\]: Required value: protected groups must have approval annotation/,
       ],
     ],
     [
-      "scale paths must be under .spec and .status",
+      'scale paths must be under .spec and .status',
       crdWith(
         {},
         { subresources: { scale: { specReplicasPath: '.status.r', statusReplicasPath: 'status.r' } } },
@@ -154,19 +154,20 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ],
     ],
     [
-      "a selectable field must exist in the schema",
+      'a selectable field must exist in the schema',
       crdWith({}, { selectableFields: [{ jsonPath: '.spec.a' }] }),
       [
         'spec.selectableFields[0].jsonPath: Invalid value: ".spec.a": is an invalid path: does not refer to a valid field',
       ],
     ],
     [
-      "only a deprecated version may have a deprecationWarning",
+      'only a deprecated version may have a deprecationWarning',
       crdWith({}, { deprecationWarning: 'x' }),
       ['spec.versions[0].deprecationWarning: Invalid value: "x": can only be set for deprecated versions'],
     ],
   ];
-  for (const [description, crd, expectedErrors] of cases) t.match(validationErrors(crd), expectedErrors, description);
+  for (const [description, crd, expectedErrors] of cases)
+    t.match(validationErrors(crd), expectedErrors, description);
   for (const [description, crd, expectedErrors] of cases)
     t.equal(validationErrors(crd).length, expectedErrors.length, description);
 });
@@ -176,12 +177,18 @@ t.test('an established CRD cannot change its scope or kind, or drop a stored ver
     ...crdWith(),
     status: { conditions: [{ type: 'Established', status: 'True' }], storedVersions: ['v1'] },
   };
-  const changedCrd = { ...crdWith({ scope: 'Cluster', names: { ...validNames, kind: 'Y' } }), status: oldCrd.status };
+  const changedCrd = {
+    ...crdWith({ scope: 'Cluster', names: { ...validNames, kind: 'Y' } }),
+    status: oldCrd.status,
+  };
   t.strictSame(validationErrors(changedCrd, oldCrd), [
     'spec.scope: Invalid value: "Cluster": field is immutable',
     'spec.names.kind: Invalid value: "Y": field is immutable',
   ]);
-  const withoutStoredVersion = { ...crdWith({ versions: [buildVersion('v2', { storage: true })] }), status: oldCrd.status };
+  const withoutStoredVersion = {
+    ...crdWith({ versions: [buildVersion('v2', { storage: true })] }),
+    status: oldCrd.status,
+  };
   t.match(validationErrors(withoutStoredVersion, oldCrd), [
     'must have the storage version v2',
     'status.storedVersions[0]: Invalid value: "v1": missing from spec.versions; v1 was previously',
@@ -308,7 +315,9 @@ const schemaCases: readonly (readonly [schema: Schema, findings: readonly string
   ],
   [
     { type: 'array', items: stringSchema, 'x-kubernetes-list-type': 'bag' },
-    [`${specPath}.x-kubernetes-list-type: Unsupported value: "bag": supported values: "atomic", "set", "map"`],
+    [
+      `${specPath}.x-kubernetes-list-type: Unsupported value: "bag": supported values: "atomic", "set", "map"`,
+    ],
   ],
   [
     { type: 'object', 'x-kubernetes-embedded-resource': true },
@@ -365,7 +374,10 @@ t.test('schemas must be structural', async (t) => {
       objectSchema({ kind: { type: 'integer' } }),
       [`${rootPath}.properties[kind].type: Invalid value: "integer": must be string`],
     ],
-    [{ ...objectSchema({}), nullable: true }, [`${rootPath}.nullable: Forbidden: nullable cannot be true at the root`]],
+    [
+      { ...objectSchema({}), nullable: true },
+      [`${rootPath}.nullable: Forbidden: nullable cannot be true at the root`],
+    ],
   ];
   for (const [schema, expectedErrors] of rootCases)
     t.strictSame(
@@ -393,7 +405,10 @@ t.test('a webhook path with thousands of invalid segments produces only ten erro
 });
 
 t.test('fields in anyOf at the root must also be described outside of it', async (t) => {
-  const openAPIV3Schema = objectSchema({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
+  const openAPIV3Schema = objectSchema(
+    { a: stringSchema },
+    { anyOf: [{ properties: { b: { minLength: 1 } } }] },
+  );
   t.strictSame(validationErrors(crdWith({}, { schema: { openAPIV3Schema } })), [
     `${rootPath}.properties[b]: Required value: because it is defined in ${rootPath}.anyOf[0].properties[b]`,
   ]);

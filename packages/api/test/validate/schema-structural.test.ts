@@ -21,7 +21,11 @@ const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}
   properties,
   ...overrides,
 });
-const listSchema = (items: Schema, overrides: Schema = {}): Schema => ({ type: 'array', items, ...overrides });
+const listSchema = (items: Schema, overrides: Schema = {}): Schema => ({
+  type: 'array',
+  items,
+  ...overrides,
+});
 const mapSchema = (additionalProperties: Schema, overrides: Schema = {}): Schema => ({
   type: 'object',
   additionalProperties,
@@ -86,11 +90,27 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
     [1, 'b'],
     ['x[1]: Invalid value: "string": x[1] in body must be of type integer: "string"'],
   ],
-  [listSchema(integerType), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
+  [
+    listSchema(integerType),
+    [null],
+    ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"'],
+  ],
   [mapSchema(stringType, { minProperties: 1 }), {}, [constraintError(0, 'have at least 1 properties')]],
-  [mapSchema(stringType, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
-  [mapSchema(integerType), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
-  [objectSchema({ a: stringType }, { required: ['a', 'b'] }), {}, ['x.a: Required value', 'x.b: Required value']],
+  [
+    mapSchema(stringType, { maxProperties: 1 }),
+    { a: 'a', b: 'b' },
+    ['x: Too many: 2: must have at most 1 item'],
+  ],
+  [
+    mapSchema(integerType),
+    { a: 'b' },
+    ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"'],
+  ],
+  [
+    objectSchema({ a: stringType }, { required: ['a', 'b'] }),
+    {},
+    ['x.a: Required value', 'x.b: Required value'],
+  ],
   [objectSchema({ a: { ...stringType, default: 'd' } }, { required: ['a'] }), {}, ['x.a: Required value']],
   [
     objectSchema({ a: objectSchema({ b: integerType }) }),
@@ -135,7 +155,11 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
     {},
     [compositeError('validate one and only one schema (oneOf). Found none valid'), 'x.a: Required value'],
   ],
-  [objectSchema({ a: stringType, b: stringType }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }), { b: 'b' }, []],
+  [
+    objectSchema({ a: stringType, b: stringType }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }),
+    { b: 'b' },
+    [],
+  ],
   [
     { ...integerType, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
     1,
@@ -265,7 +289,9 @@ const pruningCases: readonly (readonly [
   [objectSchema({ a: stringType }), { constructor: 1, __proto__x: 2 }, {}, ['__proto__x', 'constructor']],
   [objectSchema({ a: intOrString }), { a: 5 }, { a: 5 }, []],
   [
-    objectSchema({ a: listSchema(objectSchema({ b: objectSchema({}) }), { 'x-kubernetes-preserve-unknown-fields': true }) }),
+    objectSchema({
+      a: listSchema(objectSchema({ b: objectSchema({}) }), { 'x-kubernetes-preserve-unknown-fields': true }),
+    }),
     { a: [{ b: { c: 1 }, d: 1 }] },
     { a: [{ b: {}, d: 1 }] },
     ['a[0].b.c'],
@@ -315,7 +341,11 @@ const defaultingCases: readonly (readonly [schema: Schema, value: unknown, fille
   [objectSchema({ a: { ...integerType, default: 0 } }), {}, { a: 0 }],
   [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }) }), {}, {}],
   [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }) }), { a: {} }, { a: { b: 'd' } }],
-  [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }, { default: {} }) }), {}, { a: { b: 'd' } }],
+  [
+    objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }, { default: {} }) }),
+    {},
+    { a: { b: 'd' } },
+  ],
   [
     objectSchema({ a: listSchema(objectSchema({ b: { ...stringType, default: 'd' } })) }),
     { a: [{}, { b: 'x' }] },
@@ -325,7 +355,11 @@ const defaultingCases: readonly (readonly [schema: Schema, value: unknown, fille
   [objectSchema({ a: listSchema(stringType) }), { a: [null] }, { a: [null] }],
   [objectSchema({ a: mapSchema({ ...stringType, default: 'd' }) }), { a: { k: null } }, { a: { k: 'd' } }],
   [objectSchema({ a: mapSchema(stringType) }), { a: { k: null } }, { a: {} }],
-  [objectSchema({ a: mapSchema(objectSchema({ b: { ...stringType, default: 'd' } })) }), { a: { k: {} } }, { a: { k: { b: 'd' } } }],
+  [
+    objectSchema({ a: mapSchema(objectSchema({ b: { ...stringType, default: 'd' } })) }),
+    { a: { k: {} } },
+    { a: { k: { b: 'd' } } },
+  ],
   [objectSchema({ a: { ...preserveUnknown, default: { x: [1] } } }), {}, { a: { x: [1] } }],
   [objectSchema({ constructor: { ...stringType, default: 'd' } }), {}, { constructor: 'd' }],
 ];
@@ -355,7 +389,11 @@ const portSchema = objectSchema({ port: integerType, protocol: { ...stringType, 
 t.test('items of sets and map lists are unique', async (t) => {
   const cases: readonly (readonly [Schema, unknown, readonly string[]])[] = [
     [listSchema(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b'], []],
-    [listSchema(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b', 'a'], ['x[2]: Duplicate value: "a"']],
+    [
+      listSchema(stringType, { 'x-kubernetes-list-type': 'set' }),
+      ['a', 'b', 'a'],
+      ['x[2]: Duplicate value: "a"'],
+    ],
     [listSchema(stringType, { 'x-kubernetes-list-type': 'atomic' }), ['a', 'a'], []],
     [listSchema(stringType), ['a', 'a'], []],
     [listSchema(objectSchema({ name: stringType }), keyedByName), [namedItem('a'), namedItem('b')], []],

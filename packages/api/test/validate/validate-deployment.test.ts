@@ -34,7 +34,9 @@ t.test('the selector of a workload must match its template, and is immutable', a
   t.strictSame(deploymentErrors({ selector: { matchLabels: { app: 'y' } } }), [
     'spec.template.metadata.labels: Invalid value: {"app":"x"}: `selector` does not match template `labels`',
   ]);
-  const withNewSelector = buildWorkload({ selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } });
+  const withNewSelector = buildWorkload({
+    selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] },
+  });
   for (const kind of [deploymentKind, replicaSetKind])
     t.match(validationErrors(kind, withNewSelector, buildWorkload({})), [
       /^spec.selector: Invalid value: .*: field is immutable$/,

@@ -31,7 +31,8 @@ const errorsOf = (kind: KindInfo, fields: object, old?: object, subresource = ''
 const trimExplanation = (text: string) => text.replace(/ (must )?(consist|be an empty string).*/, '');
 
 t.test('validation of object names by kind', async (t) => {
-  const nameErrors = (kind: KindInfo, text: string) => validationErrors(kind, { metadata: { name: text } }).map(trimExplanation);
+  const nameErrors = (kind: KindInfo, text: string) =>
+    validationErrors(kind, { metadata: { name: text } }).map(trimExplanation);
   t.strictSame(validationErrors(configMapKind, {}), [
     'metadata.name: Required value: name or generateName is required',
   ]);
@@ -42,7 +43,9 @@ t.test('validation of object names by kind', async (t) => {
   t.strictSame(nameErrors(configMapKind, 'a'.repeat(254)), [
     `metadata.name: Invalid value: "${'a'.repeat(254)}": must be no more than 253 characters`,
   ]);
-  t.strictSame(nameErrors(namespaceKind, 'a.b'), ['metadata.name: Invalid value: "a.b": must not contain dots']);
+  t.strictSame(nameErrors(namespaceKind, 'a.b'), [
+    'metadata.name: Invalid value: "a.b": must not contain dots',
+  ]);
   t.strictSame(nameErrors(roleKind, 'system:node%a/b'), [
     'metadata.name: Invalid value: "system:node%a/b": may not contain \'/\'',
     'metadata.name: Invalid value: "system:node%a/b": may not contain \'%\'',
@@ -72,7 +75,9 @@ t.test('validation of labels and annotations', async (t) => {
     `metadata.labels: Invalid value: "${'a'.repeat(64)}": name part must be no more than 63 characters`,
     `metadata.labels: Invalid value: "${'x'.repeat(64)}": must be no more than 63 characters`,
   ]);
-  t.strictSame(metadataErrors({ labels: { a: '-' } }), ['metadata.labels: Invalid value: "-": a valid label']);
+  t.strictSame(metadataErrors({ labels: { a: '-' } }), [
+    'metadata.labels: Invalid value: "-": a valid label',
+  ]);
   t.strictSame(metadataErrors({ annotations: { a: 'x'.repeat(262_144) } }), [
     'metadata.annotations: Too long: may not be more than 262144 bytes',
   ]);
@@ -80,7 +85,9 @@ t.test('validation of labels and annotations', async (t) => {
 
 t.test('owner references must be complete', async (t) => {
   t.strictSame(
-    validationErrors(configMapKind, { metadata: { name: 'x', ownerReferences: [{ kind: 'Pod', name: '' }] } }),
+    validationErrors(configMapKind, {
+      metadata: { name: 'x', ownerReferences: [{ kind: 'Pod', name: '' }] },
+    }),
     [
       'metadata.ownerReferences.apiVersion: Invalid value: "": version must not be empty',
       'metadata.ownerReferences.name: Invalid value: "": must not be empty',
@@ -140,7 +147,8 @@ t.test("a node's podCIDRs and providerID can be set only once", async (t) => {
     'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid',
     'spec.providerID: Forbidden: node updates may not change providerID except from "" to valid',
   ]);
-  const podCidrError = 'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid';
+  const podCidrError =
+    'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid';
   t.strictSame(errorsOf(nodeKind, { spec: { ...spec, podCIDR: '10.0.2.0/24' } }, { spec }), [podCidrError]);
   t.strictSame(
     errorsOf(nodeKind, { spec: { podCIDR: '10.0.2.0/24' } }, { spec: { podCIDR: '10.0.1.0/24' } }),
@@ -166,7 +174,9 @@ t.test("validation of the load balancer addresses in a Service's status", async 
       spec: { type, ports: [{ port: 80 }] },
       status: { loadBalancer: { ingress: addresses } },
     });
-    return errorsOf(serviceKind, serviceWithIngress(ingress), serviceWithIngress(old), 'status').map(trimExplanation);
+    return errorsOf(serviceKind, serviceWithIngress(ingress), serviceWithIngress(old), 'status').map(
+      trimExplanation,
+    );
   };
   const ingressPath = 'status.loadBalancer.ingress';
   t.strictSame(
@@ -211,7 +221,10 @@ const dnsExplanationPattern = /^(.*): a lowercase RFC 1123 (label|subdomain) .*$
 t.test('validation of the addresses and ports in Endpoints subsets', async (t) => {
   const subsetErrors = (...subsetList: object[]) =>
     errorsOf(endpointsKind, { subsets: subsetList }).map((text) => text.replace(dnsExplanationPattern, '$1'));
-  t.strictSame(subsetErrors({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
+  t.strictSame(
+    subsetErrors({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }),
+    [],
+  );
   t.strictSame(subsetErrors({ ports: [{ port: 80 }] }), [
     'subsets[0]: Required value: must specify `addresses` or `notReadyAddresses`',
   ]);
@@ -220,7 +233,9 @@ t.test('validation of the addresses and ports in Endpoints subsets', async (t) =
     'subsets[0].notReadyAddresses[0].ip: Invalid value: "1:2": must be a valid IP address',
   ]);
   t.strictSame(
-    subsetErrors({ addresses: ['0.0.0.0', '169.254.1.1', '224.0.0.1', 'FE80::1', '::'].map((ip) => ({ ip })) }),
+    subsetErrors({
+      addresses: ['0.0.0.0', '169.254.1.1', '224.0.0.1', 'FE80::1', '::'].map((ip) => ({ ip })),
+    }),
     [
       'subsets[0].addresses[0].ip: Invalid value: "0.0.0.0": may not be unspecified (0.0.0.0)',
       'subsets[0].addresses[1].ip: Invalid value: "169.254.1.1": may not be in the link-local range (169.254.0.0/16, fe80::/10)',
@@ -280,9 +295,10 @@ t.test(
     t.strictSame(sliceErrors({ endpoints: Array.from({ length: 1001 }, () => ({ addresses: [] })) }), [
       'endpoints: Too many: 1001: must have at most 1000 items',
     ]);
-    t.strictSame(sliceErrors({ endpoints: endpointsWith(...Array.from({ length: 101 }, () => '10.0.0.1')) }), [
-      'endpoints[0].addresses: Too many: 101: must have at most 100 items',
-    ]);
+    t.strictSame(
+      sliceErrors({ endpoints: endpointsWith(...Array.from({ length: 101 }, () => '10.0.0.1')) }),
+      ['endpoints[0].addresses: Too many: 101: must have at most 100 items'],
+    );
     t.strictSame(sliceErrors({ ports: [{ port: 1 }, { port: 70000, protocol: 'x' }, { name: 'A' }] }), [
       'ports[1].name: Duplicate value: ""',
 
@@ -323,17 +339,26 @@ t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot chang
     errorsOf(kind, { roleRef, subjects, ...overrides }).map(trimExplanation);
   const serviceAccount = { kind: 'ServiceAccount', name: 's' };
   t.strictSame(
-    bindingErrors(roleBindingKind, [serviceAccount, { kind: 'User', name: 'any@one' }, { kind: 'Group', name: 'g' }]),
+    bindingErrors(roleBindingKind, [
+      serviceAccount,
+      { kind: 'User', name: 'any@one' },
+      { kind: 'Group', name: 'g' },
+    ]),
     [],
   );
-  t.strictSame(bindingErrors(clusterRoleBindingKind, [serviceAccount]), ['subjects[0].namespace: Required value']);
-  t.strictSame(bindingErrors(clusterRoleBindingKind, [{ ...serviceAccount, namespace: 'n' }]), []);
-  t.strictSame(bindingErrors(roleBindingKind, [{ kind: 'Robot' }, { ...serviceAccount, name: 'S', apiGroup: 'x' }]), [
-    'subjects[0].name: Required value',
-    'subjects[0].kind: Unsupported value: "Robot": supported values: "ServiceAccount", "User", "Group"',
-    'subjects[1].name: Invalid value: "S": a lowercase RFC 1123 subdomain',
-    'subjects[1].apiGroup: Unsupported value: "x": supported values: ""',
+  t.strictSame(bindingErrors(clusterRoleBindingKind, [serviceAccount]), [
+    'subjects[0].namespace: Required value',
   ]);
+  t.strictSame(bindingErrors(clusterRoleBindingKind, [{ ...serviceAccount, namespace: 'n' }]), []);
+  t.strictSame(
+    bindingErrors(roleBindingKind, [{ kind: 'Robot' }, { ...serviceAccount, name: 'S', apiGroup: 'x' }]),
+    [
+      'subjects[0].name: Required value',
+      'subjects[0].kind: Unsupported value: "Robot": supported values: "ServiceAccount", "User", "Group"',
+      'subjects[1].name: Invalid value: "S": a lowercase RFC 1123 subdomain',
+      'subjects[1].apiGroup: Unsupported value: "x": supported values: ""',
+    ],
+  );
   t.strictSame(bindingErrors(roleBindingKind, [{ kind: 'User', name: 'u', apiGroup: 'x' }]), [
     'subjects[0].apiGroup: Unsupported value: "x": supported values: "rbac.authorization.k8s.io"',
   ]);
@@ -353,7 +378,9 @@ t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot chang
 
 t.test("validation of a Service's ports, type, external name and cluster IPs", async (t) => {
   const serviceErrors = (spec: object, old?: object) =>
-    errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsExplanationPattern, '$1'));
+    errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) =>
+      text.replace(dnsExplanationPattern, '$1'),
+    );
   t.strictSame(serviceErrors({ ports: [{ port: 80, targetPort: 'web' }] }), []);
   t.strictSame(serviceErrors({}), ['spec.ports: Required value']);
   t.strictSame(serviceErrors({ clusterIP: 'None' }), [], 'a headless Service needs no ports');
@@ -394,9 +421,13 @@ t.test("validation of a Service's ports, type, external name and cluster IPs", a
     'an ExternalName Service may keep the ipFamilies of an earlier release',
   );
   const specWithClusterIp = { ports: [{ port: 1 }], clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.9'] };
-  t.strictSame(serviceErrors({ ...specWithClusterIp, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] }, specWithClusterIp), [
-    'spec.clusterIPs[0]: Invalid value: ["10.96.0.8"]: may not change once set',
-  ]);
+  t.strictSame(
+    serviceErrors(
+      { ...specWithClusterIp, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] },
+      specWithClusterIp,
+    ),
+    ['spec.clusterIPs[0]: Invalid value: ["10.96.0.8"]: may not change once set'],
+  );
 });
 
 t.test('ConfigMaps and Secrets need valid keys and at most 1 MiB of data', async (t) => {
@@ -440,7 +471,8 @@ t.test('a Secret has the keys that its type requires', async (t) => {
     ],
     ['example.com/own', []],
   ];
-  for (const [type, expectedErrors] of rows) t.strictSame(errorsOf(secretKind, { type }), expectedErrors, type);
+  for (const [type, expectedErrors] of rows)
+    t.strictSame(errorsOf(secretKind, { type }), expectedErrors, type);
   t.strictSame(errorsOf(secretKind, { type: 'kubernetes.io/basic-auth', stringData: { password: 'x' } }), []);
   t.strictSame(errorsOf(secretKind, { type: 'a' }, { type: 'b' }), [
     'type: Invalid value: "a": field is immutable',
@@ -452,7 +484,10 @@ t.test('the data of immutable ConfigMaps and Secrets cannot be changed', async (
   const text = 'Forbidden: field is immutable when `immutable` is set';
   for (const kind of [configMapKind, secretKind]) {
     t.strictSame(errorsOf(kind, immutableObject, immutableObject), []);
-    t.strictSame(errorsOf(kind, { data: { a: 'eQ==' } }, immutableObject), [`immutable: ${text}`, `data: ${text}`]);
+    t.strictSame(errorsOf(kind, { data: { a: 'eQ==' } }, immutableObject), [
+      `immutable: ${text}`,
+      `data: ${text}`,
+    ]);
   }
   t.strictSame(errorsOf(configMapKind, { ...immutableObject, binaryData: { b: 'eA==' } }, immutableObject), [
     `binaryData: ${text}`,

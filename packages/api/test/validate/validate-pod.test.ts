@@ -1,9 +1,10 @@
 import t from 'tap';
 import { podKind } from '../../src/index.js';
-import { validationErrors, podWith } from '../support.js';
+import { podWith, validationErrors } from '../support.js';
 
 /** Validates a one-container pod with the given spec and container fields, and returns the error messages. */
-const podErrors = (spec: object, container: object = {}) => validationErrors(podKind, podWith(spec, container));
+const podErrors = (spec: object, container: object = {}) =>
+  validationErrors(podKind, podWith(spec, container));
 const containerErrors = (container: object) => podErrors({}, container);
 const containersNamed = (...names: string[]) => names.map((name) => ({ name, image: 'i' }));
 const invalidLabelMessage =
@@ -215,17 +216,24 @@ t.test('a typical pod is valid', async (t) => {
 
 t.test('a pod needs containers', async (t) => {
   t.strictSame(validationErrors(podKind, { metadata: { name: 'p' } }), ['spec.containers: Required value']);
-  t.strictSame(validationErrors(podKind, { metadata: { name: 'p' }, spec: {} }), ['spec.containers: Required value']);
+  t.strictSame(validationErrors(podKind, { metadata: { name: 'p' }, spec: {} }), [
+    'spec.containers: Required value',
+  ]);
 });
 
 t.test('for a duplicate container name, the error has the position of the second one', async (t) => {
-  const errorsForContainers = (initContainers: object[], containers: object[]) => podErrors({ initContainers, containers });
+  const errorsForContainers = (initContainers: object[], containers: object[]) =>
+    podErrors({ initContainers, containers });
   t.strictSame(errorsForContainers([], containersNamed('a', 'b', 'a', 'a')), [
     'spec.containers[2].name: Duplicate value: "a"',
     'spec.containers[3].name: Duplicate value: "a"',
   ]);
-  t.strictSame(errorsForContainers(containersNamed('x', 'b'), containersNamed('a', 'b')), ['spec.initContainers[1].name: Duplicate value: "b"']);
-  t.strictSame(errorsForContainers(containersNamed('x', 'x'), containersNamed('a')), ['spec.initContainers[1].name: Duplicate value: "x"']);
+  t.strictSame(errorsForContainers(containersNamed('x', 'b'), containersNamed('a', 'b')), [
+    'spec.initContainers[1].name: Duplicate value: "b"',
+  ]);
+  t.strictSame(errorsForContainers(containersNamed('x', 'x'), containersNamed('a')), [
+    'spec.initContainers[1].name: Duplicate value: "x"',
+  ]);
 });
 
 t.test('an init container has no probes or hooks, unless it is a sidecar', async (t) => {
@@ -321,7 +329,9 @@ t.test('validation of tolerations', async (t) => {
 
 /** Validates an update of a pod's spec. Cuts the long list of mutable fields from the error messages. */
 const updateErrors = (oldSpec: object, newSpec: object) =>
-  validationErrors(podKind, podWith(newSpec), podWith(oldSpec)).map((text) => text.replace(/ than `spec.*/, ''));
+  validationErrors(podKind, podWith(newSpec), podWith(oldSpec)).map((text) =>
+    text.replace(/ than `spec.*/, ''),
+  );
 const immutableError = 'spec: Forbidden: pod updates may not change fields other';
 
 t.test('a pod update may add tolerations or change tolerationSeconds, but not remove any', async (t) => {
@@ -329,18 +339,33 @@ t.test('a pod update may add tolerations or change tolerationSeconds, but not re
   const tolerationB = { key: 'b', operator: 'Exists' };
   const tolerationError =
     'spec.tolerations: Forbidden: existing toleration can not be modified except its tolerationSeconds';
-  t.strictSame(updateErrors({ tolerations: [tolerationA] }, { tolerations: [tolerationB, { ...tolerationA, tolerationSeconds: 9 }] }), []);
-  t.strictSame(updateErrors({ tolerations: [{ ...tolerationA, tolerationSeconds: 9 }] }, { tolerations: [tolerationA] }), []);
+  t.strictSame(
+    updateErrors(
+      { tolerations: [tolerationA] },
+      { tolerations: [tolerationB, { ...tolerationA, tolerationSeconds: 9 }] },
+    ),
+    [],
+  );
+  t.strictSame(
+    updateErrors({ tolerations: [{ ...tolerationA, tolerationSeconds: 9 }] }, { tolerations: [tolerationA] }),
+    [],
+  );
   t.strictSame(updateErrors({}, { tolerations: [tolerationA] }), []);
-  t.strictSame(updateErrors({ tolerations: [tolerationA, tolerationB] }, { tolerations: [tolerationA] }), [tolerationError]);
-  t.strictSame(updateErrors({ tolerations: [tolerationA] }, {}), [tolerationError]);
-  t.strictSame(updateErrors({ tolerations: [tolerationA] }, { tolerations: [{ ...tolerationA, effect: 'NoSchedule' }] }), [
+  t.strictSame(updateErrors({ tolerations: [tolerationA, tolerationB] }, { tolerations: [tolerationA] }), [
     tolerationError,
   ]);
+  t.strictSame(updateErrors({ tolerations: [tolerationA] }, {}), [tolerationError]);
+  t.strictSame(
+    updateErrors({ tolerations: [tolerationA] }, { tolerations: [{ ...tolerationA, effect: 'NoSchedule' }] }),
+    [tolerationError],
+  );
 });
 
 t.test('a pod update may change images, shorten the deadline and remove scheduling gates', async (t) => {
-  t.strictSame(updateErrors({ containers: containersNamed('a') }, { containers: [{ name: 'a', image: 'j' }] }), []);
+  t.strictSame(
+    updateErrors({ containers: containersNamed('a') }, { containers: [{ name: 'a', image: 'j' }] }),
+    [],
+  );
   t.strictSame(
     updateErrors({ containers: containersNamed('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
     [immutableError],
@@ -352,7 +377,8 @@ t.test('a pod update may change images, shorten the deadline and remove scheduli
   t.strictSame(updateErrors(specWithPullAlways('i'), specWithPullAlways('j')), []);
   t.strictSame(updateErrors({}, { nodeName: 'n' }), [immutableError]);
   t.strictSame(updateErrors({}, { terminationGracePeriodSeconds: 1 }), [immutableError]);
-  const withDeadline = (seconds?: number) => (seconds === undefined ? {} : { activeDeadlineSeconds: seconds });
+  const withDeadline = (seconds?: number) =>
+    seconds === undefined ? {} : { activeDeadlineSeconds: seconds };
   t.strictSame(updateErrors(withDeadline(), withDeadline(9)), []);
   t.strictSame(updateErrors(withDeadline(9), withDeadline(8)), []);
   t.strictSame(updateErrors(withDeadline(8), withDeadline(9)), [
@@ -369,13 +395,15 @@ t.test('a pod update may change images, shorten the deadline and remove scheduli
 });
 
 t.test('containers of a pod cannot be added or removed', async (t) => {
-  t.strictSame(updateErrors({}, { containers: containersNamed('c', 'd'), initContainers: containersNamed('i') }), [
-    'spec.containers: Forbidden: pod updates may not add or remove containers',
-  ]);
+  t.strictSame(
+    updateErrors({}, { containers: containersNamed('c', 'd'), initContainers: containersNamed('i') }),
+    ['spec.containers: Forbidden: pod updates may not add or remove containers'],
+  );
 });
 
 t.test('validation of a pod with very long lists takes linear time', async (t) => {
-  const buildLongList = <T>(buildItem: (index: number) => T) => Array.from({ length: 20_000 }, (_, index) => buildItem(index));
+  const buildLongList = <T>(buildItem: (index: number) => T) =>
+    Array.from({ length: 20_000 }, (_, index) => buildItem(index));
   const pod = podWith(
     {
       tolerations: buildLongList((index) => ({ key: `a${index}`, operator: 'Exists' })),

@@ -18,7 +18,12 @@ const webhook = {
   admissionReviewVersions: ['v1'],
   rules,
 };
-const crdVersion = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
+const crdVersion = {
+  name: 'v1',
+  served: true,
+  storage: true,
+  schema: { openAPIV3Schema: { type: 'object' } },
+};
 const crdSpec = {
   group: 'e.com',
   scope: 'Cluster',
@@ -146,7 +151,11 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.template.spec.containers: Required value',
     ],
   ],
-  ['cj', { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: jobPodTemplate } } } }, []],
+  [
+    'cj',
+    { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: jobPodTemplate } } } },
+    [],
+  ],
   [
     'cj',
     {
@@ -495,6 +504,10 @@ const kindOf = (resourceName: string) => {
 t.test('objects of each kind get the expected validation errors', async (t) => {
   for (const [resourceName, body, expectedErrors] of cases) {
     const errors = validationErrors(kindOf(resourceName), { metadata: { name: 'x' }, ...body });
-    t.strictSame(errors.sort(), [...expectedErrors].sort(), `${resourceName} ${JSON.stringify(body).slice(0, 100)}`);
+    t.strictSame(
+      errors.sort(),
+      [...expectedErrors].sort(),
+      `${resourceName} ${JSON.stringify(body).slice(0, 100)}`,
+    );
   }
 });

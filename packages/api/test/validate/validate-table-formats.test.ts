@@ -6,7 +6,8 @@ import { podWith } from '../support.js';
 import { type Row, type Table, testTables } from '../table-support.js';
 
 const namedObject = (fields: object) => ({ metadata: { name: 'x' }, ...fields });
-const createSpecBuilder = (baseSpec: object) => (fields: object) => namedObject({ spec: { ...baseSpec, ...fields } });
+const createSpecBuilder = (baseSpec: object) => (fields: object) =>
+  namedObject({ spec: { ...baseSpec, ...fields } });
 const containerPath = 'spec.containers[0]';
 const envVarFrom = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
 const envVarFromField = (fieldPath: string) => envVarFrom({ fieldRef: { fieldPath } });
@@ -16,7 +17,10 @@ const preStopSleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { se
 const containerRows: readonly Row[] = [
   [envVarFromField('status.podIPs')],
   [envVarFromField("metadata.annotations['Example.com/a']")],
-  [envVarFromField('metadata.labels'), `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Unsupported value`],
+  [
+    envVarFromField('metadata.labels'),
+    `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Unsupported value`,
+  ],
   [
     envVarFromField('spec.x'),
     `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Invalid value: "spec.x": error converting`,
@@ -43,7 +47,10 @@ const containerRows: readonly Row[] = [
     withMount({ subPath: '../file' }),
     `${containerPath}.volumeMounts.subPath: Invalid value: "../file": must not contain '..'`,
   ],
-  [withMount({ recursiveReadOnly: 'Yes' }), `${containerPath}.volumeMounts.recursiveReadOnly: Unsupported value`],
+  [
+    withMount({ recursiveReadOnly: 'Yes' }),
+    `${containerPath}.volumeMounts.recursiveReadOnly: Unsupported value`,
+  ],
   [preStopSleep(30)],
   [
     preStopSleep(31),
@@ -61,7 +68,10 @@ const buildWorkload = (fields: { metadata?: object; spec?: object }) =>
   namedObject({
     spec: {
       selector: { matchLabels: { a: 'b' } },
-      template: { metadata: { labels: { a: 'b' }, ...fields.metadata }, spec: { ...podSpec, ...fields.spec } },
+      template: {
+        metadata: { labels: { a: 'b' }, ...fields.metadata },
+        spec: { ...podSpec, ...fields.spec },
+      },
     },
   });
 const badAnnotationRow: Row = [
@@ -82,7 +92,9 @@ const templateRows: readonly Row[] = [
 const jobSpec = { template: { spec: { ...podSpec, restartPolicy: 'Never' } } };
 const resourceRule = { verbs: ['get'], apiGroups: [''], resources: ['pods'], clusterScope: true };
 const flowSchemaRules = (fields: object) => ({
-  rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...resourceRule, ...fields }] }],
+  rules: [
+    { subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...resourceRule, ...fields }] },
+  ],
 });
 const withFinalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
 const pvcSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };

@@ -21,7 +21,10 @@ const withSpreadConstraint = (overrides: object) => ({
   ],
 });
 const spreadPath = 'spec.topologySpreadConstraints[0]';
-const withVolumeSource = (source: object) => ({ serviceAccountName: 'a', volumes: [{ name: 'v', ...source }] });
+const withVolumeSource = (source: object) => ({
+  serviceAccountName: 'a',
+  volumes: [{ name: 'v', ...source }],
+});
 const volumePath = 'spec.volumes[0]';
 
 const podSpecRows: readonly Row[] = [
@@ -92,23 +95,34 @@ const podSpecRows: readonly Row[] = [
     `${podAffinityPath}.namespace: Invalid value: "A": a lowercase RFC 1123 label`,
   ],
   [
-    withPodAffinity({ topologyKey: 'z', labelSelector: { matchExpressions: [{ key: 'a', operator: 'In' }] } }),
+    withPodAffinity({
+      topologyKey: 'z',
+      labelSelector: { matchExpressions: [{ key: 'a', operator: 'In' }] },
+    }),
     `${podAffinityPath}.labelSelector.matchExpressions[0].values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
   ],
   [
     {
-      affinity: { podAntiAffinity: { [preferredField]: [{ weight: 0, podAffinityTerm: { topologyKey: 'z' } }] } },
+      affinity: {
+        podAntiAffinity: { [preferredField]: [{ weight: 0, podAffinityTerm: { topologyKey: 'z' } }] },
+      },
     },
     `spec.affinity.podAntiAffinity.${preferredField}[0].weight: Invalid value: 0: must be in the range 1-100`,
   ],
   [withSpreadConstraint({ labelSelector: {} })],
-  [withSpreadConstraint({ maxSkew: 0 }), `${spreadPath}.maxSkew: Invalid value: 0: must be greater than zero`],
+  [
+    withSpreadConstraint({ maxSkew: 0 }),
+    `${spreadPath}.maxSkew: Invalid value: 0: must be greater than zero`,
+  ],
   [withSpreadConstraint({ topologyKey: '' }), `${spreadPath}.topologyKey: Required value: can not be empty`],
   [
     withSpreadConstraint({ whenUnsatisfiable: 'Never' }),
     `${spreadPath}.whenUnsatisfiable: Unsupported value: "Never": supported values: "DoNotSchedule", "ScheduleAnyway"`,
   ],
-  [withSpreadConstraint({ minDomains: 0 }), `${spreadPath}.minDomains: Invalid value: 0: must be greater than zero`],
+  [
+    withSpreadConstraint({ minDomains: 0 }),
+    `${spreadPath}.minDomains: Invalid value: 0: must be greater than zero`,
+  ],
   [
     withSpreadConstraint({ minDomains: 2, whenUnsatisfiable: 'ScheduleAnyway' }),
     `${spreadPath}.minDomains: Invalid value: 2: can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ScheduleAnyway`,
@@ -237,7 +251,10 @@ const podSpecRows: readonly Row[] = [
     `${volumePath}.nfs.path: Invalid value: "x": must be an absolute path`,
   ],
   [withVolumeSource({ nfs: { path: '/x' } }), `${volumePath}.nfs.server: Required value`],
-  [withVolumeSource({ persistentVolumeClaim: {} }), `${volumePath}.persistentVolumeClaim.claimName: Required value`],
+  [
+    withVolumeSource({ persistentVolumeClaim: {} }),
+    `${volumePath}.persistentVolumeClaim.claimName: Required value`,
+  ],
   [
     withVolumeSource({ csi: {} }),
     `${volumePath}.csi.driver: Required value`,
@@ -291,11 +308,15 @@ const podSpecRows: readonly Row[] = [
     `${volumePath}.projected.sources[0]: Forbidden: may not specify more than 1 volume type`,
   ],
   [
-    withVolumeSource({ projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 5 } }] } }),
+    withVolumeSource({
+      projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 5 } }] },
+    }),
     `${volumePath}.projected.sources[0].serviceAccountToken.expirationSeconds: Invalid value: 5: may not specify a duration less than 10 minutes`,
   ],
   [
-    withVolumeSource({ projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 2 ** 33 } }] } }),
+    withVolumeSource({
+      projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 2 ** 33 } }] },
+    }),
     `${volumePath}.projected.sources[0].serviceAccountToken.expirationSeconds: Invalid value: 8589934592: may not specify a duration larger than 2^32 seconds`,
   ],
   [
@@ -306,7 +327,9 @@ const podSpecRows: readonly Row[] = [
 
 const containerPath = 'spec.containers[0]';
 const withLimits = (amounts: object) => ({ resources: { limits: amounts } });
-const withLivenessProbe = (overrides: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...overrides } });
+const withLivenessProbe = (overrides: object) => ({
+  livenessProbe: { tcpSocket: { port: 1 }, ...overrides },
+});
 const containerRows: readonly Row[] = [
   [withLimits({ cpu: '1', 'example.com/gpu': '2', 'hugepages-2Mi': '4Mi' })],
   [

@@ -2,7 +2,7 @@
 
 import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
-import { validationErrors, podWith } from '../support.js';
+import { podWith, validationErrors } from '../support.js';
 
 const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
 const termsPath = `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms`;
@@ -10,7 +10,9 @@ const keyExists = (key: string) => ({ key, operator: 'Exists' });
 const withNodeAffinity = (...requirementsByTerm: object[][]) => ({
   affinity: {
     nodeAffinity: {
-      [requiredField]: { nodeSelectorTerms: requirementsByTerm.map((requirements) => ({ matchExpressions: requirements })) },
+      [requiredField]: {
+        nodeSelectorTerms: requirementsByTerm.map((requirements) => ({ matchExpressions: requirements })),
+      },
     },
   },
 });
@@ -26,7 +28,9 @@ const workloadWithStatus = (status: object) => ({
   status,
 });
 const configMapWith = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
-const badHeaderProbe = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
+const badHeaderProbe = {
+  livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } },
+};
 const serviceWith = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
 const eventWith = (overrides: object) => ({
   metadata: { name: 'e', namespace: 'default' },
@@ -45,9 +49,9 @@ const eventWith = (overrides: object) => ({
 type Row = readonly [name: string, kind: string, before: object, after: object, ...wrong: string[]];
 
 const rows: readonly Row[] = [
-  ["a node selector can be added to a gated pod", 'pods', gatedPod(), podWith({ nodeSelector: { a: '1' } })],
+  ['a node selector can be added to a gated pod', 'pods', gatedPod(), podWith({ nodeSelector: { a: '1' } })],
   [
-    "a node selector cannot be added to a pod without scheduling gates",
+    'a node selector cannot be added to a pod without scheduling gates',
     'pods',
     podWith(),
     podWith({ nodeSelector: { a: '1' } }),
@@ -60,7 +64,12 @@ const rows: readonly Row[] = [
     gatedPod({ nodeSelector: { a: '2' } }),
     'spec.nodeSelector: Invalid value: {"a":"2"}: only additions',
   ],
-  ['a gated pod may get a node affinity', 'pods', gatedPod(), gatedPod(withNodeAffinity([keyExists('a')], [keyExists('b')]))],
+  [
+    'a gated pod may get a node affinity',
+    'pods',
+    gatedPod(),
+    gatedPod(withNodeAffinity([keyExists('a')], [keyExists('b')])),
+  ],
   [
     'a node affinity term may get another requirement',
     'pods',
@@ -82,7 +91,12 @@ const rows: readonly Row[] = [
     `${termsPath}: Invalid`,
   ],
   ['a gated pod may not get a pod affinity', 'pods', gatedPod(), gatedPod(podAffinitySpec), immutableError],
-  ["an update may keep an invalid finalizer that is already stored", 'cm', configMapWith(['mine']), configMapWith(['mine'], { a: '' })],
+  [
+    'an update may keep an invalid finalizer that is already stored',
+    'cm',
+    configMapWith(['mine']),
+    configMapWith(['mine'], { a: '' }),
+  ],
   [
     'another invalid finalizer may not be added',
     'cm',
@@ -91,7 +105,7 @@ const rows: readonly Row[] = [
     'metadata.finalizers[1]: Invalid',
   ],
   [
-    "the image of an already invalid pod can be changed",
+    'the image of an already invalid pod can be changed',
     'pods',
     podWith({}, badHeaderProbe),
     podWith({}, { ...badHeaderProbe, image: 'i:2' }),
@@ -104,34 +118,34 @@ const rows: readonly Row[] = [
     "spec.ports[0].nodePort: Forbidden: may not be used when `type` is 'ClusterIP'",
   ],
   [
-    "consistent replica counts are accepted",
+    'consistent replica counts are accepted',
     'deploy',
     workloadWithStatus({}),
     workloadWithStatus({ replicas: 2, readyReplicas: 2, availableReplicas: 1 }),
   ],
   [
-    "readyReplicas cannot exceed replicas",
+    'readyReplicas cannot exceed replicas',
     'deploy',
     workloadWithStatus({}),
     workloadWithStatus({ replicas: 1, readyReplicas: 2 }),
     'status.readyReplicas: Invalid value: 2: cannot be greater than status.replicas',
   ],
   [
-    "availableReplicas cannot exceed readyReplicas",
+    'availableReplicas cannot exceed readyReplicas',
     'rs',
     workloadWithStatus({}),
     workloadWithStatus({ replicas: 1, availableReplicas: 1 }),
     'status.availableReplicas: Invalid value: 1: cannot be greater than readyReplicas',
   ],
   [
-    "currentReplicas cannot exceed replicas",
+    'currentReplicas cannot exceed replicas',
     'sts',
     workloadWithStatus({}),
     workloadWithStatus({ currentReplicas: 1 }),
     'status.currentReplicas: Invalid value: 1: cannot be greater than status.replicas',
   ],
   [
-    "a series can be added to an Event",
+    'a series can be added to an Event',
     'events.events.k8s.io',
     eventWith({}),
     eventWith({ series: { count: 2, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
@@ -144,7 +158,7 @@ const rows: readonly Row[] = [
     'series.count: Invalid value',
   ],
   [
-    "the note field of an Event is immutable",
+    'the note field of an Event is immutable',
     'events.events.k8s.io',
     eventWith({}),
     eventWith({ note: 'n' }),
@@ -157,8 +171,11 @@ for (const [name, resource, oldObject, newObject, ...expectedErrors] of rows)
     const kind = findResourceByName(resource);
     if (kind === undefined) throw new Error(`no kind ${resource}`);
     // A row that expects a status error is validated as an update of the status subresource.
-    const errorPrefixes = validationErrors(kind, newObject, oldObject, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
-      (text, index) => text.slice(0, expectedErrors[index]?.length),
-    );
+    const errorPrefixes = validationErrors(
+      kind,
+      newObject,
+      oldObject,
+      expectedErrors[0]?.startsWith('status.') ? 'status' : '',
+    ).map((text, index) => text.slice(0, expectedErrors[index]?.length));
     t.strictSame(errorPrefixes, expectedErrors);
   });

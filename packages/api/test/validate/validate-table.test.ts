@@ -247,7 +247,9 @@ const hpaRows: readonly Row[] = [
 
 const backend = { service: { name: 's', port: { number: 1 } } };
 const ingressSpec = (pathOverrides: object, ruleOverrides: object = {}) => ({
-  rules: [{ ...ruleOverrides, http: { paths: [{ path: '/', pathType: 'Prefix', backend, ...pathOverrides }] } }],
+  rules: [
+    { ...ruleOverrides, http: { paths: [{ path: '/', pathType: 'Prefix', backend, ...pathOverrides }] } },
+  ],
 });
 const pathFieldPath = 'spec.rules[0].http.paths[0].path';
 const ingressRows: readonly Row[] = [

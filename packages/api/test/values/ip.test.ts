@@ -3,13 +3,13 @@ import fc from 'fast-check';
 import t from 'tap';
 import {
   addressInCidr,
+  canonicalCidr,
   containsCidr,
   formatIp,
   indexInCidr,
   isIP,
   parseCidr,
   parseIp,
-  canonicalCidr,
   standardIp,
 } from '../../src/index.js';
 
@@ -42,7 +42,8 @@ t.test('an address is formatted like the host of a URL', async () => {
 
 t.test('CIDR helpers convert between addresses and indexes, and check subnet containment', async (t) => {
   const [outerCidr, innerCidr, ipv6Cidr] = ['10.96.7.9/16', '10.96.255.0/24', 'fd00::/120'].map(parseCidr);
-  if (outerCidr === undefined || innerCidr === undefined || ipv6Cidr === undefined) throw new Error('CIDR not parsed');
+  if (outerCidr === undefined || innerCidr === undefined || ipv6Cidr === undefined)
+    throw new Error('CIDR not parsed');
   t.equal(addressInCidr(outerCidr, 0), '10.96.0.0');
   t.equal(addressInCidr(outerCidr, 65_535), '10.96.255.255');
   t.equal(addressInCidr(outerCidr, 65_536), undefined);
@@ -51,7 +52,11 @@ t.test('CIDR helpers convert between addresses and indexes, and check subnet con
   t.equal(indexInCidr(outerCidr, { version: 4, bits: 0x0a61_0000n }), undefined);
   t.equal(indexInCidr(ipv6Cidr, { version: 4, bits: 0x0a60_0102n }), undefined);
   t.strictSame(
-    [containsCidr(outerCidr, innerCidr), containsCidr(innerCidr, outerCidr), containsCidr(outerCidr, outerCidr)],
+    [
+      containsCidr(outerCidr, innerCidr),
+      containsCidr(innerCidr, outerCidr),
+      containsCidr(outerCidr, outerCidr),
+    ],
     [true, false, true],
   );
   for (const text of ['10.0.0.0', '10.0.0.0/33', '10.0.0.0/8/8', '10.0.0/8', 'fd00::/129', '10.0.0.0/-1'])

@@ -48,14 +48,24 @@ t.test('a trailing backslash does not slow down rejecting an unterminated charac
     t.throws(() => compilePattern(pattern), { name: 'SyntaxError' });
     return process.cpuUsage(cpuBefore).user;
   };
-  const [timeWithoutBackslash, timeWithBackslash] = [measureCompileTime(unterminatedClass), measureCompileTime(`${unterminatedClass}\\`)];
-  t.ok(timeWithBackslash < 3 * timeWithoutBackslash, `${timeWithBackslash} µs, and ${timeWithoutBackslash} µs without it`);
+  const [timeWithoutBackslash, timeWithBackslash] = [
+    measureCompileTime(unterminatedClass),
+    measureCompileTime(`${unterminatedClass}\\`),
+  ];
+  t.ok(
+    timeWithBackslash < 3 * timeWithoutBackslash,
+    `${timeWithBackslash} µs, and ${timeWithoutBackslash} µs without it`,
+  );
 });
 
 t.test('the cache of compiled patterns is limited by size', async (t) => {
   const largePattern = (id: number) => `^${id}.{1,1000}${'[a-z]{1,1000}'.repeat(19)}$`;
   const firstCompiled = compilePattern(largePattern(0));
-  t.equal(compilePattern(largePattern(0)), firstCompiled, "the second call returns the cached pattern");
+  t.equal(compilePattern(largePattern(0)), firstCompiled, 'the second call returns the cached pattern');
   for (let id = 1; id <= 12; id += 1) compilePattern(largePattern(id));
-  t.not(compilePattern(largePattern(0)), firstCompiled, 'evicted: twelve more patterns exceed the size limit');
+  t.not(
+    compilePattern(largePattern(0)),
+    firstCompiled,
+    'evicted: twelve more patterns exceed the size limit',
+  );
 });

@@ -51,7 +51,8 @@ t.test('an object matches a label selector if it matches all requirements', asyn
 });
 
 t.test('Gt and Lt compare integers only', async (t) => {
-  for (const value of ['', 'x', '0x10', '1.5', '1e3']) t.equal(selectorMatches('a<9999', { a: value }), false, value);
+  for (const value of ['', 'x', '0x10', '1.5', '1e3'])
+    t.equal(selectorMatches('a<9999', { a: value }), false, value);
 });
 
 t.test("invalid label selectors are refused with Kubernetes' error messages", async (t) => {
@@ -75,7 +76,9 @@ t.test("invalid label selectors are refused with Kubernetes' error messages", as
     ['a=(', requirementError("found '(', expected: identifier")],
     [
       'a>b',
-      requirementError("values[0]: Invalid value: \"b\": for 'Gt', 'Lt' operators, the value must be an integer"),
+      requirementError(
+        "values[0]: Invalid value: \"b\": for 'Gt', 'Lt' operators, the value must be an integer",
+      ),
     ],
   ];
   for (const [selector, text] of rows)
@@ -124,7 +127,10 @@ t.test('a field selector compares fields as strings, and treats an absent field 
   const pod = { metadata: { name: 'x' }, spec: { nodeName: 'n' }, status: {} };
   t.equal(matchesFields(parseFieldSelector('metadata.name=x,spec.nodeName!=m'), pod), true);
   const customResource = { status: { successful: true } };
-  t.equal(matchesFields(parseFieldSelector('status.successful=true,status.replicas='), customResource, true), true);
+  t.equal(
+    matchesFields(parseFieldSelector('status.successful=true,status.replicas='), customResource, true),
+    true,
+  );
   t.equal(matchesFields(parseFieldSelector('status.phase='), pod), true);
   t.equal(matchesFields(parseFieldSelector('spec.hostNetwork=false'), pod), true);
   t.equal(matchesFields(parseFieldSelector('spec.nodeName==m'), pod), false);

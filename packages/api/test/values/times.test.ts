@@ -33,6 +33,9 @@ for (const [text, expectedTime, expectedMicroTime] of cases) {
     const metadata = { name: 'x', creationTimestamp: text };
     t.equal(tryDecode(configMapKind, { metadata })?.metadata.creationTimestamp, expectedTime);
     const lease = tryDecode(leaseKind, { metadata: { name: 'x' }, spec: { renewTime: text } });
-    t.equal(JSON.stringify(lease?.spec), expectedMicroTime === undefined ? undefined : `{"renewTime":"${expectedMicroTime}"}`);
+    t.equal(
+      JSON.stringify(lease?.spec),
+      expectedMicroTime === undefined ? undefined : `{"renewTime":"${expectedMicroTime}"}`,
+    );
   });
 }

@@ -8,11 +8,11 @@ import {
 } from '../api-fault.js';
 import { ArgumentError, canonicalName, toKebabCase } from '../arguments.js';
 import type { FaultType } from '../fault-type.js';
-import { FaultError, type FieldReader, faultLimits, namespacePattern, formatValue } from '../fields.js';
+import { FaultError, type FieldReader, faultLimits, formatValue, namespacePattern } from '../fields.js';
 import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { booleanSchema, arraySchema, stringSchema, integerSchema } from '../schema.js';
-import { trafficFaultHandlers, trafficEffects } from '../traffic.js';
+import { arraySchema, booleanSchema, integerSchema, stringSchema } from '../schema.js';
+import { trafficEffects, trafficFaultHandlers } from '../traffic.js';
 
 type EffectSettings = Pick<
   ApiFault,
@@ -37,16 +37,25 @@ export const apiFaultType: FaultType<ApiFault> = {
     group: stringSchema('For api: only requests from users in this group.'),
     serviceAccount: stringSchema('For api: only requests from this service account, as NAMESPACE/NAME.'),
     userAgent: stringSchema('For api: only requests whose User-Agent begins with this text.'),
-    verbs: arraySchema({ type: 'string', enum: [...apiVerbs] }, apiVerbs.length, 'For api: only these verbs.'),
+    verbs: arraySchema(
+      { type: 'string', enum: [...apiVerbs] },
+      apiVerbs.length,
+      'For api: only these verbs.',
+    ),
     resource: stringSchema('For api: only this resource, such as pods, deployments.apps or widgets/status.'),
-    skip: integerSchema(0, 'For api: the number of matching requests to let through before the fault applies.'),
+    skip: integerSchema(
+      0,
+      'For api: the number of matching requests to let through before the fault applies.',
+    ),
     code: { type: 'integer', enum: [...apiFaultCodes], description: 'For the effect fail: the HTTP status.' },
     retryAfterSeconds: integerSchema(1, 'For the code 429: the value of Retry-After. Default: 1.'),
     revision: integerSchema(
       1,
       'For the effect staleList: a resourceVersion. Default: the current one at the time of injection.',
     ),
-    anyVersion: booleanSchema('For the effect staleList: treats consistent lists like those with resourceVersion=0.'),
+    anyVersion: booleanSchema(
+      'For the effect staleList: treats consistent lists like those with resourceVersion=0.',
+    ),
   },
   rules: [
     {
@@ -113,7 +122,10 @@ export const apiFaultType: FaultType<ApiFault> = {
         shownForEffects: ['fail'],
         toFaultFields: (enteredText) => ({ code: Number(enteredText) }),
       },
-      { ...formField.number('delayMs', 'Time', 'ms', '2000'), shownForEffects: ['delay', 'lagWatch', 'holdWatch'] },
+      {
+        ...formField.number('delayMs', 'Time', 'ms', '2000'),
+        shownForEffects: ['delay', 'lagWatch', 'holdWatch'],
+      },
       { ...formField.number('revision', 'Revision', ''), shownForEffects: ['staleList'] },
       formField.number('skip', 'Skip first', ''),
       formField.number('count', 'How many', ''),
@@ -129,7 +141,11 @@ function parseApiFault(fields: FieldReader): ApiFault {
     ...effect,
     ...fields.readFilter('user', 'the name of a user'),
     ...fields.readFilter('group', 'the name of a group of users'),
-    ...fields.readFilter('serviceAccount', 'NAMESPACE/NAME, such as shop/operator', /^[-a-z0-9]+\/[-a-z0-9.]+$/),
+    ...fields.readFilter(
+      'serviceAccount',
+      'NAMESPACE/NAME, such as shop/operator',
+      /^[-a-z0-9]+\/[-a-z0-9.]+$/,
+    ),
     ...fields.readFilter('userAgent', 'a User-Agent prefix'),
     ...parseVerbs(fields, effect),
     ...fields.readFilter(
@@ -173,14 +189,17 @@ function parseEffect(fields: FieldReader): EffectSettings {
     ...fields.readInteger('revision', { min: 1, max: Number.MAX_SAFE_INTEGER }),
     ...(fields.readFlag('anyVersion') ? { anyVersion: true as const } : {}),
   };
-  const onlyValidForError = (field: string, validContext: string) => new FaultError(fields.pathOf(field), `is only for ${validContext}`);
+  const onlyValidForError = (field: string, validContext: string) =>
+    new FaultError(fields.pathOf(field), `is only for ${validContext}`);
   const needsDelay = effect === 'delay' || effect === 'lagWatch';
-  if (effect !== 'fail' && fields.readRaw('code') !== undefined) throw onlyValidForError('code', 'the effect fail');
+  if (effect !== 'fail' && fields.readRaw('code') !== undefined)
+    throw onlyValidForError('code', 'the effect fail');
   if (settings.code !== 429 && settings.retryAfterSeconds !== undefined)
     throw onlyValidForError('retryAfterSeconds', 'the code 429');
   if (effect !== 'staleList' && settings.revision !== undefined)
     throw onlyValidForError('revision', 'the effect staleList');
-  if (effect !== 'staleList' && settings.anyVersion) throw onlyValidForError('anyVersion', 'the effect staleList');
+  if (effect !== 'staleList' && settings.anyVersion)
+    throw onlyValidForError('anyVersion', 'the effect staleList');
   if (!needsDelay && effect !== 'holdWatch' && settings.delayMs !== undefined)
     throw onlyValidForError('delay', 'the effects delay, lagWatch and holdWatch');
   if (needsDelay && settings.delayMs === undefined)

@@ -15,7 +15,8 @@ export const certificateFaultType: FaultType<CertificateFault> = {
   kind: 'certificate',
   parse: (fields) => ({ kind: 'certificate', target: fields.readTarget('target') }),
   describe: ({ target }) => `certificate of ${target}: expired`,
-  effects: ({ kind, target }, cluster) => cluster.healableInstances(target).map((instance) => ({ kind, at: instance })),
+  effects: ({ kind, target }, cluster) =>
+    cluster.healableInstances(target).map((instance) => ({ kind, at: instance })),
   command: {
     examples: ['certificate apiserver-0'],
     // This fault does not support --whole-node. The flag is passed to the parser, which rejects it instead of

@@ -41,7 +41,9 @@ export const clockFaultType: FaultType<ClockFault> = {
       ? ["only the kubelet's clock is wrong: pods keep the correct time"]
       : [],
   properties: {
-    skew: durationSchema('For a clock: sets it ahead by this duration, or back if the duration is negative. Examples:'),
+    skew: durationSchema(
+      'For a clock: sets it ahead by this duration, or back if the duration is negative. Examples:',
+    ),
   },
   command: {
     options: [['--skew <time>', 'clock: offset, such as 10s (ahead) or -10s (behind)']],

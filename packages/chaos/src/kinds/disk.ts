@@ -54,7 +54,10 @@ export const diskFaultType: FaultType<DiskFault> = {
     fields: [
       formField.target('etcd-raft-1'),
       formField.number('fsyncDelayMs', 'fsync takes longer by', 'ms', '200'),
-      { ...formField.flag('full', 'Disk full'), toFaultFields: () => ({ full: true, fsyncDelayMs: undefined }) },
+      {
+        ...formField.flag('full', 'Disk full'),
+        toFaultFields: () => ({ full: true, fsyncDelayMs: undefined }),
+      },
     ],
     submitText: ({ target }) => `Break the disk of ${target}`,
   },

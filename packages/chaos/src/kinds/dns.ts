@@ -67,7 +67,11 @@ export const dnsFaultType: FaultType<DnsFault> = {
       enum: [...dnsAnswers],
       description: 'For a DNS server: replaces its responses.',
     },
-    names: arraySchema({ type: 'string' }, faultLimits.namesMax, 'For a DNS server: affects only these names.'),
+    names: arraySchema(
+      { type: 'string' },
+      faultLimits.namesMax,
+      'For a DNS server: affects only these names.',
+    ),
   },
   command: {
     options: [
@@ -78,7 +82,12 @@ export const dnsFaultType: FaultType<DnsFault> = {
       ['--names <names>', 'dns: only for these names: db,api.example.com', 'list'],
     ],
     examples: ['dns dns --answer none --names db'],
-    toFields: (positionals, { delay, answer, names }) => ({ target: positionals.join(' '), delay, answer, names }),
+    toFields: (positionals, { delay, answer, names }) => ({
+      target: positionals.join(' '),
+      delay,
+      answer,
+      names,
+    }),
   },
   form: {
     title: 'DNS',
@@ -88,7 +97,9 @@ export const dnsFaultType: FaultType<DnsFault> = {
       formField.number('delayMs', 'Later by', 'ms'),
       {
         ...formField.choice('answer', 'Answer', ['right', ...dnsAnswers], 'none'),
-        toFaultFields: (enteredText) => ({ answer: dnsAnswers.find((candidate) => candidate === enteredText) }),
+        toFaultFields: (enteredText) => ({
+          answer: dnsAnswers.find((candidate) => candidate === enteredText),
+        }),
       },
       {
         ...formField.text('names', 'Only for these names', 'db, api.example.com'),

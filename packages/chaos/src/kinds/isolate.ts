@@ -3,19 +3,19 @@ import type { Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { formField } from '../form.js';
-import type { NetworkCut } from '../node-fault.js';
-import { requireValidTarget, selectsPods } from '../placement-target.js';
 import {
   allAddresses,
   componentsOnNodeNetwork,
-  nodeControllerCuts,
   groupPodUidsByNode,
+  hostNetworkWarnings,
+  nodeControllerCuts,
   proxyCutEffects,
   requireCapability,
   requireLookupResults,
   resolveInstances,
-  hostNetworkWarnings,
 } from '../lookup-results.js';
+import type { NetworkCut } from '../node-fault.js';
+import { requireValidTarget, selectsPods } from '../placement-target.js';
 
 /** Each selected node or pod keeps running, but no traffic enters or leaves it. */
 export interface IsolateFault extends WithDuration {
@@ -78,7 +78,9 @@ function podEffects(
   const podUidsByNode = groupPodUidsByNode(cluster, selectedPods, 'cut');
   const sides = { from: { uids: selectedPods.map(({ uid }) => uid) }, to: allAddresses };
   return [
-    ...podUidsByNode.map(([instance, pods]): Effect => ({ kind: 'node', at: instance, fault: { ...cut, pods } })),
+    ...podUidsByNode.map(
+      ([instance, pods]): Effect => ({ kind: 'node', at: instance, fault: { ...cut, pods } }),
+    ),
     ...(from === undefined ? proxyCutEffects(cluster, sides, oneWay) : []),
   ];
 }
@@ -94,7 +96,12 @@ function nodeEffects(
   // faults therefore block the messages of those components.
   const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
   const peers = cluster.instanceNames.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
-  const blockLink = (instance: string, to: string): Effect => ({ kind: 'link', at: instance, to, fault: { blocked: true } });
+  const blockLink = (instance: string, to: string): Effect => ({
+    kind: 'link',
+    at: instance,
+    to,
+    fault: { blocked: true },
+  });
   const linkEffects = nodes
     .flatMap((node) => componentsOnNodeNetwork(cluster, node))
     .flatMap((component) =>

@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { formField } from '../form.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
-import { booleanSchema, arraySchema, rateSchema, stringSchema, durationSchema } from '../schema.js';
+import { arraySchema, booleanSchema, durationSchema, rateSchema, stringSchema } from '../schema.js';
 
 /**
  * Disturbs messages that `from` sends to `to`; `*` means every component. Loss, duplication and reordering
@@ -54,7 +54,9 @@ export const linkFaultType: FaultType<LinkFault> = {
       resolveEndpoint(receivers, 'to').flatMap((to) => (from === to ? [] : { from, to })),
     );
     const fault = messages === undefined ? disturbance : { ...disturbance, kinds: messages };
-    return cluster.faultableLinks(candidateLinks, 'to').map(({ from, to }) => ({ kind, at: from, to, fault }));
+    return cluster
+      .faultableLinks(candidateLinks, 'to')
+      .map(({ from, to }) => ({ kind, at: from, to, fault }));
   },
   scope: { text: ({ from, to }) => `${from} -> ${to}`, requiredTargets: ({ from, to }) => [from, to] },
   properties: {
@@ -65,8 +67,12 @@ export const linkFaultType: FaultType<LinkFault> = {
     delay: durationSchema(
       'For link, dns, podDelay, podLink and api: the delay of each message, response or request. Examples:',
     ),
-    jitter: durationSchema('For link and podLink: an additional random delay, up to this duration. Examples:'),
-    lossRate: rateSchema('For link and podLink: the fraction of messages or packets that are lost, from 0 to 1.'),
+    jitter: durationSchema(
+      'For link and podLink: an additional random delay, up to this duration. Examples:',
+    ),
+    lossRate: rateSchema(
+      'For link and podLink: the fraction of messages or packets that are lost, from 0 to 1.',
+    ),
     duplicateRate: rateSchema('For a link: the fraction of datagrams, from 0 to 1.'),
     reorderRate: rateSchema('For a link: the fraction of datagrams, from 0 to 1.'),
     bandwidth: stringSchema('For link and podLink: the bandwidth limit, such as 64KB/s or 1MiB/s.'),
@@ -118,7 +124,10 @@ export const linkFaultType: FaultType<LinkFault> = {
       { name: 'to', label: 'To', type: 'link-end', initialValue: '*' },
       formField.number('delayMs', 'Delay', 'ms'),
       formField.number('jitterMs', 'Jitter', 'ms'),
-      { ...formField.number('lossPercent', 'Loss', '%'), toFaultFields: (enteredText) => ({ lossRate: Number(enteredText) * 0.01 }) },
+      {
+        ...formField.number('lossPercent', 'Loss', '%'),
+        toFaultFields: (enteredText) => ({ lossRate: Number(enteredText) * 0.01 }),
+      },
       {
         ...formField.number('bandwidthKib', 'Bandwidth', 'KiB/s'),
         toFaultFields: (enteredText) => ({ bandwidthBytesPerSecond: Number(enteredText) * 1_024 }),

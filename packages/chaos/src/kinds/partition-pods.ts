@@ -2,8 +2,13 @@
 // the partition, as a list of component instance names.
 import { kindOf } from '../components.js';
 import type { ClusterService, Effect, TargetResolver } from '../effect.js';
+import {
+  hostNetworkWarnings,
+  proxyCutEffects,
+  requireLookupResults,
+  unsupportedReason,
+} from '../lookup-results.js';
 import type { NetworkCut, Peer } from '../node-fault.js';
-import { proxyCutEffects, requireLookupResults, hostNetworkWarnings, unsupportedReason } from '../lookup-results.js';
 
 type Groups = readonly (readonly string[])[];
 
@@ -12,7 +17,8 @@ const clusterServices: readonly { readonly service: ClusterService; readonly kin
   { service: 'dns', kind: 'dns' },
 ];
 
-const filterByKind = (instances: readonly string[], kind: string) => instances.filter((name) => kindOf(name) === kind);
+const filterByKind = (instances: readonly string[], kind: string) =>
+  instances.filter((name) => kindOf(name) === kind);
 
 export const nodesAmong = (instances: readonly string[]): string[] => filterByKind(instances, 'kubelet');
 
@@ -30,7 +36,9 @@ export function podCutEffects(groups: Groups, oneWay: boolean, cluster: TargetRe
     const to = { ranges: oneWay && index > 0 ? [] : rangesOf(groups.slice(index + 1).flat(), cluster) };
     return [
       ...capableNodes.map((node): Effect => ({ kind: 'node', at: node, fault })),
-      ...(from.ranges.length > 0 && to.ranges.length > 0 ? proxyCutEffects(cluster, { from, to }, oneWay) : []),
+      ...(from.ranges.length > 0 && to.ranges.length > 0
+        ? proxyCutEffects(cluster, { from, to }, oneWay)
+        : []),
     ];
   });
 }
@@ -46,7 +54,8 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: TargetR
         .filter(({ kind }) => filterByKind(separatedNames, kind).length > 0)
         .filter(
           ({ service, kind }) =>
-            !hasAllOfKind(separatedNames, kind, cluster) || requireLookupResults(cluster).peers(service).length === 0,
+            !hasAllOfKind(separatedNames, kind, cluster) ||
+            requireLookupResults(cluster).peers(service).length === 0,
         )
         .map(
           ({ kind }) =>
@@ -59,7 +68,9 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: TargetR
 
 /** The instances from which a group is separated. */
 function separatedInstances(groups: Groups, index: number, oneWay: boolean): string[] {
-  return groups.filter((_, otherIndex) => otherIndex !== index && (!oneWay || index === 0 || otherIndex === 0)).flat();
+  return groups
+    .filter((_, otherIndex) => otherIndex !== index && (!oneWay || index === 0 || otherIndex === 0))
+    .flat();
 }
 
 function hasAllOfKind(instances: readonly string[], kind: string, cluster: TargetResolver): boolean {

@@ -4,9 +4,14 @@ import type { Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { formField } from '../form.js';
+import {
+  componentsOnNode,
+  componentsOnNodeNetwork,
+  requireCapability,
+  resolveInstances,
+} from '../lookup-results.js';
 import { parsePlacementTarget, requireValidTarget } from '../placement-target.js';
-import { booleanSchema, arraySchema } from '../schema.js';
-import { componentsOnNode, componentsOnNodeNetwork, requireCapability, resolveInstances } from '../lookup-results.js';
+import { arraySchema, booleanSchema } from '../schema.js';
 import { nodesAmong, podCutEffects, podCutWarnings } from './partition-pods.js';
 
 /** Blocks all messages between members of different groups. */
@@ -54,7 +59,9 @@ export const partitionFaultType: FaultType<PartitionFault> = {
     return `partition ${groups.join(fault.oneWay === true ? ' -x-> ' : ' | ')}${suffix}`;
   },
   lookups: ({ groups, wholeNode }) =>
-    wholeNode === true ? { targets: groups.flat(), needsNodeFacts: true, services: ['api', 'dns'] } : undefined,
+    wholeNode === true
+      ? { targets: groups.flat(), needsNodeFacts: true, services: ['api', 'dns'] }
+      : undefined,
   /**
    * Blocks sending at both ends, so that the partition is complete even if the chaos engine can reach only
    * one end.
@@ -68,7 +75,9 @@ export const partitionFaultType: FaultType<PartitionFault> = {
     }
     const candidateLinks = resolvedGroups.flatMap((group, index) =>
       resolvedGroups
-        .flatMap((otherGroup, otherIndex) => (otherIndex === index || (oneWay && index !== 0) ? [] : otherGroup))
+        .flatMap((otherGroup, otherIndex) =>
+          otherIndex === index || (oneWay && index !== 0) ? [] : otherGroup,
+        )
         .flatMap((to) => group.map((from) => ({ from, to }))),
     );
     const cutEffects = wholeNode ? podCutEffects(resolvedGroups, oneWay, cluster) : [];
@@ -106,7 +115,11 @@ export const partitionFaultType: FaultType<PartitionFault> = {
       ['--one-way', 'partition, isolate, faults between pods: affect only traffic sent by the first side'],
     ],
     examples: ['partition leader / etcd-raft --duration 10s', "partition zone=a / '*'"],
-    toFields: (positionals, { oneWay, wholeNode }) => ({ groups: parseGroups(positionals.join(' ')), oneWay, wholeNode }),
+    toFields: (positionals, { oneWay, wholeNode }) => ({
+      groups: parseGroups(positionals.join(' ')),
+      oneWay,
+      wholeNode,
+    }),
   },
   form: {
     title: 'Partition',
@@ -172,5 +185,7 @@ function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: T
     return [...members, ...nodeComponents];
   });
   const unassignedInstances = takeUnassigned(cluster.instanceNames.filter((name) => !isObserver(name)));
-  return namedMembers.map((memberNames, index) => (groups[index]?.includes('*') ? [...memberNames, ...unassignedInstances] : memberNames));
+  return namedMembers.map((memberNames, index) =>
+    groups[index]?.includes('*') ? [...memberNames, ...unassignedInstances] : memberNames,
+  );
 }

@@ -2,14 +2,15 @@ import type { PodSelection } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits, podNamePattern } from '../fields.js';
 import { formField } from '../form.js';
-import { stringSchema, integerSchema } from '../schema.js';
+import { integerSchema, stringSchema } from '../schema.js';
 
 /** Deletes pods without a grace period. */
 export interface PodKillFault extends WithDuration, PodSelection {
   readonly kind: 'podKill';
 }
 
-const describePods = ({ namespace, name, selector }: PodKillFault) => `${namespace}/${name ?? selector ?? ''}`;
+const describePods = ({ namespace, name, selector }: PodKillFault) =>
+  `${namespace}/${name ?? selector ?? ''}`;
 
 export const podKillFaultType: FaultType<PodKillFault> = {
   kind: 'podKill',
@@ -38,7 +39,9 @@ export const podKillFaultType: FaultType<PodKillFault> = {
   properties: {
     namespace: stringSchema('For pods: their namespace. For api: only requests in this namespace.'),
     selector: stringSchema('For pods: a label selector such as app=web.'),
-    name: stringSchema('For a pod: its name. For api: only objects with this name; a trailing * is a wildcard.'),
+    name: stringSchema(
+      'For a pod: its name. For api: only objects with this name; a trailing * is a wildcard.',
+    ),
     count: integerSchema(
       1,
       'For pods: how many are deleted. For api: how many requests are affected; all by default.',
@@ -56,8 +59,13 @@ export const podKillFaultType: FaultType<PodKillFault> = {
     examples: ['pod default/app=web --count 2'],
     /** Pods are written as `default/app=web`, `web-0` or `prod/web-0`. */
     toFields(positionals, { count }) {
-      const [, namespace = 'default', nameOrSelector = ''] = /^(?:([^/=]+)\/)?(.*)$/.exec(positionals.join(' ')) ?? [];
-      return { namespace, [podNamePattern.test(nameOrSelector) ? 'name' : 'selector']: nameOrSelector, count };
+      const [, namespace = 'default', nameOrSelector = ''] =
+        /^(?:([^/=]+)\/)?(.*)$/.exec(positionals.join(' ')) ?? [];
+      return {
+        namespace,
+        [podNamePattern.test(nameOrSelector) ? 'name' : 'selector']: nameOrSelector,
+        count,
+      };
     },
   },
   form: {

@@ -5,12 +5,12 @@ import { linkSegmentOf } from '../composition.js';
 import type { FaultType } from '../fault-type.js';
 import { FaultError, type FieldReader, faultLimits } from '../fields.js';
 import { formField } from '../form.js';
+import { groupPodUidsByNode, requireLookupResults } from '../lookup-results.js';
 import type { PodNetworkFault, PodSet } from '../pod-fault.js';
 import { describePodSet, parsePodSet } from '../pod-set.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
 import { booleanSchema } from '../schema.js';
-import { groupPodUidsByNode, requireLookupResults } from '../lookup-results.js';
-import { trafficFaultHandlers, trafficEffects } from '../traffic.js';
+import { trafficEffects, trafficFaultHandlers } from '../traffic.js';
 
 const targetOf = (pods: PodSet): string => `pod/${describePodSet(pods)}`;
 
@@ -58,7 +58,8 @@ export const podDelay: FaultType<PodNetworkFault> = {
   parse(fields) {
     const sides = parseSides(fields);
     const { delayMs } = fields.readDuration('delay', { min: 1, max: faultLimits.delayMsMax });
-    if (delayMs === undefined) throw new FaultError(fields.pathOf('delay'), 'must be a duration such as 200ms');
+    if (delayMs === undefined)
+      throw new FaultError(fields.pathOf('delay'), 'must be a duration such as 200ms');
     return { kind: 'podDelay', ...sides, delayMs };
   },
   rules: [
@@ -68,8 +69,13 @@ export const podDelay: FaultType<PodNetworkFault> = {
     examples: ['pod-delay shop/app=web shop/app=db --delay 200ms'],
     toFields(positionals, options) {
       // With an option that only podLink supports, the command injects a podLink fault instead.
-      const hasPodLinkOptions = ['loss', 'jitter', 'bandwidth', 'reset'].some((name) => options[name] !== undefined);
-      return { ...argumentsToFields('pod-delay', positionals, options), ...(hasPodLinkOptions ? { kind: 'podLink' } : {}) };
+      const hasPodLinkOptions = ['loss', 'jitter', 'bandwidth', 'reset'].some(
+        (name) => options[name] !== undefined,
+      );
+      return {
+        ...argumentsToFields('pod-delay', positionals, options),
+        ...(hasPodLinkOptions ? { kind: 'podLink' } : {}),
+      };
     },
   },
   form: {
@@ -131,7 +137,10 @@ export const podLinkFaultType: FaultType<PodNetworkFault> = {
       'Packets between two sets of pods are dropped, delayed or throttled, or their connections are reset.',
     fields: [
       ...podSetInputs,
-      { ...formField.number('lossPercent', 'Loss', '%', '10'), toFaultFields: (enteredText) => ({ lossRate: `${enteredText}%` }) },
+      {
+        ...formField.number('lossPercent', 'Loss', '%', '10'),
+        toFaultFields: (enteredText) => ({ lossRate: `${enteredText}%` }),
+      },
       formField.number('delayMs', 'Delay', 'ms'),
       formField.number('jitterMs', 'Jitter', 'ms'),
       formField.text('bandwidth', 'Bandwidth', '64KB/s'),

@@ -1,16 +1,16 @@
 import type { Effect } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { formField } from '../form.js';
-import { requireValidTarget } from '../placement-target.js';
 import {
   allAddresses,
   componentsOnNodeNetwork,
+  hostNetworkWarnings,
   nodeControllerCuts,
   proxyCutEffects,
   requireCapability,
   resolveInstances,
-  hostNetworkWarnings,
 } from '../lookup-results.js';
+import { requireValidTarget } from '../placement-target.js';
 
 /**
  * Simulates a power loss: the node stops responding, and then its processes are killed. Healing the fault
@@ -36,7 +36,13 @@ export const powerOffFaultType: FaultType<PowerOffFault> = {
       { kind: 'node', at: node, fault: { action: 'powerOff' } },
       ...nodeControllerCuts(cluster, node),
       ...componentsOnNodeNetwork(cluster, node).map(
-        (component): Effect => ({ kind: 'down', at: component, wholeNode: component === node, killed: true, silencedBy: node }),
+        (component): Effect => ({
+          kind: 'down',
+          at: component,
+          wholeNode: component === node,
+          killed: true,
+          silencedBy: node,
+        }),
       ),
     ];
     return [

@@ -2,8 +2,6 @@ import type { Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { formField } from '../form.js';
-import { parsePlacementTarget, requireValidTarget, selectsNodes, selectsPods } from '../placement-target.js';
-import { booleanSchema } from '../schema.js';
 import {
   componentsOnNode,
   componentsOnNodeNetwork,
@@ -13,6 +11,8 @@ import {
   resolveInstances,
   unsupportedReason,
 } from '../lookup-results.js';
+import { parsePlacementTarget, requireValidTarget, selectsNodes, selectsPods } from '../placement-target.js';
+import { booleanSchema } from '../schema.js';
 
 /**
  * A fault that kills, stops, pauses or restarts a process. `kill` and `restart` are over once the process
@@ -132,10 +132,14 @@ function podEffects({ kind, target, durationMs }: ProcessFault, cluster: TargetR
 function pauseWarnings(node: string, cluster: TargetResolver): string[] {
   const problem = unsupportedReason(cluster, node, 'freeze');
   const nodeOnlyComponents = componentsOnNodeNetwork(cluster, node);
-  const sharedComponents = componentsOnNode(cluster, node).filter((name) => !nodeOnlyComponents.includes(name));
+  const sharedComponents = componentsOnNode(cluster, node).filter(
+    (name) => !nodeOnlyComponents.includes(name),
+  );
   return [
     ...(problem === undefined ? [] : [`the pods may keep running: ${problem}`]),
-    ...sharedComponents.map((name) => `${name} is paused too, and Service addresses that it holds hang for all nodes`),
+    ...sharedComponents.map(
+      (name) => `${name} is paused too, and Service addresses that it holds hang for all nodes`,
+    ),
   ];
 }
 
@@ -145,7 +149,8 @@ function instanceEffects(
   { kind, target, wholeNode = false }: ProcessFault,
   cluster: TargetResolver,
 ): Effect[] {
-  if (kind === 'pause' && parsePlacementTarget(target) !== undefined) requireCapability(cluster, name, 'freeze');
+  if (kind === 'pause' && parsePlacementTarget(target) !== undefined)
+    requireCapability(cluster, name, 'freeze');
   const instances = wholeNode ? [...new Set([name, ...componentsOnNode(cluster, name)])] : [name];
   if (kind === 'restart' || (kind === 'kill' && !wholeNode)) return instances.map((at) => ({ kind, at }));
   return instances.map((at) => ({

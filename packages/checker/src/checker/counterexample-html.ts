@@ -81,7 +81,9 @@ ${(options.notes ?? []).map((note) => `<p class="note">${escapeHtml(note)}</p>`)
 }
 
 /** The timeline alone, as an SVG with its own styles for light and dark mode. */
-export function counterexampleSvg<State, Operation>(counterexample: Counterexample<State, Operation>): string {
+export function counterexampleSvg<State, Operation>(
+  counterexample: Counterexample<State, Operation>,
+): string {
   const bars = layOutBars(counterexample);
   const clients = [...new Set(bars.map((bar) => bar.entry.client))].sort();
   const leftMargin = 34 + Math.max(5, ...clients.map((client) => client.length)) * characterWidth;
@@ -148,7 +150,12 @@ function columnEdges(bars: readonly Bar[], leftMargin: number): number[] {
   return edges;
 }
 
-function ticksSvg(bars: readonly Bar[], columnX: (column: number) => number, height: number, startMs: number): string {
+function ticksSvg(
+  bars: readonly Bar[],
+  columnX: (column: number) => number,
+  height: number,
+  startMs: number,
+): string {
   const timeByColumn = new Map<number, number>();
   for (const { entry, startColumn, endColumn } of bars) {
     timeByColumn.set(startColumn, entry.calledAtMs);
@@ -167,7 +174,12 @@ function ticksSvg(bars: readonly Bar[], columnX: (column: number) => number, hei
     .join('\n');
 }
 
-function barSvg(bar: Bar, columnX: (column: number) => number, rowY: (row: number) => number, width: number): string {
+function barSvg(
+  bar: Bar,
+  columnX: (column: number) => number,
+  rowY: (row: number) => number,
+  width: number,
+): string {
   const isResponseLost = !Number.isFinite(bar.entry.returnedAtMs);
   const cssClass = bar.isUnplaceable ? 'red' : bar.orderPosition > 0 ? 'done' : 'left';
   const x1 = columnX(bar.startColumn);
@@ -201,7 +213,12 @@ function linearizationPoints<State, Operation>(
     if (bar === undefined) return [];
     stepX = Math.max(stepX + 16, columnX(bar.startColumn) + 13);
     return [
-      { x: stepX, y: rowY(bar.row) + barHeight / 2, orderPosition: bar.orderPosition, state: counterexample.model.describeState(state) },
+      {
+        x: stepX,
+        y: rowY(bar.row) + barHeight / 2,
+        orderPosition: bar.orderPosition,
+        state: counterexample.model.describeState(state),
+      },
     ];
   });
 }
@@ -251,7 +268,11 @@ function orderSvg<State, Operation>(
 
 function tableRow(bar: Bar, startMs: number): string {
   const formatTime = (ms: number) => (Number.isFinite(ms) ? (ms - startMs).toFixed(1) : 'never');
-  const positionText = bar.isUnplaceable ? 'no place' : bar.orderPosition > 0 ? String(bar.orderPosition) : '-';
+  const positionText = bar.isUnplaceable
+    ? 'no place'
+    : bar.orderPosition > 0
+      ? String(bar.orderPosition)
+      : '-';
   return (
     `<tr${bar.isUnplaceable ? ' class="stuck"' : ''}><td>${positionText}</td><td>${escapeHtml(bar.entry.client)}</td><td>${escapeHtml(bar.call)}</td>` +
     `<td>${escapeHtml(bar.answer)}</td><td class="number">${formatTime(bar.entry.calledAtMs)}</td><td class="number">${formatTime(bar.entry.returnedAtMs)}</td></tr>`

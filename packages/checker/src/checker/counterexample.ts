@@ -71,8 +71,8 @@ function shrink<State, Operation>(
 }
 
 /**
- * Returns the history without the operations in `removedEntries`, and without all operations that observed them,
- * directly or indirectly.
+ * Returns the history without the operations in `removedEntries`, and without all operations that observed
+ * them, directly or indirectly.
  */
 function removeWithObservers<State, Operation>(
   model: Model<State, Operation>,
@@ -96,7 +96,9 @@ function removeWithObservers<State, Operation>(
  * Formats a counterexample for a terminal: one line for each operation in order of its call, then the state
  * that the longest possible order leads to.
  */
-export function describeCounterexample<State, Operation>(counterexample: Counterexample<State, Operation>): string[] {
+export function describeCounterexample<State, Operation>(
+  counterexample: Counterexample<State, Operation>,
+): string[] {
   const { model, history, order } = counterexample;
   const startMs = Math.min(...history.map((entry) => entry.calledAtMs));
   const formatTime = (ms: number) =>
@@ -106,7 +108,8 @@ export function describeCounterexample<State, Operation>(counterexample: Counter
     .map((entry) => {
       const { call, response } = model.describe(entry.operation);
       const position = order.placed.findIndex((placed) => placed.entry === entry);
-      const annotation = entry === order.unplaceable ? '  <- has no place' : position === -1 ? '' : `  (${position + 1})`;
+      const annotation =
+        entry === order.unplaceable ? '  <- has no place' : position === -1 ? '' : `  (${position + 1})`;
       return `${formatTime(entry.calledAtMs)} ..${formatTime(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${response}${annotation}`;
     });
   const state = order.placed.at(-1)?.state ?? model.initialState;

@@ -1,4 +1,5 @@
 export { type Counterexample, describeCounterexample, findCounterexample } from './counterexample.js';
+export { counterexampleHtml, counterexampleSvg } from './counterexample-html.js';
 export { checkLeases, type LeaseBounds, type LeaseRecord, type LeaseRenewal } from './leases.js';
 export { type CheckOptions, type CheckResult, checkLinearizable, type Verdict } from './linearizability.js';
 export type { HistoryEntry, Model } from './model.js';
@@ -11,7 +12,6 @@ export {
   txnModel,
   type Value,
 } from './models.js';
-export { counterexampleHtml, counterexampleSvg } from './counterexample-html.js';
 export { checkReads, mergeEventHistory, type RevisionRead } from './reads.js';
 export { checkRevisions, MonotonicReads, type RevisionEntry } from './revisions.js';
 export { shrinkCandidates } from './shrink.js';

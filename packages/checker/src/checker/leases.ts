@@ -61,7 +61,10 @@ function checkEarlyExpiry(lease: LeaseRecord, { earlyToleranceMs }: LeaseBounds)
   return `was gone at ${goneAtMs.toFixed(0)} ms; its last renewal lasts until ${earliestExpiryMs.toFixed(0)} ms at least`;
 }
 
-function checkLateExpiry(lease: LeaseRecord, { lateToleranceMs, disturbedAtMs }: LeaseBounds): string | undefined {
+function checkLateExpiry(
+  lease: LeaseRecord,
+  { lateToleranceMs, disturbedAtMs }: LeaseBounds,
+): string | undefined {
   for (const aliveAtMs of lease.seenAliveAtMs) {
     const renewals = lease.renewals.filter((renewal) => renewal.calledAtMs <= aliveAtMs);
     // A renewal that had no response at the time of the read may have taken effect at any later time.

@@ -135,7 +135,9 @@ class OrderSearch<State, Operation> {
   readonly #nextNode: Int32Array;
   readonly #previousNode: Int32Array;
   readonly #placedBits: Uint32Array;
-  /** Every completed entry below `#firstUnplaced` is placed, and no completed entry above `#highestPlaced` is. */
+  /**
+   * Every completed entry below `#firstUnplaced` is placed, and no completed entry above `#highestPlaced` is.
+   */
   #firstUnplaced = 0;
   #highestPlaced = -1;
   #unplacedCount: number;
@@ -176,7 +178,8 @@ class OrderSearch<State, Operation> {
     const events: { readonly node: number; readonly atMs: number; readonly isReturn: boolean }[] = [];
     this.#entries.forEach((entry, index) => {
       events.push({ node: 1 + index, atMs: entry.calledAtMs, isReturn: false });
-      if (hasResponse(entry)) events.push({ node: 1 + entryCount + index, atMs: entry.returnedAtMs, isReturn: true });
+      if (hasResponse(entry))
+        events.push({ node: 1 + entryCount + index, atMs: entry.returnedAtMs, isReturn: true });
     });
     // At equal times calls sort before returns: an operation called at the moment of
     // another's return may precede it.
@@ -261,7 +264,8 @@ class OrderSearch<State, Operation> {
   #recordFailure(index: number): void {
     const { returnedAtMs = 0 } = this.#entries[index] ?? {};
     if (this.#longestOrder !== undefined && returnedAtMs < this.#failsAtMs) return;
-    if (returnedAtMs === this.#failsAtMs && this.#frames.length <= (this.#longestOrder?.placed.length ?? -1)) return;
+    if (returnedAtMs === this.#failsAtMs && this.#frames.length <= (this.#longestOrder?.placed.length ?? -1))
+      return;
     this.#failsAtMs = returnedAtMs;
     this.#longestOrder = { placed: this.#frames.map((frame) => frame.entryIndex), stuck: index };
   }
@@ -274,12 +278,13 @@ class OrderSearch<State, Operation> {
     this.#unlink(1 + this.#entries.length + index);
     this.#unplacedCount -= 1;
     this.#highestPlaced = Math.max(this.#highestPlaced, index);
-    while (this.#firstUnplaced < this.#completedCount && this.#isPlaced(this.#firstUnplaced)) this.#firstUnplaced += 1;
+    while (this.#firstUnplaced < this.#completedCount && this.#isPlaced(this.#firstUnplaced))
+      this.#firstUnplaced += 1;
   }
 
   /**
-   * Must be called in the reverse order of `#markPlaced`, so that each node finds the neighbours it had when it was
-   * removed.
+   * Must be called in the reverse order of `#markPlaced`, so that each node finds the neighbours it had when
+   * it was removed.
    */
   #unmarkPlaced({ entryIndex, highestPlaced }: Frame<State>): void {
     const wordIndex = entryIndex >>> 5;
@@ -312,8 +317,8 @@ class OrderSearch<State, Operation> {
   }
 
   /**
-   * A short, exact key of the set of placed entries. Only the part between `#firstUnplaced` and `#highestPlaced` and the
-   * entries of unknown outcome vary.
+   * A short, exact key of the set of placed entries. Only the part between `#firstUnplaced` and
+   * `#highestPlaced` and the entries of unknown outcome vary.
    */
   #placedKey(): string {
     let key = this.#firstUnplaced.toString(36);
@@ -330,7 +335,9 @@ class OrderSearch<State, Operation> {
 
   #buildResult(verdict: Verdict): Order<State, Operation> {
     const order =
-      verdict === 'violation' ? (this.#longestOrder?.placed ?? []) : this.#frames.map((frame) => frame.entryIndex);
+      verdict === 'violation'
+        ? (this.#longestOrder?.placed ?? [])
+        : this.#frames.map((frame) => frame.entryIndex);
     let state = this.#model.initialState;
     const placed = order.flatMap((index) => {
       const entry = this.#entries[index];
@@ -343,7 +350,9 @@ class OrderSearch<State, Operation> {
       configurations: this.#visitedConfigurations.size,
       placed,
       unplaceable:
-        verdict === 'violation' && this.#longestOrder !== undefined ? this.#entries[this.#longestOrder.stuck] : undefined,
+        verdict === 'violation' && this.#longestOrder !== undefined
+          ? this.#entries[this.#longestOrder.stuck]
+          : undefined,
       failsAtMs: this.#failsAtMs,
     };
   }

@@ -89,7 +89,11 @@ function stepRegister(state: string | null, operation: RegisterOperation): strin
   }
 }
 
-function describeSwapResult(operation: { swapped: boolean | undefined; found?: Value; read?: boolean }): string {
+function describeSwapResult(operation: {
+  swapped: boolean | undefined;
+  found?: Value;
+  read?: boolean;
+}): string {
   if (operation.swapped === undefined) return '?';
   if (operation.swapped) return 'swapped';
   return operation.read === true ? `refused, found ${formatValue(operation.found)}` : 'refused';
@@ -192,13 +196,19 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
       observer.succeeded === false && observer.found.length < observer.compare.length;
     return operation.puts.some(
       ([key, value]) =>
-        wasObserved(key, value) || (failedWithoutReading && observer.compare.some(([otherKey]) => otherKey === key)),
+        wasObserved(key, value) ||
+        (failedWithoutReading && observer.compare.some(([otherKey]) => otherKey === key)),
     );
   },
   describe: (operation) => {
-    const formatPairs = (pairs: KeyValuePairs) => pairs.map(([key, value]) => `${key}=${formatValue(value)}`).join(' ');
+    const formatPairs = (pairs: KeyValuePairs) =>
+      pairs.map(([key, value]) => `${key}=${formatValue(value)}`).join(' ');
     if (operation.puts.length === 0) return { call: 'read together', response: formatPairs(operation.found) };
-    const textByOutcome = { true: 'done', false: `refused, found ${formatPairs(operation.found)}`, undefined: '?' };
+    const textByOutcome = {
+      true: 'done',
+      false: `refused, found ${formatPairs(operation.found)}`,
+      undefined: '?',
+    };
     return {
       call: `if ${formatPairs(operation.compare)} then ${formatPairs(operation.puts)}`,
       response: textByOutcome[`${operation.succeeded}`],

@@ -25,7 +25,11 @@ export function checkReads(
   let nextEventIndex = 0;
   for (const read of [...reads].sort((a, b) => a.revision - b.revision)) {
     if (read.revision > completeTo) return undefined;
-    for (let event = events[nextEventIndex]; event !== undefined && event.revision <= read.revision; event = events[nextEventIndex]) {
+    for (
+      let event = events[nextEventIndex];
+      event !== undefined && event.revision <= read.revision;
+      event = events[nextEventIndex]
+    ) {
       if (event.type === 'put') state.set(event.key, event);
       else state.delete(event.key);
       nextEventIndex += 1;

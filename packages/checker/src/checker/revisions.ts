@@ -34,11 +34,15 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
       nextCompleted !== undefined && nextCompleted.returnedAtMs < entry.calledAtMs;
       nextCompleted = entriesByReturnTime[returnedCount]
     ) {
-      if (highestCompleted === undefined || nextCompleted.revision > highestCompleted.revision) highestCompleted = nextCompleted;
+      if (highestCompleted === undefined || nextCompleted.revision > highestCompleted.revision)
+        highestCompleted = nextCompleted;
       returnedCount += 1;
     }
     if (highestCompleted === undefined) continue;
-    if (entry.revision < highestCompleted.revision || (entry.changed && entry.revision === highestCompleted.revision))
+    if (
+      entry.revision < highestCompleted.revision ||
+      (entry.changed && entry.revision === highestCompleted.revision)
+    )
       return `${describeEntry(entry)} was called after ${describeEntry(highestCompleted)} was answered`;
   }
   return undefined;

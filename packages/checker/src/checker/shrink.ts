@@ -4,11 +4,18 @@
  * the failure remains, the caller removes at least the omitted items from the list that `getItems` returns.
  */
 export function* shrinkCandidates<T>(getItems: () => readonly T[]): Generator<{ omitted: T[]; rest: T[] }> {
-  for (let chunkSize = Math.ceil(getItems().length / 2); chunkSize >= 1; chunkSize = Math.ceil(chunkSize / 2)) {
+  for (
+    let chunkSize = Math.ceil(getItems().length / 2);
+    chunkSize >= 1;
+    chunkSize = Math.ceil(chunkSize / 2)
+  ) {
     const { length } = getItems();
     for (let chunkStart = 0; chunkStart < getItems().length; ) {
       const items = getItems();
-      yield { omitted: items.slice(chunkStart, chunkStart + chunkSize), rest: items.toSpliced(chunkStart, chunkSize) };
+      yield {
+        omitted: items.slice(chunkStart, chunkStart + chunkSize),
+        rest: items.toSpliced(chunkStart, chunkSize),
+      };
       if (getItems().length === items.length) chunkStart += chunkSize;
     }
     if (chunkSize === 1 && getItems().length === length) return;

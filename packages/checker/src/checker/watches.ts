@@ -116,7 +116,11 @@ function findMissingEvent(
 ): string | undefined {
   const deliveredIds = new Set(events.map((event) => `${event.revision} ${event.key}`));
   for (const { event, source } of history) {
-    if (event.revision < options.startRevision || event.revision > completeRevision || !options.matchesKey(event.key))
+    if (
+      event.revision < options.startRevision ||
+      event.revision > completeRevision ||
+      !options.matchesKey(event.key)
+    )
       continue;
     if (!deliveredIds.has(`${event.revision} ${event.key}`))
       return `${options.name} says it is complete up to ${completeRevision} and has not seen ${describeEvent(event)}, which ${source} knows`;

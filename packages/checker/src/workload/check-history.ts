@@ -10,9 +10,9 @@ import {
   describeCounterexample,
   findCounterexample,
   type HistoryEntry,
-  mergeEventHistory,
   type LeaseBounds,
   type Model,
+  mergeEventHistory,
   registerModel,
   setModel,
   txnModel,
@@ -40,7 +40,11 @@ export interface HistoryCheckResult {
  * Checks the recorded history against all of the store's guarantees, and returns the most informative
  * violation.
  */
-export function checkHistory(recorder: Recorder, bounds: LeaseBounds, options: CheckOptions = {}): HistoryCheckResult {
+export function checkHistory(
+  recorder: Recorder,
+  bounds: LeaseBounds,
+  options: CheckOptions = {},
+): HistoryCheckResult {
   const toFinding = (property: string, message: string | undefined): Finding | undefined =>
     message === undefined ? undefined : { property, message, story: [] };
   const otherFinding =

@@ -229,7 +229,8 @@ class WorkloadClient {
     if (outcome === 'refused') return;
     const succeeded = outcome === 'unknown' ? undefined : outcome.response.succeeded;
     this.#recordWrites(outcome, puts);
-    const currentValues = succeeded === false && outcome !== 'unknown' ? valuesOf(outcome.response) : undefined;
+    const currentValues =
+      succeeded === false && outcome !== 'unknown' ? valuesOf(outcome.response) : undefined;
     recorder.txnHistory.push({
       client: name,
       operation: {
@@ -237,7 +238,10 @@ class WorkloadClient {
         compare: valuesBefore,
         puts,
         succeeded,
-        found: currentValues === undefined ? [] : keys.map((key): [string, Value] => [key, currentValues.get(key)]),
+        found:
+          currentValues === undefined
+            ? []
+            : keys.map((key): [string, Value] => [key, currentValues.get(key)]),
       },
       calledAtMs,
       returnedAtMs: returnTimeMs(world, outcome),

@@ -1,5 +1,5 @@
+export { checkHistory, type Finding, type HistoryCheckResult } from './check-history.js';
 export { type ClientDependencies, runClient, type Workload, workloadDefault } from './clients.js';
-export { type Finding, type HistoryCheckResult, checkHistory } from './check-history.js';
 export { type LeaseClientDependencies, runLeaseClient } from './lease-client.js';
 export { Recorder } from './recorder.js';
 export {

@@ -50,7 +50,12 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   };
   recorder.leases.push(lease);
   const key = encoder.encode(`${prefix}lease/${name}.${leaseNumber}`);
-  const putOperation = { type: 'put' as const, key, value: encoder.encode(`${name}.${leaseNumber}`), lease: id };
+  const putOperation = {
+    type: 'put' as const,
+    key,
+    value: encoder.encode(`${name}.${leaseNumber}`),
+    lease: id,
+  };
   try {
     await store.txn({ compare: [], success: [putOperation], failure: [] }, options);
     recorder.completedCount += 1;

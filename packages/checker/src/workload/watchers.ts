@@ -14,7 +14,9 @@ export interface WatcherDependencies {
   readonly world: World;
   readonly store: Store;
   readonly recorder: Recorder;
-  /** All keys of the workload begin with `prefix`. This client watches those that begin with `watchedPrefix`. */
+  /**
+   * All keys of the workload begin with `prefix`. This client watches those that begin with `watchedPrefix`.
+   */
   readonly prefix: string;
   readonly watchedPrefix: string;
   readonly startRevision: number;

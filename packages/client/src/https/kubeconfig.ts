@@ -66,7 +66,8 @@ async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): P
   const readPem = async (fields: Fields, name: string) => {
     const base64Data = stringField(fields, `${name}-data`);
     const filePath = resolvePathField(fields, name);
-    const pem = base64Data === undefined ? filePath && (await readPemFile(disk, filePath)) : decodeBase64(base64Data);
+    const pem =
+      base64Data === undefined ? filePath && (await readPemFile(disk, filePath)) : decodeBase64(base64Data);
     if (pem !== undefined && !pem.includes('-----BEGIN '))
       throw configError(`"${name}" is not in PEM format`);
     return pem;

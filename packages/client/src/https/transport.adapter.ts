@@ -28,7 +28,8 @@ const keepAliveMs = 30_000;
  * fails, the request rejects with the error that `server` creates for it.
  */
 export function httpsTransport(server: HttpsServer): ApiTransport {
-  const toConnectionError = (error: unknown) => (error instanceof Error ? server.toConnectionError(error, true) : error);
+  const toConnectionError = (error: unknown) =>
+    error instanceof Error ? server.toConnectionError(error, true) : error;
   return {
     request: async (apiRequest) => {
       const controller = new AbortController();
@@ -57,14 +58,21 @@ export function httpsTransport(server: HttpsServer): ApiTransport {
           throw toConnectionError(error);
         }
       };
-      return { ...statusAndHeadersOf(response), [Symbol.asyncIterator]: readChunks, cancel: () => response.destroy() };
+      return {
+        ...statusAndHeadersOf(response),
+        [Symbol.asyncIterator]: readChunks,
+        cancel: () => response.destroy(),
+      };
     },
     // Idle connections belong to the global agent of Node.js, and do not keep the process alive.
     close: () => Promise.resolve(),
   };
 }
 
-async function send(server: HttpsServer, { method, path, query = {}, body, signal, ...apiRequest }: ApiRequest) {
+async function send(
+  server: HttpsServer,
+  { method, path, query = {}, body, signal, ...apiRequest }: ApiRequest,
+) {
   const url = new URL(`${server.url}${path}`);
   for (const [name, value] of Object.entries(query))
     if (value !== undefined) url.searchParams.set(name, value);
@@ -99,6 +107,9 @@ async function send(server: HttpsServer, { method, path, query = {}, body, signa
 }
 
 function statusAndHeadersOf({ statusCode = 0, headers }: IncomingMessage) {
-  const headerEntries = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
+  const headerEntries = Object.entries(headers).map(([name, value]): [string, string] => [
+    name,
+    String(value),
+  ]);
   return { code: statusCode, headers: Object.fromEntries(headerEntries) };
 }

@@ -104,7 +104,8 @@ function failedChild(error: NodeJS.ErrnoException): Child {
 function readLines(stream: Readable, output: (line: string) => void): void {
   let partialLine = '';
   const emit = (line: string) => {
-    for (let offset = 0; offset < line.length; offset += lineLengthMax) output(line.slice(offset, offset + lineLengthMax));
+    for (let offset = 0; offset < line.length; offset += lineLengthMax)
+      output(line.slice(offset, offset + lineLengthMax));
   };
   stream.setEncoding('utf8').on('data', (text: string) => {
     const lines = `${partialLine}${text}`.split(/\r?\n/);

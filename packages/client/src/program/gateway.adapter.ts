@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import { ApiError, statusErrors } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
-import { refuseUpgrade, parseRequestUrl, serveHttpSafely, type TlsMaterial } from '@kubelab/world';
+import { parseRequestUrl, refuseUpgrade, serveHttpSafely, type TlsMaterial } from '@kubelab/world';
 import type { ApiRequest, ApiTransport } from '../transport.js';
 
 /** Above the apiserver's limit, so that an oversized body gets the apiserver's usual error. */
@@ -87,7 +87,8 @@ async function readApiRequest(httpRequest: IncomingMessage, token: string): Prom
   const { authorization = '', traceparent } = httpRequest.headers;
   if (!/^Bearer \S+$/i.test(authorization)) throw statusErrors.unauthorized();
   const method = forwardedMethods.find((candidate) => candidate === httpRequest.method);
-  if (method === undefined) throw statusErrors.badRequest(`the method ${httpRequest.method} is not passed on`);
+  if (method === undefined)
+    throw statusErrors.badRequest(`the method ${httpRequest.method} is not passed on`);
   const headers: Record<string, string | string[]> = {};
   for (const [name, values = []] of Object.entries(httpRequest.headersDistinct))
     if (forwardedHeaderPattern.test(name))

@@ -72,7 +72,9 @@ export const isKubernetesProgram = ({ path }: ProgramConfig, lease: string): boo
  * Returns the default flags, if the program is an upstream Kubernetes binary, followed by the user's
  * arguments.
  */
-export function buildProgramArgs(options: Pick<HostOptions, 'program' | 'lease' | 'kubernetesFlags'>): string[] {
+export function buildProgramArgs(
+  options: Pick<HostOptions, 'program' | 'lease' | 'kubernetesFlags'>,
+): string[] {
   const { program, lease, kubernetesFlags } = options;
   const kubeconfig = programKubeconfigPath(program);
   const programArgs = program.args.map((argument) => argument.replaceAll('$(KUBECONFIG)', () => kubeconfig));
@@ -137,7 +139,10 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     ready: () => {
       const ageMs = world.clock.monotonicMs() - startedAtMs;
       if (isStopping || failure !== undefined || ageMs < startupGraceMs) return false;
-      wasReady = calls.anySucceeded || (mayMakeNoRequests && !calls.anySent && ageMs >= readyWithoutRequestsMs) || wasReady;
+      wasReady =
+        calls.anySucceeded ||
+        (mayMakeNoRequests && !calls.anySent && ageMs >= readyWithoutRequestsMs) ||
+        wasReady;
       return wasReady;
     },
     stop: async () => {

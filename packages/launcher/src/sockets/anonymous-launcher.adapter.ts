@@ -45,7 +45,9 @@ function openUnlinkedFile(content: Uint8Array): number {
       cause = error;
     }
   }
-  throw new Error(`none of ${tempDirectories.join(', ')} is writable and allows executables; set TMPDIR`, { cause });
+  throw new Error(`none of ${tempDirectories.join(', ')} is writable and allows executables; set TMPDIR`, {
+    cause,
+  });
 }
 
 function writeAndUnlink(directory: string, content: Uint8Array): number {

@@ -1,7 +1,7 @@
-import { open } from '../syscall-helpers.js';
 import type { Architecture } from '../executable.js';
 import { AT, errno, NEW, O, PR } from '../linux.js';
 import { Plan, type Value, type Variable } from '../plan.js';
+import { open } from '../syscall-helpers.js';
 
 /**
  * The relay is a helper process that passes sock_diag requests from its stdin to the kernel, and the
@@ -80,7 +80,8 @@ function openSocket(
   plan: Plan,
   { socket, path, ownNamespace }: { socket: Variable; path: number; ownNamespace: Variable },
 ): void {
-  const createSocket = () => plan.set(socket, plan.tryCall('socket', AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG));
+  const createSocket = () =>
+    plan.set(socket, plan.tryCall('socket', AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG));
   plan.when({ address: path }, 'zero', createSocket, () => {
     const namespace = plan.tryCall('openat', AT.FDCWD, path, O.RDONLY);
     plan.set(socket, namespace);

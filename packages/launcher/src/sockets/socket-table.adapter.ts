@@ -98,10 +98,17 @@ export class SocketTable {
   }
 
   #parse(chunk: Buffer): void {
-    let remainingBytes = this.#unparsedBytes.length === 0 ? chunk : Buffer.concat([this.#unparsedBytes, chunk]);
-    while (remainingBytes.length >= netlinkHeaderBytes && remainingBytes.length >= remainingBytes.readUInt32LE(0)) {
+    let remainingBytes =
+      this.#unparsedBytes.length === 0 ? chunk : Buffer.concat([this.#unparsedBytes, chunk]);
+    while (
+      remainingBytes.length >= netlinkHeaderBytes &&
+      remainingBytes.length >= remainingBytes.readUInt32LE(0)
+    ) {
       const length = remainingBytes.readUInt32LE(0);
-      this.#handleMessage(remainingBytes.readUInt16LE(4), remainingBytes.subarray(netlinkHeaderBytes, length));
+      this.#handleMessage(
+        remainingBytes.readUInt16LE(4),
+        remainingBytes.subarray(netlinkHeaderBytes, length),
+      );
       remainingBytes = remainingBytes.subarray(length);
     }
     this.#unparsedBytes = remainingBytes;

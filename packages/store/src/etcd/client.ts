@@ -82,7 +82,8 @@ class EtcdStore implements Store {
       // Reconnects the watches of an unresponsive member to another member immediately. Keep-alives would
       // detect the hang only later.
       onHung: (endpoint) => {
-        for (const [watch, watchEndpoint] of [...this.#endpointsByWatch]) if (watchEndpoint === endpoint) watch.reconnect();
+        for (const [watch, watchEndpoint] of [...this.#endpointsByWatch])
+          if (watchEndpoint === endpoint) watch.reconnect();
       },
     });
   }
@@ -115,7 +116,10 @@ class EtcdStore implements Store {
           const callOptions = { deadlineMs: firstAttemptTimeoutMs, requireLeader: false };
           return (await endpoint.channel.unary(maintenanceMethods.status, {}, callOptions)).version;
         };
-        const progress = new ProgressCheck({ version, range: (rangeRequest) => this.range(rangeRequest) }, request);
+        const progress = new ProgressCheck(
+          { version, range: (rangeRequest) => this.range(rangeRequest) },
+          request,
+        );
         return { stream: await endpoint.channel.stream(watchMethod), progress };
       },
       onFailure: () => this.#endpoints.failOverFrom(this.#endpointsByWatch.get(watch)),

@@ -45,7 +45,8 @@ export class Endpoints {
   /** Returns the member to use, after failing over if the selected member has stopped responding. */
   current(): Endpoint {
     const endpoint = this.#selectedEndpoint();
-    if (!endpoint.responseMonitor.isUnresponsive(this.#world.clock.monotonicMs(), responseTimeoutMs)) return endpoint;
+    if (!endpoint.responseMonitor.isUnresponsive(this.#world.clock.monotonicMs(), responseTimeoutMs))
+      return endpoint;
     this.reportHung(endpoint);
     return this.#selectedEndpoint();
   }

@@ -1,22 +1,22 @@
 import {
   bool,
   bytes,
+  bytesList,
   choice,
+  enumList,
+  exactId,
   hex,
-  packedReader,
   int,
   int64,
   type Message,
   type MessageInput,
   type MessageType,
-  messageList,
-  bytesList,
-  enumList,
-  textList,
   message,
+  messageList,
   optionalBytes,
+  packedReader,
   text,
-  exactId,
+  textList,
 } from '@kubelab/wire/protobuf';
 import { invalidArgument } from '../errors.js';
 
@@ -205,7 +205,12 @@ export const watchResponse = message({
 /* ---------------------------------------------------------------- leases */
 
 export const leaseGrantRequest = message({ ttl: int(1), id: int64(2) });
-export const leaseGrantResponse = message({ header: headerField(), id: int64(2), ttl: int(3), error: text(4) });
+export const leaseGrantResponse = message({
+  header: headerField(),
+  id: int64(2),
+  ttl: int(3),
+  error: text(4),
+});
 export const leaseId = message({ id: int64(1) });
 export const leaseKeepAliveResponse = message({ header: headerField(), id: int64(2), ttl: int(3) });
 export const leaseTimeToLiveRequest = message({ id: int64(1), keys: bool(2) });
@@ -284,8 +289,14 @@ export const nameRequest = message({ name: text(1) });
 export const userRole = message({ user: text(1), role: text(2) });
 /** Lists a user's roles, all users, or all roles. */
 export const namesResponse = message({ header: headerField(), names: textList(2) });
-export const roleGetResponse = message({ header: headerField(), permissions: messageList(2, () => permission) });
-export const roleGrantPermissionRequest = message({ name: text(1), permission: packedReader(2, () => permission) });
+export const roleGetResponse = message({
+  header: headerField(),
+  permissions: messageList(2, () => permission),
+});
+export const roleGrantPermissionRequest = message({
+  name: text(1),
+  permission: packedReader(2, () => permission),
+});
 export const roleRevokePermissionRequest = message({
   role: text(1),
   key: bytes(2),

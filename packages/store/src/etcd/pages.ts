@@ -43,7 +43,12 @@ async function readAllPages(
     const lastKeyValue = pages.at(-1)?.at(-1);
     if (lastKeyValue === undefined) break;
     const key = keyAfter(lastKeyValue.key);
-    const page = await readRange({ ...request, key, revision, limit: Math.min(keysMax - receivedCount, keysPerPage) });
+    const page = await readRange({
+      ...request,
+      key,
+      revision,
+      limit: Math.min(keysMax - receivedCount, keysPerPage),
+    });
     pages.push(page.kvs);
     receivedCount += page.kvs.length;
     more = page.more;

@@ -66,12 +66,24 @@ export class ProgressCheck {
    * Whether all events of the revisions `from` to `through` have been delivered; `from` is the first that may
    * be missing. Rejects with `compacted` if that revision is gone.
    */
-  async isDelivered({ from, through }: { readonly from: number; readonly through: number }): Promise<boolean> {
+  async isDelivered({
+    from,
+    through,
+  }: {
+    readonly from: number;
+    readonly through: number;
+  }): Promise<boolean> {
     if (through < from) return true;
     if (this.#hasFilters) return false;
     this.#keyCount ??= await this.#countKeysAt(from - 1);
     try {
-      const newerKeysRequest = { ...this.#range, minModRevision: from, keysOnly: true, limit: 1, revision: through };
+      const newerKeysRequest = {
+        ...this.#range,
+        minModRevision: from,
+        keysOnly: true,
+        limit: 1,
+        revision: through,
+      };
       const { kvs, count } = await this.#source.range(newerKeysRequest);
       return kvs.length === 0 && count === this.#keyCount;
     } catch (error) {

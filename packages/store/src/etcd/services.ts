@@ -32,7 +32,11 @@ export const kvMethods = {
 };
 
 /** A bidirectional stream. */
-export const watchMethod = createMethodFactory('etcdserverpb.Watch')('Watch', m.watchRequest, m.watchResponse);
+export const watchMethod = createMethodFactory('etcdserverpb.Watch')(
+  'Watch',
+  m.watchRequest,
+  m.watchResponse,
+);
 
 const leaseMethod = createMethodFactory('etcdserverpb.Lease');
 export const leaseMethods = {

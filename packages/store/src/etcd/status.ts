@@ -79,7 +79,10 @@ const etcdErrors: Readonly<Record<StoreErrorCode, EtcdError>> = {
   tooManyLearners: { grpcCode: 'failedPrecondition', texts: ['too many learner members in cluster'] },
   notLeader: { grpcCode: 'failedPrecondition', texts: ['not leader'] },
   badLeaderTransferee: { grpcCode: 'failedPrecondition', texts: ['bad leader transferee'] },
-  leaderTransferTimeout: { grpcCode: 'unavailable', texts: ['request timed out, leader transfer took too long'] },
+  leaderTransferTimeout: {
+    grpcCode: 'unavailable',
+    texts: ['request timed out, leader transfer took too long'],
+  },
   authNotEnabled: { grpcCode: 'failedPrecondition', texts: ['authentication is not enabled'] },
   authFailed: { grpcCode: 'invalidArgument', texts: ['authentication failed, invalid user ID or password'] },
   authOldRevision: { grpcCode: 'invalidArgument', texts: ['revision of auth store is old'] },
@@ -115,7 +118,8 @@ const messagePrefix = 'etcdserver: ';
 
 const storeCodesByMessage = new Map<string, StoreErrorCode>();
 for (const [code, { texts }] of Object.entries(etcdErrors))
-  for (const text of texts) if (isStoreErrorCode(code)) storeCodesByMessage.set(`${messagePrefix}${text}`, code);
+  for (const text of texts)
+    if (isStoreErrorCode(code)) storeCodesByMessage.set(`${messagePrefix}${text}`, code);
 
 function isStoreErrorCode(code: string): code is StoreErrorCode {
   return Object.hasOwn(etcdErrors, code);
@@ -134,7 +138,8 @@ export function toGrpcStatus(error: unknown): GrpcStatus {
   if (!(error instanceof StoreError)) return { code: grpcCodes.internal, details: errorMessage(error) };
   const { grpcCode, texts } = etcdErrors[error.code];
   const isKnownText = storeCodesByMessage.get(error.message) === error.code;
-  const details = isKnownText || error.code === 'invalidArgument' ? error.message : `${messagePrefix}${texts[0]}`;
+  const details =
+    isKnownText || error.code === 'invalidArgument' ? error.message : `${messagePrefix}${texts[0]}`;
   return { code: grpcCodes[grpcCode], details };
 }
 

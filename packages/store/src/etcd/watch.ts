@@ -172,7 +172,9 @@ export class EtcdWatch implements StoreWatch {
     const lastRevisionEventCount = events.filter((event) => event.kv?.modRevision === lastRevision).length;
     const isSameRevision = this.#nextRevision === lastRevision;
     this.#advanceToRevision(lastRevision);
-    this.#partialEventCount = isSameRevision ? this.#partialEventCount + deliveredCount : lastRevisionEventCount;
+    this.#partialEventCount = isSameRevision
+      ? this.#partialEventCount + deliveredCount
+      : lastRevisionEventCount;
   }
 
   #advanceToRevision(revision: number): void {

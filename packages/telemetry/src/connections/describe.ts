@@ -72,7 +72,10 @@ export function explainConnection(connection: Connection): string {
   if (stall !== undefined) return stall.detail;
   if (outcome === 'ok' && reason !== '') return reason;
   const [firstFailure, ...otherFailures] = failedAttempts(connection);
-  if (firstFailure !== undefined) return describeAttempt(firstFailure) + (otherFailures.length > 0 ? `, and ${otherFailures.length} more` : '');
+  if (firstFailure !== undefined)
+    return (
+      describeAttempt(firstFailure) + (otherFailures.length > 0 ? `, and ${otherFailures.length} more` : '')
+    );
   return hasNextHop(lastHop(connection))
     ? 'the pod is unknown: the next hop left no record, as with nftables, where the kernel chooses'
     : '';

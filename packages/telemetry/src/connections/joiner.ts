@@ -44,7 +44,8 @@ export class ConnectionJoiner {
     const { hop, source } = record;
     if (source !== undefined) this.#addQuery(record, source);
     if (hop === undefined) return false;
-    const receivedAtMs = (hop.outcome === 'open' ? this.#pendingHops.get(hop.id)?.receivedAtMs : undefined) ?? nowMs;
+    const receivedAtMs =
+      (hop.outcome === 'open' ? this.#pendingHops.get(hop.id)?.receivedAtMs : undefined) ?? nowMs;
     setBounded(this.#pendingHops, hop.id, { record: { ...record, hop }, receivedAtMs });
     for (const socket of [hop.upstream ?? [], hop.abandoned ?? []].flat())
       setBounded(this.#hopsByUpstream, socket, hop);
@@ -66,7 +67,8 @@ export class ConnectionJoiner {
         this.#pendingHops.delete(id);
         const connection = this.#buildConnection(hops);
         if (connection === undefined) continue;
-        for (const joinedHop of connection.hops) setBounded(this.#connectionsByHopId, joinedHop.id, connection);
+        for (const joinedHop of connection.hops)
+          setBounded(this.#connectionsByHopId, joinedHop.id, connection);
         completedRecords.push({ connection, ...message });
       }
     return completedRecords.sort((a, b) => a.timeMs - b.timeMs);
@@ -74,12 +76,17 @@ export class ConnectionJoiner {
 
   #hopsUpTo(hop: Hop): Connection['hops'] {
     const previousHop = this.#hopsByUpstream.get(hop.source);
-    if (previousHop === undefined || !hasNextHop(previousHop) || roleOrder.indexOf(previousHop.role) <= roleOrder.indexOf(hop.role))
+    if (
+      previousHop === undefined ||
+      !hasNextHop(previousHop) ||
+      roleOrder.indexOf(previousHop.role) <= roleOrder.indexOf(hop.role)
+    )
       return [hop];
     // Source ports are reused, so the two hops must also overlap in time.
     const startOffsetMs = hop.startMs - previousHop.startMs;
     const overlapsInTime =
-      startOffsetMs > -clockSkewMs && (previousHop.outcome === 'open' || startOffsetMs < previousHop.durationMs + clockSkewMs);
+      startOffsetMs > -clockSkewMs &&
+      (previousHop.outcome === 'open' || startOffsetMs < previousHop.durationMs + clockSkewMs);
     if (!overlapsInTime) return [hop];
     // An immediate reset looks like a refusal to the sender, but this hop proves that the attempt arrived.
     const attempts = previousHop.attempts.map((attempt) =>
@@ -103,7 +110,15 @@ export class ConnectionJoiner {
         : undefined;
     const service = serviceOf(hop);
     const questions = reportedConnection?.questions ?? this.#takeQueries(hops[0], service);
-    return { id, service, startMs, questions, hops, isUpdate: reportedConnection !== undefined, ...resultFields };
+    return {
+      id,
+      service,
+      startMs,
+      questions,
+      hops,
+      isUpdate: reportedConnection !== undefined,
+      ...resultFields,
+    };
   }
 
   #addQuery({ timeMs, to: server, kind, key }: MessageRecord, source: string): void {
@@ -124,11 +139,15 @@ export class ConnectionJoiner {
     const clientQueries = recentQueries.filter(({ question: { timeMs }, source }) => {
       const dnsHop = this.#hopsByUpstream.get(source);
       const precedesConnection =
-        dnsHop !== undefined && dnsHop.startMs <= firstHop.startMs && firstHop.startMs - timeMs < queryWindowMs;
+        dnsHop !== undefined &&
+        dnsHop.startMs <= firstHop.startMs &&
+        firstHop.startMs - timeMs < queryWindowMs;
       return precedesConnection && clientHostOf(dnsHop) === clientHostOf(firstHop);
     });
     if (
-      !clientQueries.some(({ question }) => question.name.toLowerCase().startsWith(`${label}.${namespace}.svc.`))
+      !clientQueries.some(({ question }) =>
+        question.name.toLowerCase().startsWith(`${label}.${namespace}.svc.`),
+      )
     )
       return [];
     this.#queries.set(
@@ -141,7 +160,9 @@ export class ConnectionJoiner {
 
 /** Returns `local` for a process on the node, whose source address equals its destination address. */
 function clientHostOf({ source, destination }: Hop): string {
-  const [sourceHost = '', destinationHost] = [source, destination].map((socket) => socket.replace(/:\d+$/, ''));
+  const [sourceHost = '', destinationHost] = [source, destination].map((socket) =>
+    socket.replace(/:\d+$/, ''),
+  );
   return sourceHost === destinationHost ? 'local' : sourceHost;
 }
 

@@ -89,7 +89,9 @@ export class HopRecorder {
     this.#skippedByService.set(service, skipped + 1);
     if (hasWatcher) return undefined;
     return new HopTrace(this.#options, nowMs, (outcome) =>
-      this.#consumeFailureQuota(outcome) ? createHeader((this.#skippedByService.get(service) ?? 1) - 1) : undefined,
+      this.#consumeFailureQuota(outcome)
+        ? createHeader((this.#skippedByService.get(service) ?? 1) - 1)
+        : undefined,
     );
   }
 
@@ -159,7 +161,8 @@ export class HopTrace {
 
   /** Records the local socket of a new attempt to connect to a backend. */
   recordDial(socket: string): void {
-    if (this.upstream !== undefined) this.#abandonedSockets = [...(this.#abandonedSockets ?? []), this.upstream];
+    if (this.upstream !== undefined)
+      this.#abandonedSockets = [...(this.#abandonedSockets ?? []), this.upstream];
     this.upstream = socket;
   }
 

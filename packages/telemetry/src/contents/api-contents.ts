@@ -4,7 +4,7 @@
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { MessageContent } from '../contract.js';
 import { hiddenPlaceholder, type Resource, withoutSecrets } from '../redaction/live-messages.js';
-import { decodeForDisplay, type Fields, type BodyParser } from './values.js';
+import { type BodyParser, decodeForDisplay, type Fields } from './values.js';
 
 /**
  * Matches the API paths whose bodies may be shown. It excludes paths with percent escapes, with "." or ".."
@@ -107,7 +107,8 @@ function decodeBody(path: string, bytes: Uint8Array, parse: BodyParser | undefin
  */
 function redactBody(resource: Resource, value: unknown): unknown {
   if (!isRecord(value) || value.kind !== 'Status') return withoutSecrets(resource, value);
-  const hideUnlessEnum = (text: unknown) => text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hiddenPlaceholder);
+  const hideUnlessEnum = (text: unknown) =>
+    text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hiddenPlaceholder);
   return {
     kind: 'Status',
     status: hideUnlessEnum(value.status),

@@ -52,7 +52,11 @@ export class MessageArchive {
   readonly #messagesPerList: number;
   /** Message lists, keyed by direction and rank, the least recently used first. */
   readonly #messageLists = new Map<string, ListedMessage[]>();
-  readonly #contents = { routine: new ContentCache(), ordinary: new ContentCache(), decisive: new ContentCache() };
+  readonly #contents = {
+    routine: new ContentCache(),
+    ordinary: new ContentCache(),
+    decisive: new ContentCache(),
+  };
   readonly #writesByRevision = new Map<number, WriteDifference>();
   #lastId = 0;
 
@@ -86,11 +90,14 @@ export class MessageArchive {
 
   open(message: ListedMessage): OpenedMessage {
     const timeDistanceMs = ({ timeMs }: ListedMessage) => Math.abs(timeMs - message.timeMs);
-    const reverseMessages = (this.#messageLists.get(`${message.to}>${message.from} ${rankOf(message)}`) ?? []).toSorted(
-      (a, b) => timeDistanceMs(a) - timeDistanceMs(b),
-    );
+    const reverseMessages = (
+      this.#messageLists.get(`${message.to}>${message.from} ${rankOf(message)}`) ?? []
+    ).toSorted((a, b) => timeDistanceMs(a) - timeDistanceMs(b));
     const request = reverseMessages.find((other) => this.#isRequestAndResponse(other, message)) ?? message;
-    const response = request === message ? reverseMessages.find((other) => this.#isRequestAndResponse(message, other)) : message;
+    const response =
+      request === message
+        ? reverseMessages.find((other) => this.#isRequestAndResponse(message, other))
+        : message;
     const [requestContent, responseContent] = [
       this.#contentOf(request),
       response && this.#contentOf(response),
@@ -106,7 +113,8 @@ export class MessageArchive {
         afterMs: Math.max(0, response.timeMs - request.timeMs),
         body: responseContent?.body,
       },
-      writes: writes ?? [...new Set(revisions)].flatMap((revision) => this.#writesByRevision.get(revision) ?? []),
+      writes:
+        writes ?? [...new Set(revisions)].flatMap((revision) => this.#writesByRevision.get(revision) ?? []),
     };
   }
 

@@ -2,7 +2,9 @@
 export function formatBodyLines(body: unknown): string[] {
   if (!isNonEmptyCollection(body)) return [formatScalar(body)];
   if (Array.isArray(body))
-    return body.flatMap((item) => formatBodyLines(item).map((line, index) => `${index === 0 ? '-' : ' '} ${line}`));
+    return body.flatMap((item) =>
+      formatBodyLines(item).map((line, index) => `${index === 0 ? '-' : ' '} ${line}`),
+    );
   return Object.entries(body).flatMap(([name, value]) => {
     if (!isNonEmptyCollection(value)) return `${formatScalar(name)}: ${formatScalar(value)}`;
     const indent = Array.isArray(value) ? '' : '  ';

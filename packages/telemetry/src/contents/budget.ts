@@ -10,7 +10,11 @@ const refillBytes = 32 * 1024;
  */
 const costRange = { bytesMin: 512, bytesMax: 512 * 1024 };
 /** Messages of each rank are decoded only while more than this many bytes of the budget remain. */
-const reservedBytes: Readonly<Record<Rank, number>> = { routine: 2 * 2 ** 20, ordinary: 2 ** 20, decisive: 0 };
+const reservedBytes: Readonly<Record<Rank, number>> = {
+  routine: 2 * 2 ** 20,
+  ordinary: 2 ** 20,
+  decisive: 0,
+};
 /** Limits for one body: total characters, characters per string, and items per array. */
 const bodyLimits = { characters: 16 * 1024, text: 300, items: 20 };
 
@@ -32,7 +36,11 @@ export class ContentBudget {
     if (this.#remainingBytes <= reservedBytes[rankOf(record)]) return skippedPlaceholder;
     const text = serializeContent(readContent);
     if (text !== neverCapturedPlaceholder)
-      this.#remainingBytes -= Math.max(costRange.bytesMin, text.length, Math.min(costRange.bytesMax, record.bytes));
+      this.#remainingBytes -= Math.max(
+        costRange.bytesMin,
+        text.length,
+        Math.min(costRange.bytesMax, record.bytes),
+      );
     return text;
   }
 }
@@ -73,7 +81,8 @@ function truncateBody(body: unknown): unknown {
     const retainedEntries: [string, unknown][] = [];
     for (const [name, child] of isRecord(value) ? allEntries : allEntries.slice(0, bodyLimits.items))
       if (charactersLeft > 0) retainedEntries.push([truncateText(name), copyTruncated(child)]);
-    if (retainedEntries.length < allEntries.length) retainedEntries.push(['...', `(${allEntries.length - retainedEntries.length} more)`]);
+    if (retainedEntries.length < allEntries.length)
+      retainedEntries.push(['...', `(${allEntries.length - retainedEntries.length} more)`]);
     return isRecord(value) ? Object.fromEntries(retainedEntries) : retainedEntries.map(([, item]) => item);
   };
   return copyTruncated(body);

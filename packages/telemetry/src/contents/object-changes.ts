@@ -30,7 +30,10 @@ export function describeChanges(before: unknown, after: unknown, hideValues = fa
       return;
     }
     const [oldFields, newFields] = [fieldsOf(oldValue), fieldsOf(newValue)];
-    if (newFields !== undefined && (oldFields !== undefined || (oldValue === undefined && isListedByField(path, newFields)))) {
+    if (
+      newFields !== undefined &&
+      (oldFields !== undefined || (oldValue === undefined && isListedByField(path, newFields)))
+    ) {
       const fieldNames = new Set([...Object.keys(oldFields ?? {}), ...Object.keys(newFields)]);
       for (const name of fieldNames)
         if (!ignoredFields.test(name))

@@ -90,6 +90,7 @@ const purposes: readonly (readonly [RegExp, string])[] = [
 /** Returns one sentence that explains what this kind of message is for. */
 export function purposeOf(record: MessageRecord): string {
   const kindAndSubject = `${record.kind} ${subjectOf(record)}`;
-  const matchingPurpose = record.hop === undefined ? purposes.find(([pattern]) => pattern.test(kindAndSubject)) : undefined;
+  const matchingPurpose =
+    record.hop === undefined ? purposes.find(([pattern]) => pattern.test(kindAndSubject)) : undefined;
   return matchingPurpose?.[1] ?? 'A proxy passes on the traffic of a client, or updates its rules for that.';
 }

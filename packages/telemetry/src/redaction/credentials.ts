@@ -73,10 +73,15 @@ export interface Range {
 
 /**
  * For configuration and program output: also masks `password=VALUE`, `"token": "VALUE"` and the ranges in
- * `knownRanges`. Every rule sees the original text, because a partly masked credential is no longer recognizable.
+ * `knownRanges`. Every rule sees the original text, because a partly masked credential is no longer
+ * recognizable.
  */
 export function redactFreeText(text: string, knownRanges: readonly Range[] = []): string {
-  return maskRanges(text, [...knownRanges, ...findCredentialRanges(text), ...findNamedValues(text, assignmentPattern)]);
+  return maskRanges(text, [
+    ...knownRanges,
+    ...findCredentialRanges(text),
+    ...findNamedValues(text, assignmentPattern),
+  ]);
 }
 
 function findCredentialRanges(text: string): Range[] {

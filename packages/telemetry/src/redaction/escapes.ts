@@ -91,7 +91,11 @@ function decodeLayer(outerLayer: Layer, escapePattern: RegExp): Layer {
     readPosition += match[0].length;
   }
   copyUntil(outerLayer.text.length);
-  return { text, toOriginalPosition: (position) => outerLayer.toOriginalPosition(positions[position] ?? outerLayer.text.length) };
+  return {
+    text,
+    toOriginalPosition: (position) =>
+      outerLayer.toOriginalPosition(positions[position] ?? outerLayer.text.length),
+  };
 }
 
 /** A range of the text that may be encoded binary data, with its decoded bytes. */

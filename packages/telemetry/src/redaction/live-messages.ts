@@ -56,9 +56,14 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Returns a copy of an object, a list or a patch without the values that may be secret, and without
- * managedFields. If `previousObject` is given, hidden values that differ from that earlier state are marked as new.
+ * managedFields. If `previousObject` is given, hidden values that differ from that earlier state are marked
+ * as new.
  */
-export function withoutSecrets({ group, resource }: Resource, object: unknown, previousObject?: unknown): unknown {
+export function withoutSecrets(
+  { group, resource }: Resource,
+  object: unknown,
+  previousObject?: unknown,
+): unknown {
   const copyRedacted = (value: unknown, path: FieldPath, parent: Fields, showsValues: boolean): unknown => {
     if (path.length > depthMax || value instanceof Uint8Array) return hiddenPlaceholder;
     if (Array.isArray(value))
@@ -81,7 +86,8 @@ export function withoutSecrets({ group, resource }: Resource, object: unknown, p
   if (!Array.isArray(object)) return copyRedacted(object, [], {}, showsValues);
   // In a JSON patch (RFC 6902), the place of a value is in `path`.
   return object.map((operation: unknown) => {
-    if (!isRecord(operation) || typeof operation.path !== 'string' || !operation.path.startsWith('/')) return hiddenPlaceholder;
+    if (!isRecord(operation) || typeof operation.path !== 'string' || !operation.path.startsWith('/'))
+      return hiddenPlaceholder;
     return {
       op: String(operation.op),
       path: operation.path,

@@ -29,11 +29,14 @@ function redactNested(value: unknown, parentField: string, source: OutputSource)
   if (Array.isArray(value)) return value.map((item) => redactNested(item, parentField, source));
   if (!isRecord(value)) return value;
   const entries = Object.entries(value).map(([name, fieldValue]) => {
-    if (name !== 'message' || typeof fieldValue !== 'string') return [name, redactNested(fieldValue, name, source)];
+    if (name !== 'message' || typeof fieldValue !== 'string')
+      return [name, redactNested(fieldValue, name, source)];
     // A termination message is written by the container, so it is always treated as program output.
     return [
       name,
-      parentField === 'terminated' ? redactOutput(fieldValue, source) : redactMessage(fieldValue, value.reason, source),
+      parentField === 'terminated'
+        ? redactOutput(fieldValue, source)
+        : redactMessage(fieldValue, value.reason, source),
     ];
   });
   return Object.fromEntries(entries);

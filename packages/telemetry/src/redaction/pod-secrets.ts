@@ -17,7 +17,9 @@ export function listAt(object: unknown, ...path: string[]): readonly unknown[] {
 }
 
 export function podContainers(pod: unknown): unknown[] {
-  return ['containers', 'initContainers', 'ephemeralContainers'].flatMap((listField) => listAt(pod, 'spec', listField));
+  return ['containers', 'initContainers', 'ephemeralContainers'].flatMap((listField) =>
+    listAt(pod, 'spec', listField),
+  );
 }
 
 /** The Secrets that a pod's containers can read from variables and volumes. */

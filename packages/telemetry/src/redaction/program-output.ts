@@ -59,7 +59,9 @@ export function createOutputRedactor(source: OutputSource): (text: string) => st
   };
 }
 
-function createCredentialFinder(credentials: readonly string[] | undefined): (text: string) => Range[] | undefined {
+function createCredentialFinder(
+  credentials: readonly string[] | undefined,
+): (text: string) => Range[] | undefined {
   if (credentials === undefined || credentials.join('').length > credentialsLengthMax) return () => undefined;
   if (credentials.length === 0) return () => [];
   const index = new ValueIndex(credentials);

@@ -51,7 +51,8 @@ export class ValueIndex {
     const pieces = new Set<string>();
     for (const variant of new Set(values.flatMap(variantsOf))) {
       if (variant.length < pieceLength) this.shortValues.add(variant);
-      for (let offset = 0; offset < variant.length; offset += 1) pieces.add(variant.slice(offset, offset + pieceLength));
+      for (let offset = 0; offset < variant.length; offset += 1)
+        pieces.add(variant.slice(offset, offset + pieceLength));
       for (let length = fragmentLengthMin; length < pieceLength; length += 1) {
         this.prefixes.add(variant.slice(0, length));
         this.suffixes.add(variant.slice(-length));
@@ -105,7 +106,9 @@ function variantsOf(value: string): string[] {
     ]
       .flatMap(decodeLayers)
       // After unescaping, characters below 256 may already be bytes.
-      .flatMap(({ text }) => (/[\u0100-\uffff]/.test(text) ? [toByteString(text)] : [toByteString(text), text]))
+      .flatMap(({ text }) =>
+        /[\u0100-\uffff]/.test(text) ? [toByteString(text)] : [toByteString(text), text],
+      )
       .concat(toByteString(trimmed).length < decodedLengthMin ? btoa(bytes) : [])
       .filter((variant) => variant !== '')
   );

@@ -5,8 +5,8 @@
  * dropped as soon as no value contains it.
  */
 import type { Range } from './credentials.js';
-import { findEncodedBlocks, type Escape, findEscapes, decodeLayers, unknownCharacter } from './escapes.js';
-import { toByteString, decodedLengthMin, pieceLength, type ValueIndex } from './value-index.js';
+import { decodeLayers, type Escape, findEncodedBlocks, findEscapes, unknownCharacter } from './escapes.js';
+import { decodedLengthMin, pieceLength, toByteString, type ValueIndex } from './value-index.js';
 
 /** Keeps the work linear in the length of the text, however ambiguous the text is. */
 const stepsPerCharacterMax = 512;
@@ -52,7 +52,12 @@ class SecretSearch {
     // For each later position: the partial matches that reach it, and where each of them started.
     const pendingMatches = new Map<number, Map<string, number>>();
     for (let position = 0; position < text.length && this.stepsLeft >= 0; position += 1) {
-      if (!pendingMatches.has(position) && !escapes.has(position) && !this.#index.startPattern.test(text.charAt(position))) continue;
+      if (
+        !pendingMatches.has(position) &&
+        !escapes.has(position) &&
+        !this.#index.startPattern.test(text.charAt(position))
+      )
+        continue;
       const incomingMatches = [...(pendingMatches.get(position) ?? [])];
       pendingMatches.delete(position);
       for (const { bytes, end } of this.#decodingsAt(text, position, escapes.get(position))) {

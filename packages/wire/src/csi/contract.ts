@@ -2,14 +2,14 @@ import type { GrpcClient, GrpcHandlers } from '../grpc/index.js';
 import {
   bool,
   choice,
-  packedReader,
   int,
   type Message,
   type MessageInput,
-  messageList,
-  textList,
   message,
+  messageList,
+  packedReader,
   text,
+  textList,
   textMap,
 } from '../protobuf/index.js';
 
@@ -53,7 +53,10 @@ const emptyMessage = message({});
 const capabilityType = message({ type: int(1) });
 const capability = message({ rpc: packedReader(1, () => capabilityType) });
 const capabilities = message({ capabilities: messageList(1, () => capability) });
-const pluginCapability = message({ service: packedReader(1, () => capabilityType), volumeExpansion: packedReader(2, () => capabilityType) });
+const pluginCapability = message({
+  service: packedReader(1, () => capabilityType),
+  volumeExpansion: packedReader(2, () => capabilityType),
+});
 
 const accessMode = message({
   mode: choice(1, [
@@ -92,7 +95,10 @@ const volume = message({
   contentSource: packedReader(4, () => contentSource),
 });
 const volumeStatus = message({ publishedNodeIds: textList(1) });
-const listEntry = message({ volume: packedReader(1, () => volume), status: packedReader(2, () => volumeStatus) });
+const listEntry = message({
+  volume: packedReader(1, () => volume),
+  status: packedReader(2, () => volumeStatus),
+});
 const confirmedCapabilities = message({ volumeCapabilities: messageList(2, () => volumeCapability) });
 const optionalBool = message({ value: bool(1) });
 
@@ -104,13 +110,21 @@ const defineMethod = <Request, Response>(method: string, request: Request, respo
 
 /** The Identity service, which a driver serves on each of its sockets. */
 export const identityCalls = {
-  getPluginInfo: defineMethod('Identity/GetPluginInfo', emptyMessage, message({ name: text(1), vendorVersion: text(2) })),
+  getPluginInfo: defineMethod(
+    'Identity/GetPluginInfo',
+    emptyMessage,
+    message({ name: text(1), vendorVersion: text(2) }),
+  ),
   getPluginCapabilities: defineMethod(
     'Identity/GetPluginCapabilities',
     emptyMessage,
     message({ capabilities: messageList(1, () => pluginCapability) }),
   ),
-  probe: defineMethod('Identity/Probe', emptyMessage, message({ ready: packedReader(1, () => optionalBool) })),
+  probe: defineMethod(
+    'Identity/Probe',
+    emptyMessage,
+    message({ ready: packedReader(1, () => optionalBool) }),
+  ),
 };
 
 export const controllerCalls = {
@@ -131,7 +145,11 @@ export const controllerCalls = {
   deleteVolume: defineMethod('Controller/DeleteVolume', message({ volumeId: text(1) }), emptyMessage),
   controllerPublishVolume: defineMethod(
     'Controller/ControllerPublishVolume',
-    message({ volumeId: text(1), nodeId: text(2), volumeCapability: packedReader(3, () => volumeCapability) }),
+    message({
+      volumeId: text(1),
+      nodeId: text(2),
+      volumeCapability: packedReader(3, () => volumeCapability),
+    }),
     message({ publishContext: textMap(1) }),
   ),
   controllerUnpublishVolume: defineMethod(
@@ -180,7 +198,11 @@ export const nodeCalls = {
   nodeGetInfo: defineMethod(
     'Node/NodeGetInfo',
     emptyMessage,
-    message({ nodeId: text(1), maxVolumesPerNode: int(2), accessibleTopology: packedReader(3, () => topology) }),
+    message({
+      nodeId: text(1),
+      maxVolumesPerNode: int(2),
+      accessibleTopology: packedReader(3, () => topology),
+    }),
   ),
   nodeStageVolume: defineMethod(
     'Node/NodeStageVolume',

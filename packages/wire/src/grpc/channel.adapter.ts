@@ -2,7 +2,14 @@ import { type ClientHttp2Session, connect } from 'node:http2';
 import { connect as connectSocket, type Socket } from 'node:net';
 import type { Address } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { type Call, frameMessage, GrpcError, grpcCode, frameHeaderBytes, messageBytesMax } from './contract.js';
+import {
+  type Call,
+  frameHeaderBytes,
+  frameMessage,
+  GrpcError,
+  grpcCode,
+  messageBytesMax,
+} from './contract.js';
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
@@ -71,7 +78,10 @@ export class GrpcChannel {
       stream.on('end', () => {
         const code = Number(responseHeaders['grpc-status'] ?? grpcCode.unavailable);
         if (code !== grpcCode.ok)
-          return fail(code, decodeStatusMessage(String(responseHeaders['grpc-message'] ?? `gRPC status ${code}`)));
+          return fail(
+            code,
+            decodeStatusMessage(String(responseHeaders['grpc-message'] ?? `gRPC status ${code}`)),
+          );
         resolve(Buffer.concat(parts).subarray(frameHeaderBytes));
       });
       stream.end(frameMessage(request));

@@ -61,7 +61,9 @@ type DecodeOutput<C extends Codec> = ReturnType<C['decode']>;
 
 /** The typed client for a service definition. Each method rejects with GrpcError. */
 export type GrpcClient<C extends ServiceDefinition> = {
-  readonly [Name in keyof C]: (request: EncodeInput<C[Name]['request']>) => Promise<DecodeOutput<C[Name]['response']>>;
+  readonly [Name in keyof C]: (
+    request: EncodeInput<C[Name]['request']>,
+  ) => Promise<DecodeOutput<C[Name]['response']>>;
 };
 
 type MaybePromise<T> = T | Promise<T>;

@@ -1,4 +1,4 @@
-export { GrpcChannel, formatGrpcTimeout } from './channel.adapter.js';
+export { formatGrpcTimeout, GrpcChannel } from './channel.adapter.js';
 export {
   type Call,
   type GrpcClient,
@@ -8,5 +8,5 @@ export {
   grpcErrorText,
   requireFields,
 } from './contract.js';
-export { createGrpcClient, type Exchange, createDispatcher } from './methods.js';
+export { createDispatcher, createGrpcClient, type Exchange } from './methods.js';
 export { serveGrpc } from './server.adapter.js';

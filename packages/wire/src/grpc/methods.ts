@@ -1,5 +1,11 @@
 import { messageOf } from '@kubelab/world/helpers';
-import { type ServiceDefinition, type GrpcClient, GrpcError, type GrpcHandlers, grpcCode } from './contract.js';
+import {
+  type GrpcClient,
+  GrpcError,
+  type GrpcHandlers,
+  grpcCode,
+  type ServiceDefinition,
+} from './contract.js';
 
 /** Handles an encoded request to the method at `path`. Rejects with GrpcError. */
 export type Exchange = (path: string, request: Uint8Array) => Promise<Uint8Array>;
@@ -8,8 +14,13 @@ export type Exchange = (path: string, request: Uint8Array) => Promise<Uint8Array
  * Builds the server side of a gRPC service: a function that decodes a request, runs its handler and encodes
  * the response.
  */
-export function createDispatcher<C extends ServiceDefinition>(service: C, handlers: GrpcHandlers<C>): Exchange {
-  const methodsByPath = new Map(Object.entries(service).map(([name, method]) => [method.path, { name, ...method }]));
+export function createDispatcher<C extends ServiceDefinition>(
+  service: C,
+  handlers: GrpcHandlers<C>,
+): Exchange {
+  const methodsByPath = new Map(
+    Object.entries(service).map(([name, method]) => [method.path, { name, ...method }]),
+  );
   return async (path, request) => {
     const method = methodsByPath.get(path);
     const handler: unknown = method && handlers[method.name];
@@ -26,7 +37,10 @@ export function createDispatcher<C extends ServiceDefinition>(service: C, handle
 
 /** Builds a typed gRPC client whose methods send their encoded requests through `exchange`. */
 export function createGrpcClient<C extends ServiceDefinition>(service: C, exchange: Exchange): GrpcClient<C>;
-export function createGrpcClient(service: ServiceDefinition, exchange: Exchange): GrpcClient<ServiceDefinition> {
+export function createGrpcClient(
+  service: ServiceDefinition,
+  exchange: Exchange,
+): GrpcClient<ServiceDefinition> {
   const methods = Object.entries(service).map(([name, { path, request, response }]) => [
     name,
     async (value: unknown) => response.decode(await exchange(path, request.encode(value))),

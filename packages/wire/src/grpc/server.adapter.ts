@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
-import { frameMessage, GrpcError, grpcCode, frameHeaderBytes, messageBytesMax } from './contract.js';
+import { frameHeaderBytes, frameMessage, GrpcError, grpcCode, messageBytesMax } from './contract.js';
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
@@ -24,7 +24,8 @@ export async function serveGrpc(path: string, exchange: Exchange): Promise<{ clo
     });
     stream.on('end', () => {
       const tooLargeMessage = `the request has more than ${messageBytesMax} bytes`;
-      if (receivedBytes > messageBytesMax) respondWithError(stream, new GrpcError(grpcCode.resourceExhausted, tooLargeMessage));
+      if (receivedBytes > messageBytesMax)
+        respondWithError(stream, new GrpcError(grpcCode.resourceExhausted, tooLargeMessage));
       else
         exchange(method, Buffer.concat(parts).subarray(frameHeaderBytes)).then(
           (response) => respond(stream, response),

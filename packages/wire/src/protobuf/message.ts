@@ -117,7 +117,8 @@ function singularField<Out, In>(id: number, kind: ValueCodec<Out, In>): Omit<Fie
 }
 
 function requireWireType(id: number, actualWireType: number, expectedWireType: number): void {
-  if (actualWireType !== expectedWireType) throw new ProtobufError(`field ${id} has wire type ${actualWireType}, not ${expectedWireType}`);
+  if (actualWireType !== expectedWireType)
+    throw new ProtobufError(`field ${id} has wire type ${actualWireType}, not ${expectedWireType}`);
 }
 
 const bytesKind: ValueCodec<Uint8Array> = {
@@ -251,7 +252,8 @@ function repeatedField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Ou
       if (!(isPacked && actualWireType === lengthDelimited)) {
         requireWireType(id, actualWireType, wire);
         before.push(kind.read(reader));
-      } else for (const submessage = reader.subReader(); !submessage.done; ) before.push(kind.read(submessage));
+      } else
+        for (const submessage = reader.subReader(); !submessage.done; ) before.push(kind.read(submessage));
       return before;
     },
     write: (writer, values) => {

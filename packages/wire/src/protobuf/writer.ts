@@ -41,7 +41,9 @@ export class ProtobufWriter {
     let offset = this.#reserve(end - start);
     const buffer = this.#buffer;
     if (end - start > loopCopyLengthMax) buffer.set(source.subarray(start, end), offset);
-    else for (let sourceOffset = start; sourceOffset < end; sourceOffset += 1) buffer[offset++] = source[sourceOffset] ?? 0;
+    else
+      for (let sourceOffset = start; sourceOffset < end; sourceOffset += 1)
+        buffer[offset++] = source[sourceOffset] ?? 0;
   }
 
   text(value: string): void {
@@ -118,7 +120,9 @@ export class ProtobufWriter {
   #reserve(size: number): number {
     if (size > this.#contentStart) {
       const usedBytes = this.size;
-      const newBuffer = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, usedBytes + size + headroomBytes));
+      const newBuffer = Buffer.allocUnsafe(
+        Math.max(2 * this.#buffer.length, usedBytes + size + headroomBytes),
+      );
       this.#buffer.copy(newBuffer, newBuffer.length - usedBytes, this.#contentStart);
       this.#contentStart = newBuffer.length - usedBytes;
       this.#buffer = newBuffer;

@@ -95,7 +95,8 @@ function resolveWithTimeout(name: string): Promise<string[]> {
 async function queryDns(name: string): Promise<string[]> {
   // A shared resolver would cache Docker's responses for ten minutes, and containers can change address.
   const resolver = new dns.promises.Resolver({ timeout: 3 * queryTimeoutMs, tries: 1 });
-  const searchLine = readConfigWords('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
+  const searchLine =
+    readConfigWords('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
   const qualifiedNames = searchLine.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));
   const errorCodes: string[] = [];
   for (const candidate of [name, ...qualifiedNames]) {

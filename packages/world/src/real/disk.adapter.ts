@@ -137,7 +137,12 @@ class RealFile implements DiskFile {
       const buffer = new Uint8Array(memory);
       let filledBytes = 0;
       while (filledBytes < length) {
-        const { bytesRead } = await this.#handle.read(buffer, filledBytes, length - filledBytes, position + filledBytes);
+        const { bytesRead } = await this.#handle.read(
+          buffer,
+          filledBytes,
+          length - filledBytes,
+          position + filledBytes,
+        );
         if (bytesRead === 0) break;
         filledBytes += bytesRead;
       }
@@ -159,7 +164,10 @@ class RealFile implements DiskFile {
       if (writtenBytes === bytes) return;
       const joinedData = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
       while (writtenBytes < joinedData.byteLength) {
-        const [remainingBytes, filePosition] = [joinedData.byteLength - writtenBytes, position + writtenBytes];
+        const [remainingBytes, filePosition] = [
+          joinedData.byteLength - writtenBytes,
+          position + writtenBytes,
+        ];
         writtenBytes += isSmall
           ? writeSync(this.#handle.fd, joinedData, writtenBytes, remainingBytes, filePosition)
           : (await this.#handle.write(joinedData, writtenBytes, remainingBytes, filePosition)).bytesWritten;

@@ -29,7 +29,15 @@ const pollMs = 50;
  * Errors of file systems without sockets or hard links, such as shared folders of virtual machines, and FAT;
  * and of paths that are too long for a socket.
  */
-const unsupportedCodes = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EMLINK', 'ENAMETOOLONG']);
+const unsupportedCodes = new Set([
+  'EPERM',
+  'ENOTSUP',
+  'EOPNOTSUPP',
+  'ENOSYS',
+  'EINVAL',
+  'EMLINK',
+  'ENAMETOOLONG',
+]);
 /**
  * The maximum length of a socket path on macOS, without the final zero byte. Node.js 20 cuts longer paths off
  * without an error.
@@ -97,7 +105,9 @@ async function acquireLock({ directory, folder, tempName, deadlineAtMs }: Acquir
   for (;;) {
     const highestNumber = Math.max(0, ...(await listLockNumbers(directory)));
     const holder =
-      highestNumber === 0 ? undefined : await queryHolder(`${shortPath(directory, folder)}/lock.${highestNumber}`);
+      highestNumber === 0
+        ? undefined
+        : await queryHolder(`${shortPath(directory, folder)}/lock.${highestNumber}`);
     if (holder !== undefined) {
       if (performance.now() >= deadlineAtMs)
         throw new DiskError('inUse', directory, `${directory} is in use by ${holder}`);
@@ -116,7 +126,8 @@ async function acquireLock({ directory, folder, tempName, deadlineAtMs }: Acquir
       await rm(`${directory}/${name}`, { force: true });
       continue;
     }
-    for (const oldNumber of existingNumbers) if (oldNumber <= highestNumber) await rm(`${directory}/lock.${oldNumber}`, { force: true });
+    for (const oldNumber of existingNumbers)
+      if (oldNumber <= highestNumber) await rm(`${directory}/lock.${oldNumber}`, { force: true });
     return name;
   }
 }

@@ -63,7 +63,10 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
         throw new NetworkError('refused', `nobody listens on ${addressKey(address)}`);
       const { options } = listener;
       if (options.tls.caPem !== tls.caPem)
-        throw new NetworkError('tls', `${addressKey(address)} trusts another CA than ${tls.identity.commonName}`);
+        throw new NetworkError(
+          'tls',
+          `${addressKey(address)} trusts another CA than ${tls.identity.commonName}`,
+        );
       connectionCount += 1;
       const onClosed = (end: ConnectionEnd) => {
         connectionCount -= 1;

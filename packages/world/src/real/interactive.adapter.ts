@@ -2,7 +2,12 @@ import { type ChildProcess as NodeChild, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { codeOf } from '../helpers.js';
-import { findScriptUtility, resizeCommand, terminalCommand, parseTerminalReport } from '../terminal-command.js';
+import {
+  findScriptUtility,
+  parseTerminalReport,
+  resizeCommand,
+  terminalCommand,
+} from '../terminal-command.js';
 import type { ExitStatus, InteractiveProcess, Processes, Signal, TerminalSize } from '../world.js';
 import { type ChildPipes, openPipes } from './pipes.adapter.js';
 
@@ -22,7 +27,11 @@ export const startInteractive: Processes['spawnInteractive'] = async (options) =
   const disk = { exists: async (file: string) => existsSync(file) };
   const argv = [options.command, ...options.args];
   const [command = '', ...args] = usesTerminal
-    ? terminalCommand(argv, { report: reportDescriptor, shell, script: await findScriptUtility(disk, searchPath) })
+    ? terminalCommand(argv, {
+        report: reportDescriptor,
+        shell,
+        script: await findScriptUtility(disk, searchPath),
+      })
     : argv;
   const pipes = await openPipes();
   try {

@@ -8,5 +8,7 @@ const netBindServiceBit = 1n << 10n;
 export function lowestAllowedPort(): number {
   if (!existsSync(sysctlPath)) return 0;
   const [, capabilityMask = '0'] = /^CapEff:\s*(\w+)$/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
-  return (BigInt(`0x${capabilityMask}`) & netBindServiceBit) === 0n ? Number(readFileSync(sysctlPath, 'utf8')) : 0;
+  return (BigInt(`0x${capabilityMask}`) & netBindServiceBit) === 0n
+    ? Number(readFileSync(sysctlPath, 'utf8'))
+    : 0;
 }

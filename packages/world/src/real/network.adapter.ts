@@ -83,7 +83,8 @@ const sessionCaches = new WeakMap<TlsMaterial, Map<string, VerifiedServer & { re
 const sessionsMax = 256;
 
 function sessionCacheOf(tls: TlsMaterial): Map<string, VerifiedServer & { readonly session: Buffer }> {
-  const sessionCache = sessionCaches.get(tls) ?? new Map<string, VerifiedServer & { readonly session: Buffer }>();
+  const sessionCache =
+    sessionCaches.get(tls) ?? new Map<string, VerifiedServer & { readonly session: Buffer }>();
   if (sessionCache.size > sessionsMax) sessionCache.clear();
   sessionCaches.set(tls, sessionCache);
   return sessionCache;
@@ -341,7 +342,8 @@ function upgradeToWebSocket(options: ConnectOptions, tcpSocket: Socket): Promise
     const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
     const sessionCache = sessionCacheOf(options.tls);
     const cachedSession = sessionCache.get(authority);
-    const resumableSession = cachedSession !== undefined && Date.now() < cachedSession.expiresAtMs ? cachedSession : undefined;
+    const resumableSession =
+      cachedSession !== undefined && Date.now() < cachedSession.expiresAtMs ? cachedSession : undefined;
     let session: Buffer | undefined;
     const settings: ClientOptions = {
       createConnection: () => {
@@ -394,7 +396,9 @@ function upgradeToWebSocket(options: ConnectOptions, tcpSocket: Socket): Promise
         return reject(new NetworkError('unreachable', `${host}:${port} did not upgrade`));
       const tlsSocket = asTls(socket);
       const server =
-        resumableSession !== undefined && tlsSocket.isSessionReused() ? resumableSession : readVerifiedServer(tlsSocket, options.tls);
+        resumableSession !== undefined && tlsSocket.isSessionReused()
+          ? resumableSession
+          : readVerifiedServer(tlsSocket, options.tls);
       if (session !== undefined) sessionCache.set(authority, { ...server, session });
       return resolve(new RealConnection(ws, tlsSocket, server.identity));
     });

@@ -103,7 +103,11 @@ function openPipeEnds([stdinPath = '', stdoutPath = '', stderrPath = '']: readon
       new Socket({ fd: openTracked(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
     return {
       descriptors,
-      stdin: new Socket({ fd: openTracked(stdinPath, O_WRONLY | O_NONBLOCK), readable: false, writable: true }),
+      stdin: new Socket({
+        fd: openTracked(stdinPath, O_WRONLY | O_NONBLOCK),
+        readable: false,
+        writable: true,
+      }),
       stdout: openReader(stdoutPath),
       stderr: openReader(stderrPath),
       closeDescriptors: () => {

@@ -146,7 +146,9 @@ async function readPsStat(pid: number): Promise<{ state: string; startToken: str
     outputBytesMax: 1_000,
   });
   const [state = '', ...startTimeParts] = new TextDecoder().decode(stdout).trim().split(/\s+/);
-  return exitCode === 0 && state !== '' ? { state: state.charAt(0), startToken: startTimeParts.join(' ') } : undefined;
+  return exitCode === 0 && state !== ''
+    ? { state: state.charAt(0), startToken: startTimeParts.join(' ') }
+    : undefined;
 }
 
 const readProcessStat = process.platform === 'linux' ? readProcStat : readPsStat;

@@ -5,7 +5,8 @@ import type { Server, Socket } from 'node:net';
  * leak the socket. In that case all data has been written, so the socket is closed normally.
  */
 export function resetSocket(socket: Socket | undefined): void {
-  const isShuttingDown = socket?.writableEnded === true && !socket.writableFinished && socket.writableLength === 0;
+  const isShuttingDown =
+    socket?.writableEnded === true && !socket.writableFinished && socket.writableLength === 0;
   if (isShuttingDown) socket.destroy();
   else socket?.resetAndDestroy();
 }

@@ -16,7 +16,8 @@ const longestDelayMs = 2 ** 31 - 1;
 function startTimeout(callback: () => void, delayMs: number): Timer {
   let handle: NodeJS.Timeout;
   const scheduleNext = (remainingMs: number) => {
-    const onTimeout = remainingMs > longestDelayMs ? () => scheduleNext(remainingMs - longestDelayMs) : callback;
+    const onTimeout =
+      remainingMs > longestDelayMs ? () => scheduleNext(remainingMs - longestDelayMs) : callback;
     handle = setTimeout(onTimeout, Math.min(remainingMs, longestDelayMs));
   };
   scheduleNext(delayMs);

@@ -69,7 +69,10 @@ export class SimulatedDisk {
    * end, do not count. `selector` in [0, 1) chooses the file and the position. Returns the place, or
    * undefined if there is no suitable file.
    */
-  flipBit(folder: string, selector: number): { readonly path: string; readonly position: number } | undefined {
+  flipBit(
+    folder: string,
+    selector: number,
+  ): { readonly path: string; readonly position: number } | undefined {
     const files = [...this.#filesByPath]
       .map(([path, file]) => ({ path, file, bytes: file.synced.findLastIndex((byte) => byte !== 0) + 1 }))
       .filter(({ path, bytes }) => path.startsWith(`${folder}/`) && bytes >= rotBytesMin)
@@ -117,7 +120,9 @@ export class SimulatedDisk {
         this.#withLatency(async () => this.#open(path, options?.create === true, options?.truncate === true)),
       readFile: (path) => this.#withLatency(async () => this.#requireFile(path).content.slice()),
       fileSize: (path) =>
-        this.#withLatency(async () => (this.#folders.has(path) ? undefined : this.#requireFile(path).content.length)),
+        this.#withLatency(async () =>
+          this.#folders.has(path) ? undefined : this.#requireFile(path).content.length,
+        ),
       writeFileAtomic: (path, data) =>
         this.#withLatency(async () => {
           this.#requireWritable(path);
@@ -131,7 +136,9 @@ export class SimulatedDisk {
         }),
       list: (path) => this.#withLatency(async () => this.#list(path)),
       exists: (path) =>
-        this.#withLatency(async () => this.#filesByPath.has(path) || this.#folders.has(path) || this.#list(path).length > 0),
+        this.#withLatency(
+          async () => this.#filesByPath.has(path) || this.#folders.has(path) || this.#list(path).length > 0,
+        ),
       makeDirectory: (path) => this.#withLatency(async () => void this.#folders.add(path)),
       rename: (from, to) =>
         this.#withLatency(async () => {
@@ -145,7 +152,8 @@ export class SimulatedDisk {
       remove: (path) =>
         this.#withLatency(async () => {
           for (const name of [...this.#filesByPath.keys()])
-            if (name === path || name.startsWith(`${path}/`)) this.#applyNameChange([{ path: name, file: undefined }]);
+            if (name === path || name.startsWith(`${path}/`))
+              this.#applyNameChange([{ path: name, file: undefined }]);
           for (const folder of this.#folders)
             if (folder === path || folder.startsWith(`${path}/`)) this.#folders.delete(folder);
         }),
@@ -164,7 +172,8 @@ export class SimulatedDisk {
         for (let waitedMs = 0; this.#locks.has(path) && waitedMs < waitMs; waitedMs += lockPollMs)
           await this.#kernel.delay(lockPollMs);
         const existingLock = this.#locks.get(path);
-        if (existingLock !== undefined) throw new DiskError('inUse', path, `${path} is in use by ${existingLock.holder}`);
+        if (existingLock !== undefined)
+          throw new DiskError('inUse', path, `${path} is in use by ${existingLock.holder}`);
         const lock = { holder };
         this.#locks.set(path, lock);
         const release = async () => void (this.#locks.get(path) === lock && this.#locks.delete(path));
@@ -222,7 +231,9 @@ export class SimulatedDisk {
     if (!this.#filesByPath.has(path)) {
       if (!create) throw new DiskError('notFound', path, `${path}: no such file`);
       this.#requireWritable(path);
-      this.#applyNameChange([{ path, file: { content: new Uint8Array(0), synced: new Uint8Array(0), dirty: [] } }]);
+      this.#applyNameChange([
+        { path, file: { content: new Uint8Array(0), synced: new Uint8Array(0), dirty: [] } },
+      ]);
     }
     const file = this.#requireFile(path);
     if (truncate) {
@@ -233,7 +244,8 @@ export class SimulatedDisk {
     return {
       path,
       size: () => this.#withLatency(async () => file.content.byteLength),
-      read: (position, length) => this.#withLatency(async () => file.content.slice(position, position + length)),
+      read: (position, length) =>
+        this.#withLatency(async () => file.content.slice(position, position + length)),
       write: (position, parts) =>
         this.#withLatency(async () => {
           this.#requireWritable(path);
@@ -263,7 +275,8 @@ export class SimulatedDisk {
             .slice(0, pendingWriteCount)
             .reduce((merged, write) => overlay(merged, write.position, write.data), file.synced);
           // truncate() may have made the file longer than its last write.
-          const wasResized = file.dirty.length === pendingWriteCount && flushedContent.byteLength !== content.byteLength;
+          const wasResized =
+            file.dirty.length === pendingWriteCount && flushedContent.byteLength !== content.byteLength;
           file.synced = wasResized ? content.slice() : flushedContent;
           file.dirty = file.dirty.slice(pendingWriteCount);
         }),

@@ -221,7 +221,13 @@ class ConnectionEnd implements Connection {
   #stalledMessages: Uint8Array[] = [];
   #pendingClose: { readonly code: number; readonly reason: string } | undefined;
 
-  constructor(kernel: Kernel, network: SimulatedNetwork, pipe: Pipe, local: EndpointInfo, remoteParty: EndpointInfo) {
+  constructor(
+    kernel: Kernel,
+    network: SimulatedNetwork,
+    pipe: Pipe,
+    local: EndpointInfo,
+    remoteParty: EndpointInfo,
+  ) {
     this.#kernel = kernel;
     this.#network = network;
     this.#pipe = pipe;
@@ -256,14 +262,18 @@ class ConnectionEnd implements Connection {
     if (faults.blocked === true || random.next() < (faults.lossRate ?? 0)) return;
     const copyCount = random.next() < (faults.duplicateRate ?? 0) ? 2 : 1;
     for (let copy = 0; copy < copyCount; copy += 1) {
-      const extraDelayMs = copy > 0 || random.next() < (faults.reorderRate ?? 0) ? random.next() * reorderDelayMaxMs : 0;
+      const extraDelayMs =
+        copy > 0 || random.next() < (faults.reorderRate ?? 0) ? random.next() * reorderDelayMaxMs : 0;
       this.#deliver(data, this.#network.delayMs(this.host, this.#otherHost) + extraDelayMs, true);
     }
   }
 
   /** Sends in order. Loss only delays such a message; a blocked link makes it wait. */
   #sendOrdered(data: Uint8Array): void {
-    if (this.#network.faults(this.host, this.#otherHost).blocked === true || this.#stalledMessages.length > 0) {
+    if (
+      this.#network.faults(this.host, this.#otherHost).blocked === true ||
+      this.#stalledMessages.length > 0
+    ) {
       this.#stalledMessages.push(data);
       this.#stall();
       return;

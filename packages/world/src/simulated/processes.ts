@@ -118,7 +118,8 @@ export class SimulatedProcesses {
 
   #signal(reference: ProcessReference, signal: Signal): boolean {
     const runningProcess = this.#processesByPid.get(reference.pid);
-    if (runningProcess === undefined || runningProcess.reference.startToken !== reference.startToken) return false;
+    if (runningProcess === undefined || runningProcess.reference.startToken !== reference.startToken)
+      return false;
     if (['SIGTERM', 'SIGKILL', 'SIGINT', 'SIGHUP'].includes(signal)) runningProcess.exit(null, signal);
     return true;
   }

@@ -11,7 +11,7 @@ import type {
   ReviewedAttributes,
 } from './contract.js';
 import { mutatingWebhookKind } from './kinds.js';
-import { type Phase, createPhaseLookup } from './phases.js';
+import { createPhaseLookup, type Phase } from './phases.js';
 import { admissionPlugins } from './plugins/index.js';
 
 type PluginMethod = 'admit' | 'validate' | 'connect';
@@ -34,7 +34,9 @@ export class Admission {
       validate: createPhaseLookup('validate', plugins, observer),
       connect: createPhaseLookup('connect', plugins, observer),
     };
-    this.#reservingPlugins = plugins.filter(({ lockKey, reserve }) => lockKey !== undefined || reserve !== undefined);
+    this.#reservingPlugins = plugins.filter(
+      ({ lockKey, reserve }) => lockKey !== undefined || reserve !== undefined,
+    );
   }
 
   #isUnconfigured(configuredBy: KindInfo | undefined, kind: KindInfo): boolean {
@@ -48,7 +50,8 @@ export class Admission {
   async admit(attributes: Attributes): Promise<void> {
     const { tracer, trace } = attributes.scope;
     const span = tracer?.start('admission mutate', 'internal', trace);
-    const admit = (passAttributes: Attributes) => this.#runPhase('admit', passAttributes, (plugin) => plugin.admit?.(passAttributes));
+    const admit = (passAttributes: Attributes) =>
+      this.#runPhase('admit', passAttributes, (plugin) => plugin.admit?.(passAttributes));
     try {
       // Like in Kubernetes, all plugins run again after a policy or webhook has changed the object, to
       // default and check the added fields.
@@ -119,11 +122,16 @@ export class Admission {
    * Calls `write` with the conditions and writes that the plugins add to its transaction, such as a quota's
    * usage. Writes with the same key from `lockKey` run one after the other.
    */
-  async withReservations<T>(attributes: Attributes, write: (companions: Companions) => Promise<T>): Promise<T> {
+  async withReservations<T>(
+    attributes: Attributes,
+    write: (companions: Companions) => Promise<T>,
+  ): Promise<T> {
     for (const plugin of this.#reservingPlugins) {
-      if (plugin.lockKey === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind)) continue;
+      if (plugin.lockKey === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
+        continue;
       const key = await plugin.lockKey(attributes);
-      if (key !== undefined) return this.#mutex.runExclusive(key, async () => write(await this.#reserve(attributes)));
+      if (key !== undefined)
+        return this.#mutex.runExclusive(key, async () => write(await this.#reserve(attributes)));
     }
     return write(await this.#reserve(attributes));
   }

@@ -103,7 +103,12 @@ function sliceNodeName(slice: KubeObject): unknown {
   return typeof slice.spec === 'object' && slice.spec !== null ? propertiesOf(slice.spec).nodeName : '';
 }
 
-function restrictPod(nodeName: string, graph: NodeGraph, write: NodeWrite, forbiddenError: ErrorFactory): void {
+function restrictPod(
+  nodeName: string,
+  graph: NodeGraph,
+  write: NodeWrite,
+  forbiddenError: ErrorFactory,
+): void {
   const pod = write.object as Pod;
   if (write.operation === 'CREATE') {
     restrictMirrorPod(nodeName, graph, pod, forbiddenError);
@@ -116,13 +121,17 @@ function restrictPod(nodeName: string, graph: NodeGraph, write: NodeWrite, forbi
   }
   const old = (write.old ?? write.object) as Pod;
   if (write.subresource === '')
-    throw forbiddenError(`unexpected operation "UPDATE", node "${nodeName}" can only create and delete mirror pods`);
+    throw forbiddenError(
+      `unexpected operation "UPDATE", node "${nodeName}" can only create and delete mirror pods`,
+    );
   if (write.subresource !== undefined && write.subresource !== 'status')
     throw forbiddenError(
       `unexpected pod subresource "${write.subresource}", only 'status' and 'eviction' are allowed`,
     );
   if (old.spec?.nodeName !== nodeName)
-    throw forbiddenError(`node "${nodeName}" can only update pod status for pods with spec.nodeName set to itself`);
+    throw forbiddenError(
+      `node "${nodeName}" can only update pod status for pods with spec.nodeName set to itself`,
+    );
   if (!deepEqual(old.metadata.labels ?? {}, pod.metadata.labels ?? {}))
     throw forbiddenError(`node "${nodeName}" cannot update labels through pod status`);
   if (!deepEqual(old.status?.resourceClaimStatuses ?? [], pod.status?.resourceClaimStatuses ?? []))
@@ -143,16 +152,21 @@ function restrictMirrorPod(nodeName: string, graph: NodeGraph, pod: Pod, forbidd
   const owners = pod.metadata.ownerReferences ?? [];
   const [owner] = owners;
   if (owners.length > 1)
-    throw forbiddenError(`node "${nodeName}" can only create pods with a single owner reference set to itself`);
+    throw forbiddenError(
+      `node "${nodeName}" can only create pods with a single owner reference set to itself`,
+    );
   if (owner === undefined || owner.apiVersion !== 'v1' || owner.kind !== 'Node' || owner.name !== nodeName)
     throw forbiddenError(`node "${nodeName}" can only create pods with an owner reference set to itself`);
   if (owner.controller !== true)
-    throw forbiddenError(`node "${nodeName}" can only create pods with a controller owner reference set to itself`);
+    throw forbiddenError(
+      `node "${nodeName}" can only create pods with a controller owner reference set to itself`,
+    );
   if (owner.blockOwnerDeletion === true)
     throw forbiddenError(`node "${nodeName}" must not set blockOwnerDeletion on an owner reference`);
   const uid = graph.getNode(nodeName)?.metadata.uid;
   if (uid === undefined) throw statusErrors.notFound(nodeKind, nodeName);
-  if (owner.uid !== uid) throw forbiddenError(`node ${nodeName} UID mismatch: expected ${owner.uid} got ${uid}`);
+  if (owner.uid !== uid)
+    throw forbiddenError(`node ${nodeName} UID mismatch: expected ${owner.uid} got ${uid}`);
   const referencedResource = firstReferencedResource(pod);
   if (referencedResource !== undefined)
     throw forbiddenError(`node "${nodeName}" can not create pods that reference ${referencedResource}`);
@@ -199,12 +213,16 @@ function restrictOwnNode(nodeName: string, write: NodeWrite, forbiddenError: Err
       throw forbiddenError(`node "${nodeName}" is not allowed to create pods with a non-nil configSource`);
     const forbiddenKeys = forbiddenLabels(labels, undefined);
     if (forbiddenKeys.length > 0)
-      throw forbiddenError(`node "${nodeName}" is not allowed to set the following labels: ${forbiddenKeys.join(', ')}`);
+      throw forbiddenError(
+        `node "${nodeName}" is not allowed to set the following labels: ${forbiddenKeys.join(', ')}`,
+      );
   }
   if (old === undefined) return;
   const configSource = newNode.spec?.configSource;
   if (configSource !== undefined && !deepEqual(configSource, old.spec?.configSource))
-    throw forbiddenError(`node "${nodeName}" is not allowed to update configSource to a new non-nil configSource`);
+    throw forbiddenError(
+      `node "${nodeName}" is not allowed to update configSource to a new non-nil configSource`,
+    );
   if (!deepEqual(newNode.spec?.taints ?? [], old.spec?.taints ?? []))
     throw forbiddenError(`node "${nodeName}" is not allowed to modify taints`);
   const forbidden = forbiddenLabels(labels, old.metadata.labels);
@@ -270,14 +288,20 @@ export function assertTokenForOwnPod(
   const { graph } = authorizer;
   const { boundObject, kind, name, namespace, audiences } = tokenRequest;
   const forbiddenError = (why: string) => statusErrors.forbidden(kind, name, why);
-  if (boundObject === undefined || boundObject.apiVersion !== 'v1' || boundObject.kind !== 'Pod' || boundObject.name === '')
+  if (
+    boundObject === undefined ||
+    boundObject.apiVersion !== 'v1' ||
+    boundObject.kind !== 'Pod' ||
+    boundObject.name === ''
+  )
     throw forbiddenError('node requested token not bound to a pod');
   if (boundObject.uid === '') throw forbiddenError('node requested token with a pod binding without a uid');
   const pod = graph.getPod(namespace, boundObject.name);
   if (pod === undefined) throw statusErrors.notFound(podKind, boundObject.name);
   const { uid } = pod.metadata;
   const uidMismatch = `the UID in the bound object reference (${boundObject.uid}) does not match the UID in record`;
-  if (boundObject.uid !== uid) throw forbiddenError(`${uidMismatch}. The object might have been deleted and then recreated`);
+  if (boundObject.uid !== uid)
+    throw forbiddenError(`${uidMismatch}. The object might have been deleted and then recreated`);
   if (pod.spec?.nodeName !== nodeName)
     throw forbiddenError('node requested token bound to a pod scheduled on a different node');
   if (audiences.length > 1) throw forbiddenError('node may only request 0 or 1 audiences');

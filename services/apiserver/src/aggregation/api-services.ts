@@ -31,18 +31,24 @@ import { followCache } from '../storage/follow-cache.js';
 import { objectKeyText } from '../storage/keys.js';
 import {
   type Availability,
+  availableLocally,
   checkService,
+  checksPassed,
   defaultPort,
   isAvailable,
-  availableLocally,
-  checksPassed,
   withAvailability,
 } from './availability.js';
 import { Extension } from './extension.js';
 import { withExtensions } from './extension-documents.js';
 import { type DialedEndpoint, ExtensionServer } from './extension-server.adapter.js';
 import { mergeAuthenticationData } from './front-proxy.js';
-import { automanagedLabel, customPriority, isBuiltIn, buildLocalApiServices, apiServiceName } from './local-services.js';
+import {
+  apiServiceName,
+  automanagedLabel,
+  buildLocalApiServices,
+  customPriority,
+  isBuiltIn,
+} from './local-services.js';
 
 /** Extension servers are checked this often even if nothing changes, like in kube-aggregator. */
 const recheckIntervalMs = 30_000;
@@ -167,7 +173,9 @@ export class ApiServices {
         b.versionPriority - a.versionPriority ||
         compareVersions(a.version, b.version),
     );
-    const localVersions = servedVersions.filter(({ group, version }) => !this.#extensions.has(`${version}.${group}`));
+    const localVersions = servedVersions.filter(
+      ({ group, version }) => !this.#extensions.has(`${version}.${group}`),
+    );
     const isBuiltInVersion = ({ group, version }: GroupVersion) => isBuiltIn(`${version}.${group}`);
     const outranksCrds = (groupVersion: (typeof remoteVersions)[number]) =>
       groupVersion.groupPriorityMinimum > customPriority.group;
@@ -209,7 +217,10 @@ export class ApiServices {
       }
       const isRemote = apiService.spec?.service !== undefined && !isBuiltIn(name);
       if (isRemote) this.#extensions.set(name, new Extension(apiService, this.#createServer(apiService)));
-      if (isRemote || (apiService.status?.conditions ?? []).every(({ reason }) => reason !== availableLocally.reason))
+      if (
+        isRemote ||
+        (apiService.status?.conditions ?? []).every(({ reason }) => reason !== availableLocally.reason)
+      )
         this.#queue.add(name);
     }
     if (this.#synced) this.#queue.addAfter(registerKey, registerDelayMs);
@@ -254,7 +265,9 @@ export class ApiServices {
   }
 
   #getCached<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): T | undefined {
-    const cacheEntry = this.#dependencies.apiObjects.storage.cache(kind).get(objectKeyText(kind, namespace, name));
+    const cacheEntry = this.#dependencies.apiObjects.storage
+      .cache(kind)
+      .get(objectKeyText(kind, namespace, name));
     return cacheEntry?.object as T | undefined;
   }
 
@@ -308,7 +321,9 @@ export class ApiServices {
   async #updateAvailability(apiService: APIService, availability: Availability): Promise<void> {
     const { world } = this.#dependencies.context;
     const condition = (apiService.status?.conditions ?? []).find(({ type }) => type === 'Available');
-    const isSame = (['status', 'reason', 'message'] as const).every((key) => condition?.[key] === availability[key]);
+    const isSame = (['status', 'reason', 'message'] as const).every(
+      (key) => condition?.[key] === availability[key],
+    );
     if (isSame) return;
     const ref = { kind: apiServiceKind, namespace: '', name: apiService.metadata.name };
     await this.#dependencies.apiObjects.mutate(serverScope(world), ref, 'status', (object) => {
@@ -324,7 +339,11 @@ export class ApiServices {
     const localCredentials = { clientCaPem, frontProxy };
     const existingConfigMap = await apiObjects.storage.get(kind, namespace, name);
     const dataOf = (object: KubeObject | undefined) =>
-      mergeAuthenticationData((object as ConfigMap | undefined)?.data ?? {}, localCredentials, world.clock.nowMs());
+      mergeAuthenticationData(
+        (object as ConfigMap | undefined)?.data ?? {},
+        localCredentials,
+        world.clock.nowMs(),
+      );
     if (existingConfigMap === undefined) {
       const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: dataOf(undefined) };
       await apiObjects.create(serverScope(world), kind, namespace, object);
@@ -344,14 +363,20 @@ export class ApiServices {
     const cache = apiObjects.storage.cache(apiServiceKind);
     await cache.waitFor(0);
     const registeredNames = new Set(cache.all().map(({ object }) => object.metadata.name));
-    const missingApiServices = buildLocalApiServices(custom.groupVersions()).filter(({ metadata }) => !registeredNames.has(metadata.name));
-    const creations = missingApiServices.map((apiService) => apiObjects.create(scope, apiServiceKind, '', apiService));
+    const missingApiServices = buildLocalApiServices(custom.groupVersions()).filter(
+      ({ metadata }) => !registeredNames.has(metadata.name),
+    );
+    const creations = missingApiServices.map((apiService) =>
+      apiObjects.create(scope, apiServiceKind, '', apiService),
+    );
     for (const outcome of await Promise.allSettled(creations))
       if (outcome.status === 'rejected' && !hasReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;
     const isAutoManaged = ({ metadata }: KubeObject) => metadata.labels?.[automanagedLabel] === 'true';
     const findObsolete = () => {
       const servedNames = new Set(custom.groupVersions().map(apiServiceName));
-      return cache.all().filter(({ object }) => isAutoManaged(object) && !servedNames.has(object.metadata.name));
+      return cache
+        .all()
+        .filter(({ object }) => isAutoManaged(object) && !servedNames.has(object.metadata.name));
     };
     if (findObsolete().length === 0) return undefined;
     // Catches up before deleting: another apiserver may have registered a CRD that this one has not

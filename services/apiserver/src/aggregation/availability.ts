@@ -43,7 +43,8 @@ export function checkService(
   const matchingPort = (service.spec?.ports ?? []).find((servicePort) => servicePort.port === port);
   if (matchingPort === undefined)
     return unavailable('ServicePortError', `${serviceLabel} is not listening on port ${port}`);
-  if (slices.length === 0) return unavailable('EndpointsNotFound', `cannot find endpointslices for ${serviceLabel}`);
+  if (slices.length === 0)
+    return unavailable('EndpointsNotFound', `cannot find endpointslices for ${serviceLabel}`);
   const portName = matchingPort.name ?? '';
   if (slices.some((slice) => hasEndpoint(slice, portName))) return undefined;
   return unavailable(
@@ -67,5 +68,7 @@ export function withAvailability(
 }
 
 export function isAvailable({ status }: APIService): boolean {
-  return (status?.conditions ?? []).some(({ type, status: conditionStatus }) => type === 'Available' && conditionStatus === 'True');
+  return (status?.conditions ?? []).some(
+    ({ type, status: conditionStatus }) => type === 'Available' && conditionStatus === 'True',
+  );
 }

@@ -72,7 +72,11 @@ export function withExtensions(
     v3: new Map([...customDocuments.v3, ...v3]),
     v2: {
       paths: Object.assign({}, ...v2Parts.map(({ paths }) => paths), customDocuments.v2.paths),
-      definitions: Object.assign({}, ...v2Parts.map(({ definitions }) => definitions), customDocuments.v2.definitions),
+      definitions: Object.assign(
+        {},
+        ...v2Parts.map(({ definitions }) => definitions),
+        customDocuments.v2.definitions,
+      ),
     },
   };
 }

@@ -92,7 +92,8 @@ export class ExtensionServer {
   }
 
   #startRequest({ method, path, headers, body, signal, upgrade }: ExtensionRequest) {
-    const lengthHeader = body instanceof Uint8Array && body.length > 0 ? { 'content-length': body.length } : {};
+    const lengthHeader =
+      body instanceof Uint8Array && body.length > 0 ? { 'content-length': body.length } : {};
     const upgradeHeaders = upgrade === undefined ? {} : { connection: 'Upgrade', upgrade };
     const requestHeaders = Object.fromEntries(
       Object.entries({ host: this.#options.serverName, ...headers, ...lengthHeader, ...upgradeHeaders }).map(
@@ -110,7 +111,13 @@ export class ExtensionServer {
       request.on('response', (message) => resolve(toExtensionResponse(message)));
       request.on('upgrade', (message, socket, initialBytes) => {
         const close = () => void socket.destroy();
-        const connection = { type: 'connection', head: formatUpgradeHead(message), initialBytes, socket, close } as const;
+        const connection = {
+          type: 'connection',
+          head: formatUpgradeHead(message),
+          initialBytes,
+          socket,
+          close,
+        } as const;
         resolve({ ...toExtensionResponse(message), upgrade: connection });
       });
     });

@@ -72,7 +72,8 @@ export class Extension {
    * documents still counts as available.
    */
   async readDocuments(nowMs: number): Promise<boolean> {
-    if (this.#documentsReadAtMs !== undefined && nowMs - this.#documentsReadAtMs < documentCacheMs) return false;
+    if (this.#documentsReadAtMs !== undefined && nowMs - this.#documentsReadAtMs < documentCacheMs)
+      return false;
     try {
       const v2 = await this.#httpGet('/openapi/v2');
       const v3 = await this.#httpGet(`/openapi/v3${this.path}`);

@@ -37,10 +37,18 @@ const registrationGroup = 'apiregistration.k8s.io';
 /** The priorities of custom resources. */
 export const customPriority = { group: 1_000, version: 100 };
 
-const builtInNames: ReadonlySet<string> = new Set(groupVersions({ kubernetesVersion: newestVersion }).map(apiServiceName));
+const builtInNames: ReadonlySet<string> = new Set(
+  groupVersions({ kubernetesVersion: newestVersion }).map(apiServiceName),
+);
 
 /** The name of the APIService of a group and version. */
-export function apiServiceName({ group, version }: { readonly group: string; readonly version: string }): string {
+export function apiServiceName({
+  group,
+  version,
+}: {
+  readonly group: string;
+  readonly version: string;
+}): string {
   return `${version}.${group}`;
 }
 

@@ -1,6 +1,6 @@
 import { textReply } from '../endpoints/negotiate.js';
+import { collectBody, discardBody } from '../request/body-streams.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import { discardBody, collectBody } from '../request/body-streams.js';
 import { hopByHopHeaders, isIdentityHeader } from '../request/headers.js';
 import { queryStringOf } from '../request/request-info.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
@@ -35,10 +35,14 @@ export function unavailableReply(why = 'service unavailable'): ApiReply {
 }
 
 /**
- * Passes an authorized request on to an extension server, with the user's identity in headers. `isLongRunning` marks
- * watches and other streams without an end.
+ * Passes an authorized request on to an extension server, with the user's identity in headers.
+ * `isLongRunning` marks watches and other streams without an end.
  */
-export async function relayToExtension(server: ExtensionServer, call: ApiCall, isLongRunning: boolean): Promise<ApiReply> {
+export async function relayToExtension(
+  server: ExtensionServer,
+  call: ApiCall,
+  isLongRunning: boolean,
+): Promise<ApiReply> {
   if (isAmbiguousPath(call.path))
     return textReply(400, 'the path contains an encoded slash, an empty part, a dot as a part, or a query\n');
   if (!hasHeaderSafeNames(call.user))
@@ -55,7 +59,9 @@ export async function relayToExtension(server: ExtensionServer, call: ApiCall, i
       upgrade: call.upgrade === undefined ? undefined : call.headers.upgrade,
     });
   } catch (error) {
-    return unavailableReply(`error trying to reach service: ${error instanceof Error ? error.message : error}`);
+    return unavailableReply(
+      `error trying to reach service: ${error instanceof Error ? error.message : error}`,
+    );
   }
   const { code, body, upgrade } = response;
   if (upgrade !== undefined) return { code: 101, headers: {}, body: new Uint8Array(0), upgrade };

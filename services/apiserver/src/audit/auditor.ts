@@ -5,15 +5,15 @@ import type { Attributes } from '../auth/attributes.js';
 import { attributesOf } from '../auth/authorize-request.js';
 import { holdWhileReading, releaseOnClose } from '../endpoints/stream-release.js';
 import type { ApiCall, ApiReply, CallHead } from '../request/contract.js';
-import { type RequestInfo, parseRequestInfo, queryStringOf } from '../request/request-info.js';
+import { parseRequestInfo, queryStringOf, type RequestInfo } from '../request/request-info.js';
 import type { Annotate, UserInfo } from '../request/scope.js';
 import { type AuditConfig, type AuditRule, auditApiVersion, type Stage } from './contract.js';
 import {
   auditIdOf,
+  auditUserOf,
   requestObjectOf,
   responseStatusOf,
   sourceIps,
-  auditUserOf,
   withoutManagedFields,
 } from './event-fields.js';
 import { matchesRule } from './match.js';
@@ -167,7 +167,8 @@ export class RequestAudit {
     const { info, attributes } = this.#request;
     if (!info.resource || 'path' in attributes) return undefined;
     const metadata = isObject(requestBody) && isObject(requestBody.metadata) ? requestBody.metadata : {};
-    const nonEmptyString = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
+    const nonEmptyString = (value: unknown) =>
+      typeof value === 'string' && value !== '' ? value : undefined;
     return {
       resource: attributes.resource,
       namespace: nonEmptyString(attributes.namespace),

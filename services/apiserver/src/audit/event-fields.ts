@@ -33,7 +33,9 @@ export function auditUserOf(user: UserInfo | undefined): JsonObject {
  */
 export function sourceIps({ headers, remoteHost }: CallHead): string[] {
   const forwardedAddresses = [...(headers['x-forwarded-for']?.split(',') ?? []), headers['x-real-ip'] ?? ''];
-  const ips = [...new Set(forwardedAddresses.map((text) => text.trim()))].filter((text) => parseIp(text) !== undefined);
+  const ips = [...new Set(forwardedAddresses.map((text) => text.trim()))].filter(
+    (text) => parseIp(text) !== undefined,
+  );
   const peerAddress = remoteHost?.replace(/^::ffff:/, '');
   return peerAddress === undefined || ips.at(-1) === peerAddress ? ips : [...ips, peerAddress];
 }

@@ -2,7 +2,8 @@ import type { Attributes, ResourceAttributes } from '../auth/attributes.js';
 import type { UserInfo } from '../request/scope.js';
 import type { AuditRule, GroupResources } from './contract.js';
 
-const isEmptyOrIncludes = (list: readonly string[], value: string) => list.length === 0 || list.includes(value);
+const isEmptyOrIncludes = (list: readonly string[], value: string) =>
+  list.length === 0 || list.includes(value);
 
 /**
  * Whether an audit policy rule applies to a request. `user` is the authenticated user, and not an
@@ -10,7 +11,8 @@ const isEmptyOrIncludes = (list: readonly string[], value: string) => list.lengt
  */
 export function matchesRule(rule: AuditRule, user: UserInfo | undefined, request: Attributes): boolean {
   const { userGroups, namespaces, resources, nonResourceURLs } = rule;
-  if (!isEmptyOrIncludes(rule.users, user?.name ?? '') || !isEmptyOrIncludes(rule.verbs, request.verb)) return false;
+  if (!isEmptyOrIncludes(rule.users, user?.name ?? '') || !isEmptyOrIncludes(rule.verbs, request.verb))
+    return false;
   if (userGroups.length > 0 && !userGroups.some((group) => user?.groups.includes(group))) return false;
   if (nonResourceURLs.length > 0)
     return 'path' in request && nonResourceURLs.some((url) => matchesPath(url, request.path));
@@ -27,8 +29,10 @@ function matchesResource(
   { group, resources, resourceNames }: GroupResources,
   request: ResourceAttributes,
 ): boolean {
-  if ((group !== '*' && group !== request.group) || !isEmptyOrIncludes(resourceNames, request.name)) return false;
+  if ((group !== '*' && group !== request.group) || !isEmptyOrIncludes(resourceNames, request.name))
+    return false;
   const { resource, subresource } = request;
-  const specificPatterns = subresource === '' ? [resource] : [`${resource}/${subresource}`, `*/${subresource}`];
+  const specificPatterns =
+    subresource === '' ? [resource] : [`${resource}/${subresource}`, `*/${subresource}`];
   return ['*', `${resource}/*`, ...specificPatterns].some((name) => isEmptyOrIncludes(resources, name));
 }

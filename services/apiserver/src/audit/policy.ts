@@ -1,4 +1,4 @@
-import { type YamlNode, parseYamlNodes } from '@kubelab/api';
+import { parseYamlNodes, type YamlNode } from '@kubelab/api';
 import { type Disk, readUserBytes } from '@kubelab/world';
 import { parseUserFile, UserFileError } from '@kubelab/world/user-file';
 import { type AuditRule, auditApiVersion, type GroupResources, levels, stages } from './contract.js';
@@ -20,7 +20,13 @@ export function parseAuditPolicy(source: string, text: string): AuditRule[] {
 function parseRules(text: string): AuditRule[] {
   const [root] = parseYamlNodes(text, { firstOnly: true });
   if (root === undefined) throw new UserFileError({}, 'there is no audit Policy');
-  const policy = new FieldReader(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...commonFields]);
+  const policy = new FieldReader(root, 'the Policy', [
+    'apiVersion',
+    'kind',
+    'metadata',
+    'rules',
+    ...commonFields,
+  ]);
   policy.readEnum('apiVersion', [auditApiVersion]);
   policy.readEnum('kind', ['Policy']);
   const rules = policy.readList('rules');
@@ -49,7 +55,8 @@ function parseRule(node: YamlNode, policy: FieldReader): AuditRule {
     omitStages: [...policy.readList('omitStages'), ...rule.readList('omitStages')].map((stage) =>
       requireOneOf(stage, 'a stage', stages),
     ),
-    omitManagedFields: rule.readBoolean('omitManagedFields') ?? policy.readBoolean('omitManagedFields') ?? false,
+    omitManagedFields:
+      rule.readBoolean('omitManagedFields') ?? policy.readBoolean('omitManagedFields') ?? false,
   };
 }
 
@@ -78,7 +85,10 @@ class FieldReader {
     this.#node = node;
     for (const [name, field] of node.fields) {
       if (!knownFields.includes(name))
-        throw policyError(field, `${description} has no field ${JSON.stringify(name)}; it has ${knownFields.join(', ')}`);
+        throw policyError(
+          field,
+          `${description} has no field ${JSON.stringify(name)}; it has ${knownFields.join(', ')}`,
+        );
       if (field.node.is !== 'scalar' || field.node.value !== null) this.#values.set(name, field.node);
     }
   }

@@ -53,7 +53,9 @@ const aggregationLabels: Readonly<Record<string, Readonly<Record<string, string>
 };
 
 const tableRoles: readonly ClusterRole[] = [
-  ...Object.entries(clusterRoles).map(([name, ruleLines]) => buildClusterRole(name, ruleLines.map(parseRule))),
+  ...Object.entries(clusterRoles).map(([name, ruleLines]) =>
+    buildClusterRole(name, ruleLines.map(parseRule)),
+  ),
   ...Object.entries(aggregatedRoles).map(([name, ruleLines]) =>
     buildClusterRole(name, ruleLines.map(parseRule), aggregationLabels[name]),
   ),
@@ -329,7 +331,9 @@ function parseSubject(text: string): Subject {
 export function bootstrapBindings(cluster: Versioned): ClusterRoleBinding[] {
   return bootstrapRoles(cluster).flatMap(({ metadata: { name } }) => {
     const isController = name.startsWith(controllerPrefix);
-    const subjects = isController ? [name.replace(controllerPrefix, 'ServiceAccount:')] : subjectsByRole[name];
+    const subjects = isController
+      ? [name.replace(controllerPrefix, 'ServiceAccount:')]
+      : subjectsByRole[name];
     if (subjects === undefined) return [];
     return {
       apiVersion: `${rbacGroup}/v1`,

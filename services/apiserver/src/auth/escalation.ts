@@ -46,7 +46,8 @@ function checkRole(
   const { name, namespace = '' } = role.metadata;
   // Copying the rules that an aggregationRule selects grants nothing new, because they were checked when the
   // selected roles were written.
-  const isOnlyAggregating = deepEqual(role.aggregationRule, old?.aggregationRule) && authorizer.hasOnlyAggregatedRules(role);
+  const isOnlyAggregating =
+    deepEqual(role.aggregationRule, old?.aggregationRule) && authorizer.hasOnlyAggregatedRules(role);
   if (isOnlyAggregating) return;
   const attributes = { verb: 'escalate', group: rbacGroup, resource: kind.resource, subresource: '' };
   if (authorizer.allows(user, { ...attributes, namespace, name })) return;
@@ -103,8 +104,13 @@ function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObjec
 }
 
 /** Splits the wanted rules into single permissions, and returns those that no held rule contains. */
-export function missingPermissions(heldRules: readonly PolicyRule[], requestedRules: readonly PolicyRule[]): PolicyRule[] {
-  return requestedRules.flatMap(splitRule).filter((neededRule) => !heldRules.some((rule) => covers(rule, neededRule)));
+export function missingPermissions(
+  heldRules: readonly PolicyRule[],
+  requestedRules: readonly PolicyRule[],
+): PolicyRule[] {
+  return requestedRules
+    .flatMap(splitRule)
+    .filter((neededRule) => !heldRules.some((rule) => covers(rule, neededRule)));
 }
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
@@ -137,7 +143,9 @@ function covers(heldRule: PolicyRule, neededRule: PolicyRule): boolean {
     );
   }
   const resourceNames = heldRule.resourceNames ?? [];
-  const namesMatch = resourceNames.length === 0 || neededRule.resourceNames?.every((name) => resourceNames.includes(name)) === true;
+  const namesMatch =
+    resourceNames.length === 0 ||
+    neededRule.resourceNames?.every((name) => resourceNames.includes(name)) === true;
   const [resource = ''] = neededRule.resources ?? [];
   const subresource = resource.split('/')[1];
   const resourceMatches =

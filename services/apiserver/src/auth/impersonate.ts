@@ -44,7 +44,12 @@ export function applyImpersonation(
     ...groups.map((group) => ({ resource: 'groups', name: group })),
     ...(uid === '' ? [] : [{ group: authenticationApiGroup, resource: 'uids', name: uid }]),
     ...Object.entries(extra).flatMap(([subresource, values]) =>
-      values.map((value) => ({ group: authenticationApiGroup, resource: 'userextras', subresource, name: value })),
+      values.map((value) => ({
+        group: authenticationApiGroup,
+        resource: 'userextras',
+        subresource,
+        name: value,
+      })),
     ),
   ];
   const isConstrained =
@@ -53,7 +58,8 @@ export function applyImpersonation(
     applicableModes(user, subject, otherParts).some((mode) =>
       isGranted(authorizer, user, mode, attributesOf(call.query, info)),
     );
-  if (!isConstrained) for (const part of [subject, ...otherParts]) assertMayImpersonate(authorizer, user, part);
+  if (!isConstrained)
+    for (const part of [subject, ...otherParts]) assertMayImpersonate(authorizer, user, part);
   const effectiveGroups = [...groups];
   if (serviceAccountMatch && groups.length === 0)
     effectiveGroups.push('system:serviceaccounts', `system:serviceaccounts:${namespace}`);
@@ -78,7 +84,11 @@ interface IdentityPart {
 /** A mode of constrained impersonation (KEP-5284), with the parts of the identity that it must allow. */
 type ImpersonationMode = readonly [name: string, parts: readonly IdentityPart[]];
 
-function applicableModes(user: UserInfo, subject: IdentityPart, otherParts: readonly IdentityPart[]): ImpersonationMode[] {
+function applicableModes(
+  user: UserInfo,
+  subject: IdentityPart,
+  otherParts: readonly IdentityPart[],
+): ImpersonationMode[] {
   const isNode = subject.name.startsWith(nodePrefix);
   if (subject.resource === 'users' && !isNode) return [['user-info', [subject, ...otherParts]]];
   // Nodes and service accounts have fixed groups.
@@ -99,7 +109,12 @@ function isGranted(
   [mode, parts]: ImpersonationMode,
   request: Attributes,
 ): boolean {
-  const baseAttributes = { verb: `impersonate:${mode}`, group: authenticationApiGroup, subresource: '', namespace: '' };
+  const baseAttributes = {
+    verb: `impersonate:${mode}`,
+    group: authenticationApiGroup,
+    subresource: '',
+    namespace: '',
+  };
   return (
     authorizer.allows(user, { ...request, verb: `impersonate-on:${mode}:${request.verb}` }) &&
     parts.every((part) => authorizer.allows(user, { ...baseAttributes, ...part }))
@@ -135,7 +150,10 @@ function headerValues({ headers, repeated }: ApiCall, name: string): readonly st
 function parseExtraHeaders(call: ApiCall): Record<string, string[]> {
   const headerNames = Object.keys(call.headers).filter((name) => name.startsWith(extraPrefix));
   return Object.fromEntries(
-    headerNames.map((name) => [decodeExtraKey(name.slice(extraPrefix.length)), [...headerValues(call, name)]]),
+    headerNames.map((name) => [
+      decodeExtraKey(name.slice(extraPrefix.length)),
+      [...headerValues(call, name)],
+    ]),
   );
 }
 

@@ -110,7 +110,9 @@ export class NodeAuthorizer {
     const { verb, subresource } = attributes;
     if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowDecision : noOpinion;
     if (subresource === 'eviction') return verb === 'create' ? allowDecision : noOpinion;
-    return subresource === '' && verb === 'delete' ? allowDecision : this.#authorizeCreateOrRead(nodeName, 'pods', attributes);
+    return subresource === '' && verb === 'delete'
+      ? allowDecision
+      : this.#authorizeCreateOrRead(nodeName, 'pods', attributes);
   }
 
   /** For kinds with a `spec.nodeName`. NodeRestriction checks new objects. */
@@ -141,7 +143,8 @@ export class NodeAuthorizer {
 const singleObjectVerbs = ['get', 'create', 'update', 'patch', 'delete'];
 
 function authorizeLease(nodeName: string, { verb, namespace, name }: ResourceAttributes): Decision {
-  if (!singleObjectVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a node lease');
+  if (!singleObjectVerbs.includes(verb))
+    return abstain('can only get, create, update, patch, or delete a node lease');
   if (namespace !== leaseNamespace)
     return abstain(`can only access leases in the "${leaseNamespace}" system namespace`);
   // The name of a new object is not known yet. NodeRestriction checks it.
@@ -151,7 +154,8 @@ function authorizeLease(nodeName: string, { verb, namespace, name }: ResourceAtt
 }
 
 function authorizeCsiNode(nodeName: string, { verb, subresource, name }: ResourceAttributes): Decision {
-  if (!singleObjectVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a CSINode');
+  if (!singleObjectVerbs.includes(verb))
+    return abstain('can only get, create, update, patch, or delete a CSINode');
   if (subresource !== '') return abstain('cannot authorize CSINode subresources');
   if (verb !== 'create' && name !== nodeName)
     return abstain('can only access CSINode with the same name as the requesting node');

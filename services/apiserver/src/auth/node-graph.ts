@@ -62,7 +62,8 @@ export class NodeGraph {
       if (references.has(targetKey)) return true;
       if (vertex === 'persistentvolumes' || vertex === 'secrets')
         for (const claim of references)
-          if (claim.startsWith('persistentvolumeclaims/') && this.#claimReachesTarget(claim, target)) return true;
+          if (claim.startsWith('persistentvolumeclaims/') && this.#claimReachesTarget(claim, target))
+            return true;
     }
     return false;
   }

@@ -32,7 +32,9 @@ type SubjectIndex = ReadonlyMap<string, readonly BoundSubject[]>;
 export class Rbac {
   readonly #storage: Storage;
   #clusterCache: { readonly builtFrom: unknown; readonly index: SubjectIndex } | undefined;
-  #namespaceCache: { readonly builtFrom: unknown; readonly byNamespace: ReadonlyMap<string, SubjectIndex> } | undefined;
+  #namespaceCache:
+    | { readonly builtFrom: unknown; readonly byNamespace: ReadonlyMap<string, SubjectIndex> }
+    | undefined;
 
   constructor(storage: Storage) {
     this.#storage = storage;
@@ -98,13 +100,16 @@ export class Rbac {
     return indexes.flatMap((index) => {
       const matches = subjectKeys.flatMap((name) => index?.get(name) ?? []);
       // Remove duplicates: a binding may name both the user and their groups.
-      return matches.filter(({ binding }, at) => matches.findIndex((other) => other.binding === binding) === at);
+      return matches.filter(
+        ({ binding }, at) => matches.findIndex((other) => other.binding === binding) === at,
+      );
     });
   }
 
   #clusterIndex(): SubjectIndex {
     const storedBindings = this.#storage.cache(clusterRoleBindingKind).all();
-    if (this.#clusterCache?.builtFrom !== storedBindings) this.#clusterCache = { builtFrom: storedBindings, index: indexBySubject(bindingsOf(storedBindings)) };
+    if (this.#clusterCache?.builtFrom !== storedBindings)
+      this.#clusterCache = { builtFrom: storedBindings, index: indexBySubject(bindingsOf(storedBindings)) };
     return this.#clusterCache.index;
   }
 
@@ -114,9 +119,14 @@ export class Rbac {
       const bindingsByNamespace = new Map<string, ClusterRoleBinding[]>();
       for (const binding of bindingsOf(storedBindings)) {
         const bindingNamespace = binding.metadata.namespace ?? '';
-        bindingsByNamespace.set(bindingNamespace, [...(bindingsByNamespace.get(bindingNamespace) ?? []), binding]);
+        bindingsByNamespace.set(bindingNamespace, [
+          ...(bindingsByNamespace.get(bindingNamespace) ?? []),
+          binding,
+        ]);
       }
-      const byNamespace = new Map([...bindingsByNamespace].map(([name, bindings]) => [name, indexBySubject(bindings)]));
+      const byNamespace = new Map(
+        [...bindingsByNamespace].map(([name, bindings]) => [name, indexBySubject(bindings)]),
+      );
       this.#namespaceCache = { builtFrom: storedBindings, byNamespace };
     }
     return this.#namespaceCache.byNamespace.get(namespace);

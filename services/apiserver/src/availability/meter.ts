@@ -6,7 +6,9 @@ import { StallTracker } from './stall.js';
 
 /** An idle apiserver probes etcd with a read after this time. */
 const idleProbeMs = 2_000;
-/** While requests wait, a probe starts this often, or half as often once they have waited for `longStallMs`. */
+/**
+ * While requests wait, a probe starts this often, or half as often once they have waited for `longStallMs`.
+ */
 const probeEveryMs = 200;
 const longStallMs = 10_000;
 const probeOptions = { deadlineMs: 1_200 };
@@ -120,7 +122,8 @@ export class AvailabilityMeter {
 
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
   #recordStalls(nowMs: number): void {
-    if (this.#readStall.recordIfStalled(nowMs)) this.#writeStall.onRequestStart(this.#readStall.waitingSinceMs ?? nowMs);
+    if (this.#readStall.recordIfStalled(nowMs))
+      this.#writeStall.onRequestStart(this.#readStall.waitingSinceMs ?? nowMs);
     this.#writeStall.recordIfStalled(nowMs);
   }
 
@@ -135,7 +138,10 @@ export class AvailabilityMeter {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
     const waitingSinceMs = this.#writeStall.waitingSinceMs ?? this.#readStall.waitingSinceMs;
-    const dueAtMs = waitingSinceMs === undefined ? this.#readStall.lastSuccessAtMs + idleProbeMs : waitingSinceMs + probeEveryMs;
+    const dueAtMs =
+      waitingSinceMs === undefined
+        ? this.#readStall.lastSuccessAtMs + idleProbeMs
+        : waitingSinceMs + probeEveryMs;
     const isDue = this.#writeStall.needsProbe || dueAtMs <= nowMs + 1;
     if (isDue) void this.#probe();
     const pauseMs = nowMs - (waitingSinceMs ?? nowMs) > longStallMs ? 2 * probeEveryMs : probeEveryMs;

@@ -4,7 +4,7 @@ import {
   type KubeObject,
   parseJsonPath,
 } from '@kubelab/api';
-import { ageText, ageColumn, type Cell, type Column, nameColumn } from '@kubelab/api/printing';
+import { ageColumn, ageText, type Cell, type Column, nameColumn } from '@kubelab/api/printing';
 
 type ColumnDefinition = NonNullable<CustomResourceDefinitionVersion['additionalPrinterColumns']>[number];
 

@@ -68,9 +68,11 @@ export function webhookConverter(
         throw conversionError(`${errorPrefix} failed: ${messageOf(error)}`);
       });
       if (returnedObjects.length !== batch.length)
-        throw conversionError(`${errorPrefix} returned ${returnedObjects.length} objects, expected ${batch.length}`);
+        throw conversionError(
+          `${errorPrefix} returned ${returnedObjects.length} objects, expected ${batch.length}`,
+        );
       for (const [index, object] of batch.entries())
-        results.push(validateConverted(object, returnedObjects[index], { apiVersion, errorPrefix: errorPrefix, index }));
+        results.push(validateConverted(object, returnedObjects[index], { apiVersion, errorPrefix, index }));
     }
     for (const object of results) prune(schemas.get(apiVersion) ?? {}, object, true);
     return results;
@@ -127,9 +129,14 @@ function parseConvertedObjects(text: string, { uid, version }: { uid: string; ve
 function validateConverted(
   original: KubeObject,
   returnedObject: unknown,
-  { apiVersion, errorPrefix, index }: { readonly apiVersion: string; readonly errorPrefix: string; readonly index: number },
+  {
+    apiVersion,
+    errorPrefix,
+    index,
+  }: { readonly apiVersion: string; readonly errorPrefix: string; readonly index: number },
 ): KubeObject {
-  const invalidError = (subject: string, why: string) => conversionError(`${errorPrefix} returned invalid ${subject}: ${why}`);
+  const invalidError = (subject: string, why: string) =>
+    conversionError(`${errorPrefix} returned invalid ${subject}: ${why}`);
   const object = isObject(returnedObject) ? returnedObject : {};
   if (object.apiVersion !== apiVersion)
     throw invalidError(
@@ -148,10 +155,19 @@ function validateConverted(
     ['uid', 'UID'],
   ] as const) {
     const [originalValue, returnedValue] = [original.metadata[key] ?? '', metadata[key] ?? ''];
-    if (originalValue !== returnedValue) throw invalidError('object', `must have the same ${label}: ${originalValue} != ${String(returnedValue)}`);
+    if (originalValue !== returnedValue)
+      throw invalidError(
+        'object',
+        `must have the same ${label}: ${originalValue} != ${String(returnedValue)}`,
+      );
   }
   const { labels: _labels, annotations: _annotations, ...fixedMetadata } = original.metadata;
-  const restoredObject: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...fixedMetadata } };
+  const restoredObject: KubeObject = {
+    ...object,
+    apiVersion,
+    kind: original.kind,
+    metadata: { ...fixedMetadata },
+  };
   for (const field of ['labels', 'annotations'] as const) {
     const returnedMap = metadata[field];
     if (returnedMap === undefined || returnedMap === null) continue;
@@ -168,7 +184,8 @@ function metadataProblem(
   returnedMap: unknown,
   { metadata }: KubeObject,
 ): string | undefined {
-  if (!isObject(returnedMap)) return `invalid metadata.${field} of type ${goType(returnedMap)} in converted object`;
+  if (!isObject(returnedMap))
+    return `invalid metadata.${field} of type ${goType(returnedMap)} in converted object`;
   const stringMap: Record<string, string> = {};
   for (const [key, value] of Object.entries(returnedMap)) {
     if (typeof value !== 'string')

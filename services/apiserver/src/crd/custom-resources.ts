@@ -1,9 +1,9 @@
 import {
   ApiError,
   type CustomResourceDefinition,
+  canonicalKey,
   crdKind,
   deepEqual,
-  canonicalKey,
   groupVersionOf,
   groupVersions,
   hasFeature,
@@ -24,9 +24,9 @@ import { Lookup } from '../storage/lookup.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
-import { type ServedVersion, buildServedVersion, type RuleTimer } from './custom-kind.js';
-import { OpenApiDocumentCache } from './openapi-cache.js';
+import { buildServedVersion, type RuleTimer, type ServedVersion } from './custom-kind.js';
 import { decideNames, hasTrueCondition } from './names.js';
+import { OpenApiDocumentCache } from './openapi-cache.js';
 import type { ScalePaths } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
 
@@ -146,7 +146,8 @@ export class CustomResources {
   /** Like groupVersions(), with the verbs that discovery shows. */
   discoveryVersions(): readonly GroupVersion[] {
     const isTerminating = (kind: KindInfo) => kind.custom !== undefined && this.#isTerminating(kind);
-    const withDiscoveryVerbs = (kind: KindInfo) => (isTerminating(kind) ? { ...kind, verbs: terminatingVerbs } : kind);
+    const withDiscoveryVerbs = (kind: KindInfo) =>
+      isTerminating(kind) ? { ...kind, verbs: terminatingVerbs } : kind;
     return this.#groupVersions.map((served) =>
       served.kinds.some(isTerminating) ? { ...served, kinds: served.kinds.map(withDiscoveryVerbs) } : served,
     );
@@ -177,7 +178,9 @@ export class CustomResources {
   /** Applies changes from the cache, and starts the reconciliation of all definitions. */
   #sync(): void {
     if (this.#stopped) return;
-    const definitionsByName = new Map(this.#listDefinitions().map((definition) => [definition.metadata.name, definition]));
+    const definitionsByName = new Map(
+      this.#listDefinitions().map((definition) => [definition.metadata.name, definition]),
+    );
     let changed = false;
     for (const [name, entry] of this.#servedCrds) {
       const definition = definitionsByName.get(name);
@@ -296,7 +299,8 @@ export class CustomResources {
     const { clock } = this.#world;
     const desiredStatus = decideNames(definition, this.#listDefinitions(), clock.nowMs());
     const tracksGeneration = hasFeature(this.#world, 'CRDObservedGenerationTracking');
-    const isObserved = !tracksGeneration || definition.status?.observedGeneration === definition.metadata.generation;
+    const isObserved =
+      !tracksGeneration || definition.status?.observedGeneration === definition.metadata.generation;
     if (isObserved && sameStatus(desiredStatus, definition.status)) return;
     // The decision must take all existing definitions into account.
     await this.#crdCache.waitFor(await this.#apiObjects.storage.currentRevision());
@@ -368,7 +372,9 @@ function servesSameKinds(a: CustomResourceDefinition, b: CustomResourceDefinitio
   const acceptedNames = [a, b].map(({ status }) => status?.acceptedNames);
   return (
     a === b ||
-    (a.metadata.uid === b.metadata.uid && deepEqual(acceptedNames[0], acceptedNames[1]) && deepEqual(a.spec, b.spec))
+    (a.metadata.uid === b.metadata.uid &&
+      deepEqual(acceptedNames[0], acceptedNames[1]) &&
+      deepEqual(a.spec, b.spec))
   );
 }
 

@@ -40,7 +40,10 @@ export const definitionStrategy: Strategy = {
       message: 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon',
     };
     const deletedAtMs = Date.parse(metadata.deletionTimestamp ?? '');
-    object.status = { ...status, conditions: withCondition(status.conditions, terminatingCondition, deletedAtMs) };
+    object.status = {
+      ...status,
+      conditions: withCondition(status.conditions, terminatingCondition, deletedAtMs),
+    };
   },
 };
 

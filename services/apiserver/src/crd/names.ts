@@ -27,22 +27,31 @@ export function decideNames(
   );
   const namesInUse = findTakenNames(definition, competingCrds);
   const conflicts: { readonly reason: string; readonly message: string }[] = [];
-  const checkAvailable = (names: string | readonly string[], usedNames: ReadonlySet<string>, reason: string) => {
+  const checkAvailable = (
+    names: string | readonly string[],
+    usedNames: ReadonlySet<string>,
+    reason: string,
+  ) => {
     const messages = [names]
       .flat()
       .filter((name) => usedNames.has(name))
       .map((name) => `"${name}" is already in use`);
     if (messages.length > 0)
-      conflicts.push({ reason, message: messages.length > 1 ? `[${messages.join(', ')}]` : messages.join('') });
+      conflicts.push({
+        reason,
+        message: messages.length > 1 ? `[${messages.join(', ')}]` : messages.join(''),
+      });
     return messages.length === 0;
   };
   const acceptedNames: Names = { plural: '', kind: '', ...definition.status?.acceptedNames };
-  if (checkAvailable(requestedNames.plural, namesInUse.resources, 'PluralConflict')) acceptedNames.plural = requestedNames.plural;
+  if (checkAvailable(requestedNames.plural, namesInUse.resources, 'PluralConflict'))
+    acceptedNames.plural = requestedNames.plural;
   const singular = requestedNames.singular ?? requestedNames.kind.toLowerCase();
   if (checkAvailable(singular, namesInUse.resources, 'SingularConflict')) acceptedNames.singular = singular;
   if (checkAvailable(requestedNames.shortNames ?? [], namesInUse.resources, 'ShortNamesConflict'))
     acceptedNames.shortNames = requestedNames.shortNames;
-  if (checkAvailable(requestedNames.kind, namesInUse.kinds, 'KindConflict')) acceptedNames.kind = requestedNames.kind;
+  if (checkAvailable(requestedNames.kind, namesInUse.kinds, 'KindConflict'))
+    acceptedNames.kind = requestedNames.kind;
   const listKind = requestedNames.listKind ?? `${requestedNames.kind}List`;
   if (checkAvailable(listKind, namesInUse.kinds, 'ListKindConflict')) acceptedNames.listKind = listKind;
   acceptedNames.categories = requestedNames.categories;
@@ -68,7 +77,7 @@ export function decideNames(
     ...definition.status,
     storedVersions: definition.status?.storedVersions ?? [],
     conditions,
-    acceptedNames: acceptedNames,
+    acceptedNames,
   };
 }
 
@@ -107,7 +116,8 @@ function findTakenNames(
     const acceptedNames = selectNames(definition.status?.acceptedNames);
     const heldNames = competingCrds.flatMap((competitor) => {
       const competitorNames = selectNames(competitor.status?.acceptedNames);
-      if (!hasPrecedence(competitor, definition)) return competitorNames.filter((name) => !acceptedNames.includes(name));
+      if (!hasPrecedence(competitor, definition))
+        return competitorNames.filter((name) => !acceptedNames.includes(name));
       return competitor.status?.conditions?.length ? competitorNames : selectNames(competitor.spec.names);
     });
     return new Set(heldNames.flatMap((name) => name || []));

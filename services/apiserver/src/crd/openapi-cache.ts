@@ -2,7 +2,7 @@ import type { Versioned } from '@kubelab/api';
 import type { Document, SwaggerPart } from '../openapi/contract.js';
 import type { CustomDocuments } from '../openapi/documents.js';
 import type { ServedVersion } from './custom-kind.js';
-import { buildCustomV3Document, buildCustomSwagger } from './openapi.js';
+import { buildCustomSwagger, buildCustomV3Document } from './openapi.js';
 
 interface ServedGroup {
   readonly group: string;

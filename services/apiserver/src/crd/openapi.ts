@@ -93,8 +93,14 @@ function toV2Schema(schema: Schema): Record<string, unknown> {
   if (schema.nullable === true) return descriptionField;
   if (isIntOrString(schema)) return { ...descriptionField, 'x-kubernetes-int-or-string': true };
   if (preservesUnknown(schema)) return { ...descriptionField, 'x-kubernetes-preserve-unknown-fields': true };
-  const v2Keywords = Object.fromEntries(Object.entries(schema).filter(([name]) => !v3OnlyKeywords.includes(name)));
-  const [items, additional, properties] = [itemsOf(schema), additionalPropertiesOf(schema), propertiesOf(schema)];
+  const v2Keywords = Object.fromEntries(
+    Object.entries(schema).filter(([name]) => !v3OnlyKeywords.includes(name)),
+  );
+  const [items, additional, properties] = [
+    itemsOf(schema),
+    additionalPropertiesOf(schema),
+    propertiesOf(schema),
+  ];
   return {
     ...v2Keywords,
     ...(items === undefined ? {} : { items: toV2Schema(items) }),

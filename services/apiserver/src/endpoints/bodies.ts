@@ -8,6 +8,7 @@ import {
   deepEqual,
   goText,
   groupVersionOf,
+  intentSchemaError,
   isKubeObject,
   isObject,
   jsonText,
@@ -15,7 +16,6 @@ import {
   type KubeObject,
   statusErrors,
   undeclaredFieldsMessage,
-  intentSchemaError,
   type Versioned,
 } from '@kubelab/api';
 import type { Patch } from '../objects/patches.js';
@@ -51,7 +51,8 @@ const excerptBytesMax = 30;
 function unrecognizedBodyError({ call, kind }: BodyRequest, why: string): ApiError {
   const bytes = Buffer.from(call.body);
   const excerpt = bytes.subarray(0, excerptBytesMax).toString(bytes[0] === 0x7b ? 'utf8' : 'hex');
-  const summary = bytes.length === 0 ? '<empty>' : bytes.length > excerptBytesMax ? `${excerpt} ...` : excerpt;
+  const summary =
+    bytes.length === 0 ? '<empty>' : bytes.length > excerptBytesMax ? `${excerpt} ...` : excerpt;
   return statusErrors.badRequest(
     `the object provided is unrecognized (must be of type ${kind.kind}): ${why} (${summary})`,
   );
@@ -129,12 +130,17 @@ export function readPatch(request: BodyRequest, parentKind = request.kind): Patc
   const bodyFindings = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
   const onUnknownFields = (fields: readonly string[], patchedObject: unknown) => {
     const findings = [...bodyFindings, ...fields.map((field) => `unknown field "${field}"`)];
-    validatePatchFields(call, findings, scope, () => (type === 'strategic' ? value : jsonText(patchedObject)));
+    validatePatchFields(call, findings, scope, () =>
+      type === 'strategic' ? value : jsonText(patchedObject),
+    );
   };
   const decodeError = (error: ApiError, patchedObject: unknown) =>
     type === 'strategic'
       ? invalidPatchError(strategicPatchErrorText(error.message), value)
-      : invalidPatchError(error.message.replace(/^.*? cannot be handled as a \w+: /, ''), jsonText(patchedObject));
+      : invalidPatchError(
+          error.message.replace(/^.*? cannot be handled as a \w+: /, ''),
+          jsonText(patchedObject),
+        );
   return { type, patch: value, onUnknownFields, decodeError };
 }
 

@@ -5,7 +5,7 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import type { ApiObjects } from '../objects/api-objects.js';
 import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
 import { type OpenConnection, openDirectly } from '../webhook/webhook-caller.adapter.js';
-import { connectToService, type Target, connectViaKubelet } from './subresources/proxy.js';
+import { connectToService, connectViaKubelet, type Target } from './subresources/proxy.js';
 
 /** Resolves an address to a connection target. Rejects for a cluster address that no pod or Service has. */
 export type ClusterDialer = (address: Address) => Promise<Target>;

@@ -22,13 +22,20 @@ const aggregatedVersions = ['v2', 'v2beta1'] as const;
  * Serves /api, /apis, /apis/G, /api/v1 and /apis/G/V, in the aggregated form if the client requests it.
  * Returns undefined for other paths.
  */
-export function serveDiscovery(call: ApiCall, path: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
+export function serveDiscovery(
+  call: ApiCall,
+  path: string,
+  servedVersions: readonly ServedVersion[],
+): ApiReply | undefined {
   const parts = path.split('/').filter((part) => part !== '');
   const [root, group, version, ...rest] = parts;
   if (rest.length > 0 || (root !== 'api' && root !== 'apis')) return undefined;
   if (group === undefined) return rootReply(call, root, servedVersions);
-  if (root === 'api') return version === undefined ? resourceListReply(call, servedVersions, '', group) : undefined;
-  return version === undefined ? groupReply(call, group, servedVersions) : resourceListReply(call, servedVersions, group, version);
+  if (root === 'api')
+    return version === undefined ? resourceListReply(call, servedVersions, '', group) : undefined;
+  return version === undefined
+    ? groupReply(call, group, servedVersions)
+    : resourceListReply(call, servedVersions, group, version);
 }
 
 function rootReply(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly ServedVersion[]): ApiReply {
@@ -38,7 +45,8 @@ function rootReply(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly
       ({ g, v, as }) => g === 'apidiscovery.k8s.io' && v === version && as === 'APIGroupDiscoveryList',
     ),
   );
-  if (requestedVersion !== undefined) return aggregatedListReply(call, root, servedVersions, requestedVersion);
+  if (requestedVersion !== undefined)
+    return aggregatedListReply(call, root, servedVersions, requestedVersion);
   if (root === 'api') {
     const serverAddressByClientCIDRs = [{ clientCIDR: '0.0.0.0/0', serverAddress: call.headers.host ?? '' }];
     return reply(call, 200, { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs }, jsonForm);
@@ -56,9 +64,18 @@ function buildApiGroup(group: string, servedVersions: readonly ServedVersion[]) 
   return { name: group, versions, preferredVersion: versions[0] };
 }
 
-function groupReply(call: ApiCall, group: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
+function groupReply(
+  call: ApiCall,
+  group: string,
+  servedVersions: readonly ServedVersion[],
+): ApiReply | undefined {
   if (group === '' || !servedVersions.some((served) => served.group === group)) return undefined;
-  return reply(call, 200, { kind: 'APIGroup', apiVersion: 'v1', ...buildApiGroup(group, servedVersions) }, jsonForm);
+  return reply(
+    call,
+    200,
+    { kind: 'APIGroup', apiVersion: 'v1', ...buildApiGroup(group, servedVersions) },
+    jsonForm,
+  );
 }
 
 function resourceListReply(

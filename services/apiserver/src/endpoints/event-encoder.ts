@@ -2,7 +2,7 @@ import { type ApiError, groupVersionOf, jsonText, type KindInfo } from '@kubelab
 import type { World } from '@kubelab/world';
 import { partialMetadata } from '../printers/partial.js';
 import { tableForKind } from '../printers/table.js';
-import { encodeMessage, encodeProtobuf, wrapInEnvelope, encodeWatchFrame } from '../protobuf/encode.js';
+import { encodeMessage, encodeProtobuf, encodeWatchFrame, wrapInEnvelope } from '../protobuf/encode.js';
 import { transcodeMessage } from '../protobuf/transcode.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { servedForm } from '../storage/stored-object.js';
@@ -49,9 +49,11 @@ export class EventEncoder {
   }
 
   encodeChange(type: 'ADDED' | 'MODIFIED', stored: StoredObject): Uint8Array {
-    if (this.#isPlainJson) return stored.encodedEvent(type, () => Buffer.concat([eventPrefixes[type], stored.json, eventSuffix]));
+    if (this.#isPlainJson)
+      return stored.encodedEvent(type, () => Buffer.concat([eventPrefixes[type], stored.json, eventSuffix]));
     const { form } = this.#form;
-    if (form === 'object') return stored.encodedEvent(this.#cacheKey(type), () => this.#encodeProtobufFrame(type, stored));
+    if (form === 'object')
+      return stored.encodedEvent(this.#cacheKey(type), () => this.#encodeProtobufFrame(type, stored));
     if (form === 'partial')
       return stored.encodedEvent(this.#cacheKey(type), () =>
         this.#encode(type, this.#toRequestedForm(stored.object)),

@@ -49,7 +49,8 @@ export function strategicPatchErrorText(decodingError: string): string {
   const [, jsonType = '', goTypeName = ''] = match;
   const expectedKind = goKindOf(goTypeName);
   const actualKind = { array: 'slice', object: 'map', number: 'int64' }[jsonType] ?? jsonType;
-  if (expectedKind === 'slice' || expectedKind === 'map') return `cannot restore ${expectedKind} from ${actualKind}`;
+  if (expectedKind === 'slice' || expectedKind === 'map')
+    return `cannot restore ${expectedKind} from ${actualKind}`;
   if (expectedKind === 'struct') return `cannot restore struct from: ${actualKind}`;
   return expectedKind === 'string' && jsonType === 'number'
     ? 'cannot convert int64 to string'

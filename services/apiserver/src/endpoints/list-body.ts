@@ -2,8 +2,8 @@ import { groupVersionOf, jsonText, type KindInfo, parseExact, withNulls, yamlTex
 import { partialMetadata } from '../printers/partial.js';
 import { tableHead, tableRow } from '../printers/table.js';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
-import { TimeSlice } from '../storage/time-slice.js';
 import type { StoredObject } from '../storage/stored-object.js';
+import { TimeSlice } from '../storage/time-slice.js';
 import { type ListContext, listChunkBytes } from './list-context.js';
 import { includeObjectOf, jsonForm, protobufType, wantsPretty } from './negotiate.js';
 import { protobufListReply } from './protobuf-list.js';

@@ -128,7 +128,8 @@ export function decodeContinue(kind: KindInfo, namespace: string, text: string):
   const invalidTokenError = (why: string) =>
     statusErrors.badRequest(`invalid continue token: continue key is not valid${why}`);
   const invalidByteIndex = text.search(text.length % 4 === 1 ? /[^\w-]|.$/ : /[^\w-]/);
-  if (invalidByteIndex >= 0) throw invalidTokenError(`: illegal base64 data at input byte ${invalidByteIndex}`);
+  if (invalidByteIndex >= 0)
+    throw invalidTokenError(`: illegal base64 data at input byte ${invalidByteIndex}`);
   const token = parseToken(text);
   if (token === undefined) throw invalidTokenError('');
   const { v, rv, start } = token;

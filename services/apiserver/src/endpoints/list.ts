@@ -11,9 +11,9 @@ import {
 } from '@kubelab/api';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { collectionPrefixText } from '../storage/keys.js';
-import { type EventLoop, TimeSlice } from '../storage/time-slice.js';
 import type { Listing, Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
+import { type EventLoop, TimeSlice } from '../storage/time-slice.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import { listReply } from './list-body.js';
 import {
@@ -50,7 +50,9 @@ export function requestFilter(
     matchesAll(labels, object.metadata.labels) && matchesFields(fields, object, kind.custom !== undefined);
   // The cache decodes an object only if a label or field selector must inspect it.
   const selects: ObjectFilter = (stored) =>
-    stored.key.startsWith(prefix) && stored.key.endsWith(suffix) && (!hasSelectors || matchesSelectors(stored));
+    stored.key.startsWith(prefix) &&
+    stored.key.endsWith(suffix) &&
+    (!hasSelectors || matchesSelectors(stored));
   return { selects, hasSelectors };
 }
 

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import {
   apiError,
   bodyBytesMax,
+  decodeYamlBody,
   isObject,
   jsonText,
   type KindInfo,
@@ -11,7 +12,6 @@ import {
   parseYaml,
   statusErrors,
   yamlText,
-  decodeYamlBody,
 } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
 import type { MetaVersion } from '../printers/partial.js';
@@ -234,7 +234,9 @@ export function withEtag(
 ): ApiReply {
   const etag = `"${hash}"`;
   const headers: Record<string, string> = { 'cache-control': 'public', ...response.headers, etag };
-  const clientEtags = (call.headers['if-none-match'] ?? '').split(',').map((tag) => tag.trim().replace(/^W\//, ''));
+  const clientEtags = (call.headers['if-none-match'] ?? '')
+    .split(',')
+    .map((tag) => tag.trim().replace(/^W\//, ''));
   if (!clientEtags.includes(etag)) return { ...response, headers };
   const { 'content-type': _contentType, ...rest } = headers;
   return { code: 304, headers: rest, body: new Uint8Array(0) };

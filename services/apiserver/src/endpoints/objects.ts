@@ -78,7 +78,12 @@ async function readFromCache(request: ObjectCall, revision: number): Promise<Rea
   const cache = apiObjects.storage.cache(kind);
   await cache.waitFor(revision, call.signal);
   const cachedObject = cache.get(objectKeyText(kind, namespace, name));
-  return cachedObject && { object: () => cachedObject.object, line: () => Buffer.concat([cachedObject.json, lineFeed]) };
+  return (
+    cachedObject && {
+      object: () => cachedObject.object,
+      line: () => Buffer.concat([cachedObject.json, lineFeed]),
+    }
+  );
 }
 
 export async function createObject(request: ObjectCall): Promise<ApiReply> {
@@ -101,7 +106,12 @@ export async function updateObject(request: ObjectCall): Promise<ApiReply> {
   const { scope, apiObjects } = request;
   const sentObject = decodeBody(request);
   checkNameMatchesUrl(request, sentObject);
-  const { object, created } = await apiObjects.update(scope, objectRefOf(request), sentObject, aspectOf(request));
+  const { object, created } = await apiObjects.update(
+    scope,
+    objectRefOf(request),
+    sentObject,
+    aspectOf(request),
+  );
   return objectReply(request, created ? 201 : 200, object);
 }
 
@@ -177,7 +187,9 @@ async function removeInBatches(
 ): Promise<void> {
   let firstFailure: PromiseRejectedResult | undefined;
   for (let batchStart = 0; batchStart < objects.length; batchStart += parallelDeletions) {
-    const results = await Promise.allSettled(objects.slice(batchStart, batchStart + parallelDeletions).map(remove));
+    const results = await Promise.allSettled(
+      objects.slice(batchStart, batchStart + parallelDeletions).map(remove),
+    );
     firstFailure ??= results.find((result) => result.status === 'rejected');
   }
   if (firstFailure !== undefined) throw firstFailure.reason;
@@ -218,7 +230,9 @@ function rawDeleteOptions(call: ApiCall): Record<string, unknown> {
 }
 
 /** Translates `orphanDependents`, the predecessor of `propagationPolicy`. */
-function legacyPropagationPolicy({ orphanDependents: shouldOrphan }: Record<string, unknown>): string | undefined {
+function legacyPropagationPolicy({
+  orphanDependents: shouldOrphan,
+}: Record<string, unknown>): string | undefined {
   if (typeof shouldOrphan !== 'boolean') return undefined;
   return shouldOrphan ? 'Orphan' : 'Background';
 }
@@ -252,7 +266,10 @@ export function parseDeleteOptions(body: Record<string, unknown>): DeleteOptions
     // Kubernetes treats a negative grace period as one second.
     gracePeriodSeconds: typeof graceSeconds !== 'number' ? undefined : graceSeconds < 0 ? 1 : graceSeconds,
     propagationPolicy,
-    preconditions: { uid: asString(preconditions.uid), resourceVersion: asString(preconditions.resourceVersion) },
+    preconditions: {
+      uid: asString(preconditions.uid),
+      resourceVersion: asString(preconditions.resourceVersion),
+    },
   };
 }
 

@@ -5,8 +5,8 @@ import { withEtag } from './negotiate.js';
 
 /**
  * Serves /openapi/v2 and /openapi/v3, which kubectl uses to validate, apply and explain objects. Returns
- * undefined for other paths. `getDocuments` is called only for these paths, because it builds the documents of
- * custom resources.
+ * undefined for other paths. `getDocuments` is called only for these paths, because it builds the documents
+ * of custom resources.
  */
 export async function serveOpenApi(
   call: ApiCall,
@@ -17,7 +17,8 @@ export async function serveOpenApi(
   if (!path.startsWith('/openapi/')) return undefined;
   const documents = getDocuments();
   if (path === '/openapi/v2') return v2Reply(call, yieldToEventLoop, documents);
-  if (path === '/openapi/v3' || path === '/openapi/v3/') return v3IndexReply(call, yieldToEventLoop, documents);
+  if (path === '/openapi/v3' || path === '/openapi/v3/')
+    return v3IndexReply(call, yieldToEventLoop, documents);
   if (!path.startsWith('/openapi/v3/')) return undefined;
   const document = await documents.v3(path.slice('/openapi/v3/'.length), yieldToEventLoop);
   if (document === undefined) return undefined;
@@ -36,7 +37,11 @@ export async function serveOpenApi(
   return withEtag(call, { code: 200, headers, body }, hash);
 }
 
-async function v3IndexReply(call: ApiCall, yieldToEventLoop: YieldToEventLoop, documents: Documents): Promise<ApiReply> {
+async function v3IndexReply(
+  call: ApiCall,
+  yieldToEventLoop: YieldToEventLoop,
+  documents: Documents,
+): Promise<ApiReply> {
   const paths: Record<string, { readonly serverRelativeURL: string }> = {};
   for (const name of documents.names) {
     const hash = (await documents.v3(name, yieldToEventLoop))?.hash ?? '';
@@ -52,7 +57,11 @@ const protobufAccept = 'application/com.github.proto-openapi.spec.v2@v1.0+protob
 const protobufType = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 
 /** Old versions of kubectl request v2 only as protobuf. Other clients get JSON. */
-async function v2Reply(call: ApiCall, yieldToEventLoop: YieldToEventLoop, documents: Documents): Promise<ApiReply> {
+async function v2Reply(
+  call: ApiCall,
+  yieldToEventLoop: YieldToEventLoop,
+  documents: Documents,
+): Promise<ApiReply> {
   const wantsProtobuf = (call.headers.accept ?? '').includes(protobufAccept);
   const { body, hash } = await documents.v2(wantsProtobuf ? 'protobuf' : 'json', yieldToEventLoop);
   const type = wantsProtobuf ? protobufType : 'application/json';

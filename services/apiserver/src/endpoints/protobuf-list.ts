@@ -1,9 +1,9 @@
 import { groupVersionOf } from '@kubelab/api';
 import { partialMetadata } from '../printers/partial.js';
-import { encodeMessage, itemPrefix, encodeListFrame } from '../protobuf/encode.js';
+import { encodeListFrame, encodeMessage, itemPrefix } from '../protobuf/encode.js';
 import type { ApiReply, StreamChunk } from '../request/contract.js';
-import { TimeSlice } from '../storage/time-slice.js';
 import type { StoredObject } from '../storage/stored-object.js';
+import { TimeSlice } from '../storage/time-slice.js';
 import { cachedProtobufOf } from './event-encoder.js';
 import { type ListContext, listChunkBytes } from './list-context.js';
 
@@ -12,7 +12,10 @@ import { type ListContext, listChunkBytes } from './list-context.js';
  * with pauses for other requests, and then sent in pieces. Memory holds one message per object,
  * which is shared with other readers.
  */
-export async function protobufListReply(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
+export async function protobufListReply(
+  context: ListContext,
+  page: readonly StoredObject[],
+): Promise<ApiReply> {
   const { kind, form, metadata } = context;
   const isMetadataOnly = form.form === 'partial';
   const listHead = isMetadataOnly
@@ -37,7 +40,10 @@ export async function protobufListReply(context: ListContext, page: readonly Sto
   return { code: 200, headers, body: new Uint8Array(Buffer.concat([head, ...items, tail])) };
 }
 
-async function* streamChunks({ yieldToEventLoop }: ListContext, parts: readonly Uint8Array[]): AsyncGenerator<StreamChunk> {
+async function* streamChunks(
+  { yieldToEventLoop }: ListContext,
+  parts: readonly Uint8Array[],
+): AsyncGenerator<StreamChunk> {
   let bufferedParts: Uint8Array[] = [];
   let bufferedBytes = 0;
   for (const bytes of parts) {

@@ -33,7 +33,10 @@ export function parseReviewSelectors({
     labels.requirements?.map(({ operator }) =>
       ['In', 'NotIn', 'Exists', 'DoesNotExist'].find((known) => known === operator),
     ) ?? parseRawSelector(parseLabelSelector, labels.rawSelector);
-  const errors = Object.entries<readonly unknown[]>({ fieldSelector: fieldRequirements, labelSelector: labelRequirements })
+  const errors = Object.entries<readonly unknown[]>({
+    fieldSelector: fieldRequirements,
+    labelSelector: labelRequirements,
+  })
     .filter(([, requirements]) => requirements.includes(undefined))
     .map(
       ([name, requirements]) =>

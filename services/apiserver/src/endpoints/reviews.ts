@@ -126,16 +126,22 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
   if (typeof token !== 'string' || token === '')
     throw statusErrors.badRequest('token is required for TokenReview in authentication');
   const requestedAudiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
-  const result = await tokens.authenticate(token, requestedAudiences.length === 0 ? undefined : requestedAudiences);
+  const result = await tokens.authenticate(
+    token,
+    requestedAudiences.length === 0 ? undefined : requestedAudiences,
+  );
   if (!result.isValid)
     return {
       user: {},
-      error: result.reason === 'invalid bearer token' ? result.reason : `[invalid bearer token, ${result.reason}]`,
+      error:
+        result.reason === 'invalid bearer token' ? result.reason : `[invalid bearer token, ${result.reason}]`,
     };
   return {
     authenticated: true,
     user: userStatus(result.user),
-    ...(requestedAudiences.length === 0 ? { audiences: tokens.config.audiences } : { audiences: result.audiences }),
+    ...(requestedAudiences.length === 0
+      ? { audiences: tokens.config.audiences }
+      : { audiences: result.audiences }),
   };
 }
 
@@ -203,7 +209,9 @@ function metadataErrors(metadata: ObjectMeta, detail = 'must be empty'): FieldEr
   );
   if (!hasItems && ![name, generateName, resourceVersion, generation].some(Boolean)) return [];
   const { managedFields, ...otherFields } = metadata;
-  return [fieldErrors.invalid('metadata', { ...otherFields, name: name || undefined, managedFields }, detail)];
+  return [
+    fieldErrors.invalid('metadata', { ...otherFields, name: name || undefined, managedFields }, detail),
+  ];
 }
 
 function subjectErrors(spec: Spec): FieldError[] {
@@ -233,7 +241,8 @@ function localReviewErrors(spec: Spec, namespace: string): FieldError[] {
 function attributesOf(spec: Spec): Attributes {
   const resource = isObject(spec.resourceAttributes) ? spec.resourceAttributes : undefined;
   const nonResource = isObject(spec.nonResourceAttributes) ? spec.nonResourceAttributes : {};
-  if (resource === undefined) return { verb: stringField(nonResource, 'verb'), path: stringField(nonResource, 'path') };
+  if (resource === undefined)
+    return { verb: stringField(nonResource, 'verb'), path: stringField(nonResource, 'path') };
   return {
     verb: stringField(resource, 'verb'),
     group: stringField(resource, 'group'),
@@ -247,7 +256,9 @@ function attributesOf(spec: Spec): Attributes {
 
 /** Returns the nonResourceAttributes as Go prints them. */
 function goNonResourceAttributes({ nonResourceAttributes: attributes }: Spec): object | null {
-  return isObject(attributes) ? { Path: stringField(attributes, 'path'), Verb: stringField(attributes, 'verb') } : null;
+  return isObject(attributes)
+    ? { Path: stringField(attributes, 'path'), Verb: stringField(attributes, 'verb') }
+    : null;
 }
 
 function namespaceOf({ path }: ApiCall): string {

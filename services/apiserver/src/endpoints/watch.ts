@@ -12,8 +12,8 @@ import { EventQueue, queuedEventsMax } from './event-queue.js';
 import type { ObjectFilter, StaleReads } from './list.js';
 import { type ListOptions, readListOptions } from './list-options.js';
 import { type AcceptedForm, includeObjectOf } from './negotiate.js';
-import type { WatchChange, WatchGate, WatchSink } from './watch-gate.js';
 import { watchFilter } from './watch-filter.js';
+import type { WatchChange, WatchGate, WatchSink } from './watch-gate.js';
 
 const bookmarkEveryMs = 60_000;
 const timeoutSecondsDefault = 1_800;
@@ -97,9 +97,11 @@ async function resolveStart(
   else await cache.waitFor(sendsInitialState ? resourceVersion : 0, signal);
   const staleRevision = staleReads?.staleRevision(cache);
   const staleObjects = staleRevision === undefined ? undefined : cache.pageAt(staleRevision, '', '');
-  if (staleRevision !== undefined && staleObjects !== undefined) return { cache, startRevision: staleRevision, initialObjects: staleObjects };
+  if (staleRevision !== undefined && staleObjects !== undefined)
+    return { cache, startRevision: staleRevision, initialObjects: staleObjects };
   if (sendsInitialState) return { cache, startRevision: cache.revision, initialObjects: cache.all() };
-  const startRevision = resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
+  const startRevision =
+    resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
   cache.assertRetained(startRevision);
   return { cache, startRevision, initialObjects: [] };
 }
@@ -121,7 +123,8 @@ function startStream(
   const { world, storage } = dependencies;
   const queue = new EventQueue();
   const latestRevision = () => Math.max(startRevision, cache.revision);
-  const expiredEvent = () => encoder.encodeError(statusErrors.expired(`too old resource version: ${latestRevision()}`));
+  const expiredEvent = () =>
+    encoder.encodeError(statusErrors.expired(`too old resource version: ${latestRevision()}`));
   const gate = dependencies.openGate({
     send: createSender(dependencies, call, activeWatch, queue),
     finish: (last) => queue.finish(last),
@@ -186,7 +189,8 @@ function createSender(
   return (change) => {
     const { type, stored, revision, trace } = change;
     try {
-      const chunk = type === 'DELETED' ? encoder.encodeDeletion(stored, revision) : encoder.encodeChange(type, stored);
+      const chunk =
+        type === 'DELETED' ? encoder.encodeDeletion(stored, revision) : encoder.encodeChange(type, stored);
       sentEvents.value += 1;
       const hasSpan = countWatcher(cache, revision) <= spansPerChangeMax;
       queue.push(chunk, trace, hasSpan ? watchSpan(tracer, call, kind, change) : undefined);

@@ -59,7 +59,8 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   set(faults: readonly DesiredFault<ApiFault>[]): void {
-    for (const activeFault of this.#managedFaults) if (!faults.some(({ id }) => id === activeFault.id)) this.#heal(activeFault);
+    for (const activeFault of this.#managedFaults)
+      if (!faults.some(({ id }) => id === activeFault.id)) this.#heal(activeFault);
     const { log } = this.#context.telemetry;
     this.#managedFaults = faults.map((desiredFault) => {
       const existingFault = this.#faults.get(desiredFault.id);
@@ -90,7 +91,12 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   interceptRequest(call: ApiCall, info: RequestInfo): FaultyRequest | undefined {
     if (!info.resource || (this.#faults.size === 0 && !this.#observers.has(call.user.name))) return undefined;
     const { world } = this.#context;
-    const dependencies = { world, faults: this.#faults, observers: this.#observers, delayedRequests: this.#delayedRequests };
+    const dependencies = {
+      world,
+      faults: this.#faults,
+      observers: this.#observers,
+      delayedRequests: this.#delayedRequests,
+    };
     return new FaultyRequest(dependencies, call, describeRequest(call, info));
   }
 
@@ -124,7 +130,13 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   #activate({ id, fault }: DesiredFault<ApiFault>, sharedCount: SharedCount | undefined): ActiveFault {
     // Any cache will do: each loaded cache knows the latest revision of the whole store.
     const { revision } = this.#storage.cache(namespaceKind);
-    const activeFault = new ActiveFault({ id, fault, sharedCount, revision, telemetry: this.#context.telemetry });
+    const activeFault = new ActiveFault({
+      id,
+      fault,
+      sharedCount,
+      revision,
+      telemetry: this.#context.telemetry,
+    });
     this.#counterRemovals.get(id)?.cancel();
     this.#faults.set(id, activeFault);
     for (const watch of this.#watches) watch.considerFault(activeFault);
@@ -145,7 +157,8 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   #createHandle(activeFault: ActiveFault): ApiFaultHandle {
-    const listKinds = () => this.#customResources.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
+    const listKinds = () =>
+      this.#customResources.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
     const isFutureRevision = () => activeFault.staleRevision > this.#storage.cache(namespaceKind).revision;
     return {
       id: activeFault.id,
@@ -155,7 +168,10 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
       get warnings() {
         if (isFutureRevision())
           return [`lists are current until the store has passed revision ${activeFault.staleRevision}`];
-        return [...(activeFault.hits === 0 ? resourceWarnings(activeFault.fault, listKinds()) : []), ...activeFault.warnings];
+        return [
+          ...(activeFault.hits === 0 ? resourceWarnings(activeFault.fault, listKinds()) : []),
+          ...activeFault.warnings,
+        ];
       },
       heal: () => this.#heal(activeFault),
     };

@@ -91,7 +91,8 @@ export class FaultyWatch implements WatchGate {
     if (this.#holdFaults.length === 0) this.#enqueue(0, () => outlet.finish(finalEvent));
     // A hold with a `count` or `delayMs` ends with 410. Any other ends the watch normally, and then holds the
     // client's next watch too.
-    else if (this.#holdFaults.every(({ fault }) => (fault.count ?? fault.delayMs) !== undefined)) this.#expire();
+    else if (this.#holdFaults.every(({ fault }) => (fault.count ?? fault.delayMs) !== undefined))
+      this.#expire();
     else outlet.finish(undefined);
   }
 

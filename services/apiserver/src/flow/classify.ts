@@ -30,7 +30,9 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
   constructor(schemas: readonly T[]) {
     const precedenceOf = ({ schema }: T) => schema.spec?.matchingPrecedence ?? 1_000;
     const nameOf = ({ schema }: T) => schema.metadata.name;
-    this.#sortedSchemas = [...schemas].sort((a, b) => precedenceOf(a) - precedenceOf(b) || (nameOf(a) < nameOf(b) ? -1 : 1));
+    this.#sortedSchemas = [...schemas].sort(
+      (a, b) => precedenceOf(a) - precedenceOf(b) || (nameOf(a) < nameOf(b) ? -1 : 1),
+    );
   }
 
   find(user: UserInfo, info: RequestInfo): T | undefined {
@@ -82,12 +84,15 @@ function matchesRequest({ resourceRules = [], nonResourceRules = [] }: Rules, in
     : nonResourceRules.some((rule) => matchesPath(rule, info));
 }
 
-const includesOrWildcard = (list: readonly string[], value: string) => list.includes('*') || list.includes(value);
+const includesOrWildcard = (list: readonly string[], value: string) =>
+  list.includes('*') || list.includes(value);
 
 function matchesResource(rule: ResourcePolicyRule, info: RequestInfo & { readonly resource: true }): boolean {
   const { verb, group, resourceName, subresource } = info;
   if (!includesOrWildcard(rule.verbs, verb) || !includesOrWildcard(rule.apiGroups, group)) return false;
-  if (!includesOrWildcard(rule.resources, subresource === '' ? resourceName : `${resourceName}/${subresource}`))
+  if (
+    !includesOrWildcard(rule.resources, subresource === '' ? resourceName : `${resourceName}/${subresource}`)
+  )
     return false;
   const namespace = namespaceOf(info);
   return namespace === '' ? rule.clusterScope === true : includesOrWildcard(rule.namespaces ?? [], namespace);

@@ -27,7 +27,10 @@ export function computeLimits(
       const nominal = totalShares === 0 ? 0 : Math.ceil((totalSeats * sharesOf(level)) / totalShares);
       const lendableSeats = Math.round((nominal * ((limited ?? exempt)?.lendablePercent ?? 0)) / 100);
       const borrowingPercent = limited?.borrowingLimitPercent;
-      const upper = borrowingPercent === undefined ? totalSeats : nominal + Math.round((nominal * borrowingPercent) / 100);
+      const upper =
+        borrowingPercent === undefined
+          ? totalSeats
+          : nominal + Math.round((nominal * borrowingPercent) / 100);
       return [level.metadata.name, { nominal, lower: nominal - lendableSeats, upper }];
     }),
   );
@@ -44,13 +47,18 @@ export interface Demand extends LevelLimits {
  * Lends the seats that some levels do not need to those that need more. Each level gets the same proportion
  * of its target, within its limits, so that all seats are in use.
  */
-export function rebalanceSeats(demands: ReadonlyMap<string, Demand>, totalSeats: number): Map<string, number> {
+export function rebalanceSeats(
+  demands: ReadonlyMap<string, Demand>,
+  totalSeats: number,
+): Map<string, number> {
   const bounds = [...demands].map(([name, { nominal, lower, upper, peak, smoothed }]) => {
     const minimum = Math.max(lower, Math.min(nominal, peak));
     return { name, least: minimum, upper: Math.max(minimum, upper), target: Math.max(1, minimum, smoothed) };
   });
   const seatsAt = (proportion: number) =>
-    bounds.map(({ least: minimum, upper, target }) => Math.min(upper, Math.max(minimum, proportion * target)));
+    bounds.map(({ least: minimum, upper, target }) =>
+      Math.min(upper, Math.max(minimum, proportion * target)),
+    );
   const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
   // Binary search for the largest proportion whose allocations fit into `totalSeats`.
   let [low, high] = [0, Math.max(1, totalSeats)];

@@ -8,7 +8,7 @@ import type { UserInfo } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
 import type { Storage } from '../storage/storage.js';
 import { Classifier, distinguisherOf } from './classify.js';
-import { rebalanceSeats, type Demand, type LevelLimits, computeLimits } from './concurrency.js';
+import { computeLimits, type Demand, type LevelLimits, rebalanceSeats } from './concurrency.js';
 import { type LevelObserver, PriorityLevel, type Release } from './priority-level.js';
 import { estimateSeats } from './seats.js';
 
@@ -175,7 +175,8 @@ export class FlowControl {
     for (const name of this.#levels.keys()) if (!levelNames.has(name)) this.#levels.delete(name);
     for (const config of levels) {
       const { name } = config.metadata;
-      const level = this.#levels.get(name) ?? new PriorityLevel(this.#world, config, this.#createObserver(name));
+      const level =
+        this.#levels.get(name) ?? new PriorityLevel(this.#world, config, this.#createObserver(name));
       this.#levels.set(name, level);
       level.config = config;
       // If the level has become exempt, its waiting requests start now.
@@ -199,7 +200,10 @@ export class FlowControl {
   }
 
   /** Returns the cached objects plus missing mandatory defaults, or all defaults if the cache is empty. */
-  #cachedOrDefault<T extends KubeObject>(kind: typeof flowSchemaKind, defaultObjects: readonly T[]): readonly T[] {
+  #cachedOrDefault<T extends KubeObject>(
+    kind: typeof flowSchemaKind,
+    defaultObjects: readonly T[],
+  ): readonly T[] {
     const cache = this.#storage.cache(kind);
     const cachedObjects = cache.all().map(({ object }) => object as T);
     if (cachedObjects.length === 0) return defaultObjects;
@@ -215,7 +219,8 @@ export class FlowControl {
     for (const [name, level] of this.#levels) {
       const { peakDemand } = level;
       level.smoothedDemand = Math.max(peakDemand, level.smoothedDemand * demandDecay);
-      if (!level.isExempt) demands.set(name, { ...this.limitsOf(name), peak: peakDemand, smoothed: level.smoothedDemand });
+      if (!level.isExempt)
+        demands.set(name, { ...this.limitsOf(name), peak: peakDemand, smoothed: level.smoothedDemand });
       level.peakDemand = level.demandedSeats;
     }
     for (const [name, limit] of rebalanceSeats(demands, seatsTotal)) {

@@ -31,7 +31,8 @@ export class FlowMetrics {
 
   /** Counts the requests of a priority level. */
   readonly createObserver = (level: string): LevelObserver => ({
-    onRejected: (schema, reason) => this.#rejectedRequests.add({ priority_level: level, flow_schema: schema, reason }),
+    onRejected: (schema, reason) =>
+      this.#rejectedRequests.add({ priority_level: level, flow_schema: schema, reason }),
     onWaited: (schema, ms, executed) =>
       this.#waitDurations.observe(
         { priority_level: level, flow_schema: schema, execute: String(executed) },
@@ -50,17 +51,34 @@ export class FlowMetrics {
       'Requests that got seats.',
       flowLabels,
     );
-    const executingRequests = createGauge('current_executing_requests', 'Requests that have seats.', flowLabels);
-    const queuedRequests = createGauge('current_inqueue_requests', 'Requests that wait in a queue.', flowLabels);
+    const executingRequests = createGauge(
+      'current_executing_requests',
+      'Requests that have seats.',
+      flowLabels,
+    );
+    const queuedRequests = createGauge(
+      'current_inqueue_requests',
+      'Requests that wait in a queue.',
+      flowLabels,
+    );
     const executingSeats = createGauge('current_executing_seats', 'Seats in use.', flowLabels);
     const limitGauges = {
       nominal: createGauge('nominal_limit_seats', "The level's share of all seats.", ['priority_level']),
       lower: createGauge('lower_limit_seats', 'Seats that others cannot borrow.', ['priority_level']),
       upper: createGauge('upper_limit_seats', 'Seats with all that can be borrowed.', ['priority_level']),
-      current: createGauge('current_limit_seats', 'Seats with those borrowed or lent now.', ['priority_level']),
+      current: createGauge('current_limit_seats', 'Seats with those borrowed or lent now.', [
+        'priority_level',
+      ]),
     };
     this.#metrics.onCollect(() => {
-      for (const metric of [dispatchedRequests, executingRequests, queuedRequests, executingSeats, ...Object.values(limitGauges)]) metric.clear();
+      for (const metric of [
+        dispatchedRequests,
+        executingRequests,
+        queuedRequests,
+        executingSeats,
+        ...Object.values(limitGauges),
+      ])
+        metric.clear();
       for (const { schema, level, counts } of flowControl.flows) {
         const name = schema.metadata.name;
         const labels = { priority_level: level.config.metadata.name, flow_schema: name };

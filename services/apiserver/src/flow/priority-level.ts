@@ -170,7 +170,11 @@ export class PriorityLevel {
   #shortestQueue(queueIndexes: readonly number[]): Queue {
     let shortestQueue: Queue | undefined;
     for (const index of queueIndexes) {
-      const queue = this.#queues.get(index) ?? { waitingRequests: [], executingCount: 0, usedSeatMs: this.#virtualTime };
+      const queue = this.#queues.get(index) ?? {
+        waitingRequests: [],
+        executingCount: 0,
+        usedSeatMs: this.#virtualTime,
+      };
       this.#queues.set(index, queue);
       const loadOf = (candidate: Queue) => candidate.waitingRequests.length + candidate.executingCount;
       if (shortestQueue === undefined || loadOf(queue) < loadOf(shortestQueue)) shortestQueue = queue;
@@ -193,7 +197,11 @@ export class PriorityLevel {
       let nextQueue: Queue | undefined;
       for (const [index, queue] of this.#queues) {
         if (queue.waitingRequests.length + queue.executingCount === 0) this.#queues.delete(index);
-        else if (queue.waitingRequests.length > 0 && (nextQueue === undefined || queue.usedSeatMs < nextQueue.usedSeatMs)) nextQueue = queue;
+        else if (
+          queue.waitingRequests.length > 0 &&
+          (nextQueue === undefined || queue.usedSeatMs < nextQueue.usedSeatMs)
+        )
+          nextQueue = queue;
       }
       const [nextRequest] = nextQueue?.waitingRequests ?? [];
       if (nextQueue === undefined || nextRequest === undefined || !this.#fits(nextRequest.seats)) return;

@@ -22,7 +22,8 @@ export function estimateSeats(
   if (/(^|,)metadata\.name=/.test(readParameter('fieldSelector'))) return 1;
   const objectCount = count();
   const limit = Number(readParameter('limit')) || objectCount;
-  const isPage = readParameter('continue') !== '' || (limit < objectCount && readParameter('resourceVersion') !== '0');
+  const isPage =
+    readParameter('continue') !== '' || (limit < objectCount && readParameter('resourceVersion') !== '0');
   const hasSelector = readParameter('labelSelector') !== '' || readParameter('fieldSelector') !== '';
   const objectsRead = !isPage ? objectCount : hasSelector ? objectCount + limit : 2 * limit;
   const seatsMax = Math.max(1, Math.floor(levelSeats * shareMax));

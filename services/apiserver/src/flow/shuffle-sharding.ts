@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 
 /**
- * Shuffle sharding: deterministically picks `handSize` of the `queueCount` queues for a flow. Two flows rarely
- * get the same set, so if one flow fills its queues, every other flow most likely still has a free queue
- * (https://kubernetes.io/docs/concepts/cluster-administration/flow-control/#queuing).
+ * Shuffle sharding: deterministically picks `handSize` of the `queueCount` queues for a flow. Two flows
+ * rarely get the same set, so if one flow fills its queues, every other flow most likely still has a free
+ * queue (https://kubernetes.io/docs/concepts/cluster-administration/flow-control/#queuing).
  */
 export function dealHand(
   schema: string,

@@ -11,7 +11,10 @@ import type { RequestedStreams } from '../request/contract.js';
  */
 export interface KubeletLink {
   /** `options` are the query parameters of pods/NAME/log. */
-  streamLogs(container: KubeletContainerRef, options: Readonly<Record<string, string>>): AsyncIterable<Message>;
+  streamLogs(
+    container: KubeletContainerRef,
+    options: Readonly<Record<string, string>>,
+  ): AsyncIterable<Message>;
   /**
    * Opens an exec or attach stream. Each message names its channel, such as stdout, in the format of
    * streams.ts in packages/api.

@@ -2,8 +2,8 @@ import { type Message, noBytes, WireError } from '@kubelab/wire';
 import {
   type CommandRequest,
   type KubeletLink,
-  type LinkOptions,
   type KubeletPodRef,
+  type LinkOptions,
   responseDeadlineMs,
 } from './contract.js';
 import { KubeletHttps } from './https.adapter.js';

@@ -64,14 +64,21 @@ export class KubeletHttps {
   async upgrade(path: string, protocol: string): Promise<ByteTransport> {
     const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': protocol };
     const requestOptions = { method: 'POST', path, headers };
-    const { response, socket, upgradeHead, cancelDeadline } = await this.#send(requestOptions, responseDeadlineMs);
+    const { response, socket, upgradeHead, cancelDeadline } = await this.#send(
+      requestOptions,
+      responseDeadlineMs,
+    );
     if (upgradeHead === undefined) throw await this.#responseError(response);
     cancelDeadline();
     return socketTransport(this.#options.context.world, socket, upgradeHead);
   }
 
   async #send(
-    requestOptions: { readonly method: string; readonly path: string; readonly headers?: Record<string, string> },
+    requestOptions: {
+      readonly method: string;
+      readonly path: string;
+      readonly headers?: Record<string, string>;
+    },
     deadlineMs: number,
   ): Promise<Exchange> {
     try {
@@ -80,7 +87,9 @@ export class KubeletHttps {
         request({ ...requestOptions, ...this.#options.address, createConnection: () => socket })
           .on('error', reject)
           .on('response', (response) => resolve({ response, socket, cancelDeadline }))
-          .on('upgrade', (response, _socket, upgradeHead) => resolve({ response, socket, upgradeHead, cancelDeadline }))
+          .on('upgrade', (response, _socket, upgradeHead) =>
+            resolve({ response, socket, upgradeHead, cancelDeadline }),
+          )
           .end();
       });
     } catch (error) {

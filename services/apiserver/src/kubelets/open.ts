@@ -1,6 +1,6 @@
 import { hasForeignKubelet, type Node, type Pod, statusErrors } from '@kubelab/api';
 import type { Address } from '@kubelab/world';
-import type { KubeletLink, LinkOptions, KubeletPodRef } from './contract.js';
+import type { KubeletLink, KubeletPodRef, LinkOptions } from './contract.js';
 import { openWireLink } from './wire-link.js';
 
 /**

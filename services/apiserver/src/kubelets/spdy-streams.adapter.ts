@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { parseChannelHeader, channels } from '@kubelab/api';
+import { channels, parseChannelHeader } from '@kubelab/api';
 import { type Message, noBytes, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
 import { type ByteTransport, type ClientStream, SpdyClient } from '@kubelab/wire/spdy';
 import { messageOf } from '@kubelab/world/helpers';
@@ -16,12 +16,16 @@ interface Session {
 }
 
 /** Runs exec or attach with the protocol v4.channel.k8s.io: one SPDY stream for each channel. */
-export function openCommandStream(transport: Promise<ByteTransport>, requestedStreams: RequestedStreams): WireStream {
+export function openCommandStream(
+  transport: Promise<ByteTransport>,
+  requestedStreams: RequestedStreams,
+): WireStream {
   return new SessionStream(transport, async (connection) => {
     const streams = new Map<number, ClientStream>();
     const shouldOpen = { error: true, resize: requestedStreams.tty, ...requestedStreams };
     for (const name of ['error', 'stdin', 'stdout', 'stderr', 'resize'] as const)
-      if (shouldOpen[name]) streams.set(channels[name], await connection.open(new Map([['streamtype', name]])));
+      if (shouldOpen[name])
+        streams.set(channels[name], await connection.open(new Map([['streamtype', name]])));
     const readMessages = async function* (): AsyncGenerator<Message> {
       const outputs = [channels.stdout, channels.stderr].map((channel) =>
         withChannel(channel, streams.get(channel)),
@@ -59,7 +63,11 @@ export function openPortStream(transport: Promise<ByteTransport>, port: number):
       const errorText = await readErrorStream(errorStream);
       if (errorText.length > 0) throw new WireError('unavailable', new TextDecoder().decode(errorText));
     };
-    return { incomingMessages: readMessages(), send: ({ payload }) => dataStream.write(payload), end: () => dataStream.end() };
+    return {
+      incomingMessages: readMessages(),
+      send: ({ payload }) => dataStream.write(payload),
+      end: () => dataStream.end(),
+    };
   });
 }
 

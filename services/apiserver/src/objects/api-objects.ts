@@ -16,23 +16,23 @@ import type { Attributes } from '../admission/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
-import { simulateStorage, isReadAsStored } from '../storage/stored-form.js';
+import { isReadAsStored, simulateStorage } from '../storage/stored-form.js';
 import type { Aspect } from './aspects.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dedupeOwnerReferences } from './identity.js';
 import { withConversions } from './managed-fields-conversion.js';
-import { decodePatched, type Patch, applyPlainPatch } from './patches.js';
+import { applyPlainPatch, decodePatched, type Patch } from './patches.js';
 import {
-  checkVersionRequired,
   checkDeletePreconditions,
   checkNameMatchesUrl,
+  checkNoResourceVersion,
   checkNoUid,
   checkPreconditions,
   checkUid,
-  checkNoResourceVersion,
+  checkVersionRequired,
   type ObjectRef,
 } from './preconditions.js';
-import { type Change, creationAttributes, ObjectPreparer, type FieldTracking } from './preparation.js';
+import { type Change, creationAttributes, type FieldTracking, ObjectPreparer } from './preparation.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
 
@@ -87,7 +87,12 @@ export class ApiObjects {
     const { resourceVersion = '' } = sent.metadata;
     const isNameGenerated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
-      const object = await this.#preparation.prepareCreate(scope, { kind, namespace }, deepClone(sent), options);
+      const object = await this.#preparation.prepareCreate(
+        scope,
+        { kind, namespace },
+        deepClone(sent),
+        options,
+      );
       if (!scope.dryRun) checkNoResourceVersion(resourceVersion);
       else if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
       try {
@@ -102,7 +107,8 @@ export class ApiObjects {
           continue;
         }
         if (existingObject === undefined) throw statusErrors.tooManyRequests(contentionMessage, 1);
-        if (!isNameGenerated || attempt >= generateNameTries) throw alreadyExistsError(kind, object, existingObject);
+        if (!isNameGenerated || attempt >= generateNameTries)
+          throw alreadyExistsError(kind, object, existingObject);
       }
     }
   }
@@ -258,12 +264,18 @@ export class ApiObjects {
       const newObject = attributes.object;
       const isUnchanged = deepEqual(newObject, old);
       const readsAsStored = isReadAsStored(kind);
-      if (isUnchanged && ((readsAsStored && cachedObject === undefined) || (await this.storage.isWriteNoOp(kind, old)))) return old;
+      if (
+        isUnchanged &&
+        ((readsAsStored && cachedObject === undefined) || (await this.storage.isWriteNoOp(kind, old)))
+      )
+        return old;
       cachedObject = undefined;
       // The cached object was outdated, so try again with the object from the store.
       if (isUnchanged && readsAsStored) continue;
       const companions =
-        aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, newObject, scope) : undefined;
+        aspect.subresource === ''
+          ? await this.#strategyOf(kind).companions?.(old, newObject, scope)
+          : undefined;
       try {
         return await this.#admission.withReservations(attributes, async (reservations) => {
           if (scope.dryRun) return simulateStorage(kind, newObject);
@@ -314,9 +326,11 @@ export class ApiObjects {
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
       const { next: newObject, staysStored } = planDeletion(scope, strategy, old, options);
-      if (scope.dryRun || (staysStored && deepEqual(newObject, old))) return { object: newObject, isRemoved: !staysStored };
+      if (scope.dryRun || (staysStored && deepEqual(newObject, old)))
+        return { object: newObject, isRemoved: !staysStored };
       try {
-        if (staysStored) return { object: await this.storage.replace(kind, old, newObject, { scope }), isRemoved: false };
+        if (staysStored)
+          return { object: await this.storage.replace(kind, old, newObject, { scope }), isRemoved: false };
         const companions = (await strategy.companions?.(old, undefined)) ?? noCompanions;
         const revision = await this.storage.remove(kind, old, { scope, companions });
         const finalState = strategy.decideDelete === undefined ? old : newObject;

@@ -109,7 +109,8 @@ export class ApiserverEndpoints {
       .all()
       .map((stored) => stored.object.metadata);
     const staleSlices = slices.filter(
-      ({ namespace, name }) => namespace === 'default' && /^kubernetes-\d+$/.test(name) && !liveNames.has(name),
+      ({ namespace, name }) =>
+        namespace === 'default' && /^kubernetes-\d+$/.test(name) && !liveNames.has(name),
     );
     for (const { name } of staleSlices)
       await this.#systemObjects.delete({ kind: endpointSliceKind, namespace: 'default', name });

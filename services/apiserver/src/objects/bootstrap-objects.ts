@@ -116,7 +116,7 @@ function limitedLevel(name: string, shares: number, lendablePercent: number, que
     queues === undefined
       ? { type: 'Reject' }
       : { type: 'Queue', queuing: { ...queues, queueLengthLimit: 50 } };
-  const settings = { nominalConcurrencyShares: shares, lendablePercent: lendablePercent, limitResponse };
+  const settings = { nominalConcurrencyShares: shares, lendablePercent, limitResponse };
   return priorityLevel(name, { type: 'Limited', limited: settings });
 }
 
@@ -126,7 +126,9 @@ const systemAccounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'k
 const allUsers = [groupSubject('system:unauthenticated'), groupSubject('system:authenticated')];
 const wildcard = ['*'];
 const allRequests = {
-  resourceRules: [{ verbs: wildcard, apiGroups: wildcard, resources: wildcard, clusterScope: true, namespaces: wildcard }],
+  resourceRules: [
+    { verbs: wildcard, apiGroups: wildcard, resources: wildcard, clusterScope: true, namespaces: wildcard },
+  ],
   nonResourceRules: [{ verbs: wildcard, nonResourceURLs: wildcard }],
 };
 const leaseRules = {
@@ -193,7 +195,9 @@ function flowSchema({
 const manyQueues: QueueSettings = { queues: 128, handSize: 6 };
 const controllerManager = userSubject('system:kube-controller-manager');
 const scheduler = userSubject('system:kube-scheduler');
-const healthRules = { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }] };
+const healthRules = {
+  nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }],
+};
 
 /** Kubernetes' mandatory and suggested objects of API priority and fairness, and one for hollow nodes. */
 export const flowControlObjects: DesiredObjects = [

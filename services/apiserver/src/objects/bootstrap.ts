@@ -24,9 +24,10 @@ import {
   bootstrapRoles,
 } from '../auth/bootstrap.js';
 import { objectKeyText } from '../storage/keys.js';
-import { ensureStoreFormat, DowngradeError } from '../storage/store-format.js';
+import { DowngradeError, ensureStoreFormat } from '../storage/store-format.js';
 import { type StoredObject, UndecodableError } from '../storage/stored-object.js';
 import type { ApiObjects } from './api-objects.js';
+import { ApiserverEndpoints } from './apiserver-endpoints.js';
 import { applyStatus } from './apply-status.js';
 import {
   admissionObjects,
@@ -38,7 +39,6 @@ import {
   readyStatus,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
-import { ApiserverEndpoints } from './apiserver-endpoints.js';
 import { SystemObjects } from './system-objects.js';
 
 const namespaceObjects: DesiredObjects = systemNamespaces.map((name) => [
@@ -238,7 +238,10 @@ export class Bootstrap {
     // A cluster without its first namespace is new. The default StorageClass is created before that
     // namespace, so that a crash cannot omit it.
     const [firstNamespace = ''] = systemNamespaces;
-    if (extraObjects === 'all' && (await this.#systemObjects.find(namespaceKind, '', firstNamespace)) === undefined)
+    if (
+      extraObjects === 'all' &&
+      (await this.#systemObjects.find(namespaceKind, '', firstNamespace)) === undefined
+    )
       await this.#systemObjects.createMissing(defaultStorageClass);
     await this.#systemObjects.createMissing(namespaceObjects);
     const rbacObjects = [
@@ -249,7 +252,8 @@ export class Bootstrap {
       // permissions too.
       [clusterRoleBindingKind, bootstrapBindings(world)],
     ] as const;
-    for (const [kind, desiredObjects] of rbacObjects) await this.#systemObjects.ensureAll(kind, desiredObjects.filter(isWanted));
+    for (const [kind, desiredObjects] of rbacObjects)
+      await this.#systemObjects.ensureAll(kind, desiredObjects.filter(isWanted));
     await this.#systemObjects.withdrawSubjects();
     await this.#systemObjects.createMissing([
       ...admissionObjects,
@@ -257,7 +261,9 @@ export class Bootstrap {
     ]);
     await this.#systemObjects.ensure(serviceKind, this.#buildKubernetesService());
     const { storage } = this.#dependencies.apiObjects;
-    await Promise.all([namespaceKind, ...rbacObjects.map(([kind]) => kind)].map((kind) => storage.consistentCache(kind)));
+    await Promise.all(
+      [namespaceKind, ...rbacObjects.map(([kind]) => kind)].map((kind) => storage.consistentCache(kind)),
+    );
   }
 
   #buildKubernetesService(): KubeObject {
@@ -292,7 +298,11 @@ export class Bootstrap {
     };
     if ([...flowControlObjects, ...defaultServiceCidr(serviceCidrs)].some(isMissing))
       await this.#createDeferredObjects();
-    const desiredObjects: DesiredObjects = [...namespaceObjects, ...admissionObjects, [serviceKind, this.#buildKubernetesService()]];
+    const desiredObjects: DesiredObjects = [
+      ...namespaceObjects,
+      ...admissionObjects,
+      [serviceKind, this.#buildKubernetesService()],
+    ];
     await this.#systemObjects.createMissing(desiredObjects.filter(isMissing));
   }
 

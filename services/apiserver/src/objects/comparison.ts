@@ -71,7 +71,8 @@ export function hasSignificantEmptyField(kind: KindInfo, sent: KubeObject): bool
 function hasEmptyCollection(name: string, value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   const members = Object.entries(value);
-  if (members.length > 0) return members.some(([memberName, member]) => hasEmptyCollection(memberName, member));
+  if (members.length > 0)
+    return members.some(([memberName, member]) => hasEmptyCollection(memberName, member));
   // A default replaces an empty `policyTypes`.
   return Array.isArray(value) ? name !== 'policyTypes' : name === 'matchLabels';
 }

@@ -30,7 +30,8 @@ export function planDeletion(
   old: KubeObject,
   options: DeleteOptions,
 ): { readonly next: KubeObject; readonly staysStored: boolean } {
-  const { graceSeconds = 0, isRemovalBlocked = false } = strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {};
+  const { graceSeconds = 0, isRemovalBlocked = false } =
+    strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {};
   const next = withDeletionTime(scope, old, graceSeconds);
   const { metadata } = next;
   // Namespaces and CRDs are only marked, and have no grace period.
@@ -43,7 +44,10 @@ export function planDeletion(
   if (finalizers.length > 0) metadata.finalizers = finalizers;
   else delete metadata.finalizers;
   if (old.metadata.deletionTimestamp === undefined) strategy.markDeleted?.(next);
-  return { next, staysStored: isRemovalBlocked || (metadata.deletionGracePeriodSeconds ?? 0) > 0 || finalizers.length > 0 };
+  return {
+    next,
+    staysStored: isRemovalBlocked || (metadata.deletionGracePeriodSeconds ?? 0) > 0 || finalizers.length > 0,
+  };
 }
 
 /** The request's propagation policy overrides the object's finalizers, and those override the default. */
@@ -54,9 +58,14 @@ function finalizersFor(
 ): string[] {
   const isPolicyFinalizer = (finalizer: string) => Object.values(policyFinalizers).includes(finalizer);
   const policyFinalizer = propagationPolicy === undefined ? finalizers.find(isPolicyFinalizer) : undefined;
-  const requiredFinalizer = policyFinalizer ?? policyFinalizers[propagationPolicy ?? defaultPropagation ?? 'Background'];
-  const keptFinalizers = finalizers.filter((finalizer) => finalizer === requiredFinalizer || !isPolicyFinalizer(finalizer));
-  return requiredFinalizer === undefined || keptFinalizers.includes(requiredFinalizer) ? keptFinalizers : [...keptFinalizers, requiredFinalizer];
+  const requiredFinalizer =
+    policyFinalizer ?? policyFinalizers[propagationPolicy ?? defaultPropagation ?? 'Background'];
+  const keptFinalizers = finalizers.filter(
+    (finalizer) => finalizer === requiredFinalizer || !isPolicyFinalizer(finalizer),
+  );
+  return requiredFinalizer === undefined || keptFinalizers.includes(requiredFinalizer)
+    ? keptFinalizers
+    : [...keptFinalizers, requiredFinalizer];
 }
 
 function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: number): KubeObject {
@@ -65,7 +74,10 @@ function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: nu
   const nowMs = scope.world.clock.nowMs();
   const previousGrace = metadata.deletionGracePeriodSeconds;
   // A second deletion takes effect only if its grace period is shorter than the stored one.
-  if (metadata.deletionTimestamp === undefined || (previousGrace !== undefined && graceSeconds < previousGrace)) {
+  if (
+    metadata.deletionTimestamp === undefined ||
+    (previousGrace !== undefined && graceSeconds < previousGrace)
+  ) {
     // The grace period counts from the first delete request. If it has already expired, the kubelet still
     // gets one second.
     const { deletionTimestamp } = metadata;
@@ -100,7 +112,9 @@ export function canBeRemoved(object: KubeObject): boolean {
 export function finalizerErrors(next: KubeObject, old: KubeObject): FieldError[] {
   if (old.metadata.deletionTimestamp === undefined) return [];
   const oldFinalizers = new Set(old.metadata.finalizers ?? []);
-  const addedFinalizers = (next.metadata.finalizers ?? []).filter((finalizer) => !oldFinalizers.has(finalizer));
+  const addedFinalizers = (next.metadata.finalizers ?? []).filter(
+    (finalizer) => !oldFinalizers.has(finalizer),
+  );
   if (addedFinalizers.length === 0) return [];
   const quotedFinalizers = [...new Set(addedFinalizers)]
     .sort()

@@ -26,7 +26,8 @@ class ConversionNeeded extends Error {
  */
 export async function withConversions<T>(kind: KindInfo, work: (convert: ConvertVersion) => T): Promise<T> {
   const conversions = new Map<string, readonly KubeObject[]>();
-  const keyOf = (objects: readonly KubeObject[], targetKind: KindInfo) => jsonText([targetKind.version, objects]);
+  const keyOf = (objects: readonly KubeObject[], targetKind: KindInfo) =>
+    jsonText([targetKind.version, objects]);
   for (;;) {
     try {
       return work((originals, targetKind) => {
@@ -38,14 +39,17 @@ export async function withConversions<T>(kind: KindInfo, work: (convert: Convert
     } catch (error) {
       if (!(error instanceof ConversionNeeded) || kind.custom?.convert === undefined) throw error;
       const { objects, targetKind } = error;
-      conversions.set(keyOf(objects, targetKind), await kind.custom.convert(objects, groupVersionOf(targetKind)));
+      conversions.set(
+        keyOf(objects, targetKind),
+        await kind.custom.convert(objects, groupVersionOf(targetKind)),
+      );
     }
   }
 }
 
 /**
- * Like withConversions, but tolerates a failing conversion webhook, because, as in Kubernetes, only server-side
- * apply needs accurate managedFields. After a failure, `work` runs on the unconverted objects.
+ * Like withConversions, but tolerates a failing conversion webhook, because, as in Kubernetes, only
+ * server-side apply needs accurate managedFields. After a failure, `work` runs on the unconverted objects.
  */
 export async function withOptionalConversions<T>(
   kind: KindInfo,

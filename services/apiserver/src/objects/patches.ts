@@ -46,7 +46,12 @@ export function applyPlainPatch(kind: KindInfo, old: KubeObject, patch: PlainPat
   }
 }
 
-export function decodePatched(kind: KindInfo, patchedObject: unknown, patch: PlainPatch, cluster?: Versioned) {
+export function decodePatched(
+  kind: KindInfo,
+  patchedObject: unknown,
+  patch: PlainPatch,
+  cluster?: Versioned,
+) {
   try {
     return decodeObject(kind, patchedObject, cluster);
   } catch (error) {

@@ -15,7 +15,12 @@ import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { RequestScope } from '../request/scope.js';
 import type { Aspect } from './aspects.js';
-import { hasSignificantEmptyField, isNewGeneration, isUnchanged, reuseUnchangedFields } from './comparison.js';
+import {
+  hasSignificantEmptyField,
+  isNewGeneration,
+  isUnchanged,
+  reuseUnchangedFields,
+} from './comparison.js';
 import { finalizerErrors } from './deletion.js';
 import {
   assignIdentity,
@@ -100,7 +105,8 @@ export class ObjectPreparer {
     },
   ): Promise<Attributes> {
     const sentObject = await options.change(old);
-    if (kind.custom !== undefined) applyDefaults(kind, sentObject, { keepsNulls: options.keepsManagedFields });
+    if (kind.custom !== undefined)
+      applyDefaults(kind, sentObject, { keepsNulls: options.keepsManagedFields });
     const hasEmptyCollection = aspect.subresource === '' && hasSignificantEmptyField(kind, sentObject);
     let next = aspect.merge(kind, old, sentObject);
     let metadataErrors = identityErrors(next, old);

@@ -32,8 +32,11 @@ export function reconcileRole(
     // The aggregation controller writes the rules of this role.
     const currentSelectors = existing.aggregationRule?.clusterRoleSelectors ?? [];
     const selectors = desired.aggregationRule.clusterRoleSelectors ?? [];
-    const missingSelectors = selectors.filter((selector) => !currentSelectors.some((other) => deepEqual(selector, other)));
-    if (missingSelectors.length > 0) next.aggregationRule = { clusterRoleSelectors: [...currentSelectors, ...missingSelectors] };
+    const missingSelectors = selectors.filter(
+      (selector) => !currentSelectors.some((other) => deepEqual(selector, other)),
+    );
+    if (missingSelectors.length > 0)
+      next.aggregationRule = { clusterRoleSelectors: [...currentSelectors, ...missingSelectors] };
   }
   return deepEqual(next, existing) ? existing : next;
 }

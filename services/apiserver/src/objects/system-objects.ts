@@ -155,7 +155,8 @@ export class SystemObjects {
       const existing = await this.find(clusterRoleBindingKind, '', name);
       if (existing === undefined || existing === 'undecodable') continue;
       const next = withoutSubjects(existing as ClusterRoleBinding, subjects);
-      if (next !== existing) await this.#replaceOrDelete({ kind: clusterRoleBindingKind, namespace: '', name }, next);
+      if (next !== existing)
+        await this.#replaceOrDelete({ kind: clusterRoleBindingKind, namespace: '', name }, next);
     }
   }
 

@@ -8,7 +8,8 @@ import { withoutIgnoredFields } from './aspects.js';
  */
 export function trackCreate(scope: RequestScope, kind: KindInfo, object: KubeObject): void {
   const nowMs = scope.world.clock.nowMs();
-  // withoutIgnoredFields() shares its metadata with `object`, so trackUpdate() sets the managedFields of both.
+  // withoutIgnoredFields() shares its metadata with `object`, so trackUpdate() sets the managedFields of
+  // both.
   trackUpdate(
     { kind, manager: scope.fieldManager, subresource: '', nowMs },
     undefined,

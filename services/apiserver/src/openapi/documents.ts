@@ -96,7 +96,8 @@ export function combineDocuments(cluster: Versioned, custom: CustomDocuments): D
     v2: (format, yieldToEventLoop) => {
       const cache = mergedDocuments.get(custom.v2) ?? new Map<string, Promise<Document>>();
       mergedDocuments.set(custom.v2, cache);
-      const pendingDocument = cache.get(format) ?? mergedSwagger(builtIn, custom.v2, format, yieldToEventLoop);
+      const pendingDocument =
+        cache.get(format) ?? mergedSwagger(builtIn, custom.v2, format, yieldToEventLoop);
       cache.set(format, pendingDocument);
       return pendingDocument;
     },
@@ -111,14 +112,25 @@ async function mergedSwagger(
 ): Promise<Document> {
   const builtInSwagger = await builtIn.swagger(yieldToEventLoop);
   // Extension servers define Kubernetes' own types too. If a name occurs twice, the built-in one wins.
-  const newDefinitions = Object.entries(customPart.definitions).filter(([name]) => builtInSwagger.definitions[name] === undefined);
+  const newDefinitions = Object.entries(customPart.definitions).filter(
+    ([name]) => builtInSwagger.definitions[name] === undefined,
+  );
   const definitions = Object.fromEntries(newDefinitions);
   if (format === 'protobuf') {
     const { body } = await builtIn.v2(format, yieldToEventLoop);
-    return documentFromBytes(Buffer.concat([body, await encodeSwaggerPart({ paths: customPart.paths, definitions }, yieldToEventLoop)]));
+    return documentFromBytes(
+      Buffer.concat([
+        body,
+        await encodeSwaggerPart({ paths: customPart.paths, definitions }, yieldToEventLoop),
+      ]),
+    );
   }
   const paths = { ...builtInSwagger.paths, ...customPart.paths };
-  return makeDocument({ ...builtInSwagger, paths, definitions: { ...builtInSwagger.definitions, ...definitions } });
+  return makeDocument({
+    ...builtInSwagger,
+    paths,
+    definitions: { ...builtInSwagger.definitions, ...definitions },
+  });
 }
 
 /** Paths and definitions for kinds whose `schema` names one of the given definitions. */
@@ -145,7 +157,11 @@ function documentFromBytes(bytes: Uint8Array): Document {
   return { body: new Uint8Array(bytes), hash };
 }
 
-async function buildV3(cluster: Versioned, kinds: readonly KindInfo[], yieldToEventLoop: YieldToEventLoop): Promise<object> {
+async function buildV3(
+  cluster: Versioned,
+  kinds: readonly KindInfo[],
+  yieldToEventLoop: YieldToEventLoop,
+): Promise<object> {
   const schemas = await buildSchemas(cluster, 'v3', kinds, yieldToEventLoop);
   return {
     openapi: '3.0.0',
@@ -155,9 +171,18 @@ async function buildV3(cluster: Versioned, kinds: readonly KindInfo[], yieldToEv
   };
 }
 
-async function buildSwagger(cluster: Versioned, kinds: readonly KindInfo[], yieldToEventLoop: YieldToEventLoop): Promise<Swagger> {
+async function buildSwagger(
+  cluster: Versioned,
+  kinds: readonly KindInfo[],
+  yieldToEventLoop: YieldToEventLoop,
+): Promise<Swagger> {
   const definitions = await buildSchemas(cluster, 'v2', kinds, yieldToEventLoop);
-  return { swagger: '2.0', info: infoOf(cluster), paths: await buildPaths('v2', kinds, yieldToEventLoop), definitions };
+  return {
+    swagger: '2.0',
+    info: infoOf(cluster),
+    paths: await buildPaths('v2', kinds, yieldToEventLoop),
+    definitions,
+  };
 }
 
 async function buildPaths(

@@ -10,7 +10,10 @@ const entriesPerYield = 4;
  * google/gnostic-models), the only format that kubectl up to 1.28 requests. It supports the parts of the
  * format that kubelab's documents use. The numbers in this file are the field numbers of OpenAPIv2.proto.
  */
-export async function encodeSwagger(document: Swagger, yieldToEventLoop: YieldToEventLoop): Promise<Uint8Array> {
+export async function encodeSwagger(
+  document: Swagger,
+  yieldToEventLoop: YieldToEventLoop,
+): Promise<Uint8Array> {
   const { info } = document;
   const head = [
     textField(1, document.swagger),
@@ -50,7 +53,13 @@ function namedEntry(fieldNumber: number, name: string, value: readonly EncodedFi
   return messageField(fieldNumber, [textField(1, name), messageField(2, value)]);
 }
 
-const fieldNumberByMethod: Readonly<Record<string, number>> = { get: 2, put: 3, post: 4, delete: 5, patch: 8 };
+const fieldNumberByMethod: Readonly<Record<string, number>> = {
+  get: 2,
+  put: 3,
+  post: 4,
+  delete: 5,
+  patch: 8,
+};
 
 function encodePathItem(item: unknown): EncodedField[] {
   if (!isObject(item)) return [];
@@ -143,9 +152,9 @@ function encodeAny(value: unknown): EncodedField[] {
 }
 
 function textFields(fieldNumber: number, value: unknown): EncodedField[] {
-  return (typeof value === 'string' ? [value] : asArray(value).filter((entry) => typeof entry === 'string')).map(
-    (text) => textField(fieldNumber, text),
-  );
+  return (
+    typeof value === 'string' ? [value] : asArray(value).filter((entry) => typeof entry === 'string')
+  ).map((text) => textField(fieldNumber, text));
 }
 
 function asArray(value: unknown): readonly unknown[] {

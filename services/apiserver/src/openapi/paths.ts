@@ -79,7 +79,10 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   if (objectVerbs.length > 0)
     pathEntries.push([`${collectionPath}/{name}`, buildPathItem({ ...context, hasName: true }, objectVerbs)]);
   if (kind.namespaced && verbs.includes('list'))
-    pathEntries.push([`${base}/${kind.resource}`, buildPathItem({ ...context, allNamespaces: true }, ['list'])]);
+    pathEntries.push([
+      `${base}/${kind.resource}`,
+      buildPathItem({ ...context, allNamespaces: true }, ['list']),
+    ]);
   for (const subresource of kind.subresources)
     for (const { name: schema, bodyGvk } of subresourceBody(kind, subresource))
       pathEntries.push([
@@ -95,7 +98,11 @@ export function subresourceBody(
   subresource: SubresourceInfo,
 ): { name: string; bodyGvk: ReturnType<typeof gvkOf> }[] {
   if (subresource.kind === undefined) return [{ name: kind.schema, bodyGvk: gvkOf(kind) }];
-  const bodyGvk = { group: subresource.group ?? kind.group, version: subresource.version ?? kind.version, kind: subresource.kind };
+  const bodyGvk = {
+    group: subresource.group ?? kind.group,
+    version: subresource.version ?? kind.version,
+    kind: subresource.kind,
+  };
   const name = subresourceSchemaName(bodyGvk);
   return name === undefined ? [] : [{ name, bodyGvk }];
 }
@@ -130,7 +137,9 @@ function buildPathItem(context: PathContext, verbs: readonly string[]): object {
     ...Object.fromEntries(
       verbs.flatMap((verb) => {
         const methodAndAction = operationsByVerb[verb];
-        return methodAndAction === undefined ? [] : [[methodAndAction[0], buildOperation(context, methodAndAction[1])]];
+        return methodAndAction === undefined
+          ? []
+          : [[methodAndAction[0], buildOperation(context, methodAndAction[1])]];
       }),
     ),
     parameters: [
@@ -192,7 +201,8 @@ function bodyOf(
   // kubectl uses this list to decide whether a kind supports strategic merge patches.
   const supportedPatchTypes =
     kind.custom === undefined ? patchTypes : patchTypes.filter((type) => !/strategic/.test(type));
-  if (action === 'patch') return { schema: `${metaPrefix}.Patch`, types: supportedPatchTypes, required: true };
+  if (action === 'patch')
+    return { schema: `${metaPrefix}.Patch`, types: supportedPatchTypes, required: true };
   if (action === 'delete' || action === 'deletecollection')
     return { schema: `${metaPrefix}.DeleteOptions`, types: bodyMediaTypes, required: false };
   return undefined;

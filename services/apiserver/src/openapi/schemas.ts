@@ -4,12 +4,12 @@ import {
   fieldDescription,
   hasType,
   type KindInfo,
-  versionHasField,
   minorOf,
   objectType,
   rulesOf,
   typeDescription,
   type Versioned,
+  versionHasField,
 } from '@kubelab/api';
 import { anyJsonSchemaOf, namedScalars, publishedEnums } from './named-scalars.js';
 

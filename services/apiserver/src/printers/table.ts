@@ -30,7 +30,11 @@ export function tableForKind(kind: KindInfo, objects: readonly KubeObject[], opt
 }
 
 /** A table with the given columns, for objects that are not of a registered kind. */
-export function tableWithColumns(columns: readonly Column[], objects: readonly KubeObject[], options: TableOptions) {
+export function tableWithColumns(
+  columns: readonly Column[],
+  objects: readonly KubeObject[],
+  options: TableOptions,
+) {
   return {
     ...buildHead(columns, options),
     rows: objects.map((object) => buildRow(columns, object, object, options)),

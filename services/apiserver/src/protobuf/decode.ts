@@ -1,7 +1,7 @@
 import { ProtobufError } from '@kubelab/wire/protobuf';
 import { isRecord } from '@kubelab/world/helpers';
 import { type RawField, rawFields } from './raw-fields.js';
-import { type FieldSpec, findMessage, type MessageSpec, findKindMessage } from './tables.js';
+import { type FieldSpec, findKindMessage, findMessage, type MessageSpec } from './tables.js';
 
 const depthMax = 64;
 const magic = [0x6b, 0x38, 0x73, 0x00] as const; // "k8s\0"
@@ -50,7 +50,12 @@ function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Rec
 }
 
 /** Maps are encoded as a list of messages { 1 key, 2 value }. */
-function decodeMapEntry(field: FieldSpec, scope: string, rawField: RawField, depth: number): [string, unknown] {
+function decodeMapEntry(
+  field: FieldSpec,
+  scope: string,
+  rawField: RawField,
+  depth: number,
+): [string, unknown] {
   const entry = [...rawFields(asBytes(rawField))];
   const value = entry.find((part) => part.number === 2) ?? { number: 2, value: new Uint8Array(0) };
   return [decodeUtf8(bytesField(entry, 1)), decodeValue(field.type, scope, value, depth + 1)];

@@ -3,8 +3,15 @@
 
 import { isObject } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
-import { bytesWrittenBy, fieldEncodingsOf, requireObject, writeMessage, writer, writeText } from './fields.js';
-import { findMessage, type MessageSpec, findKindMessage } from './tables.js';
+import {
+  bytesWrittenBy,
+  fieldEncodingsOf,
+  requireObject,
+  writeMessage,
+  writer,
+  writeText,
+} from './fields.js';
+import { findKindMessage, findMessage, type MessageSpec } from './tables.js';
 
 const magic = new TextEncoder().encode('k8s\0');
 

@@ -116,7 +116,8 @@ export function writeField(field: FieldEncoding, value: unknown, depth: number, 
 /** Writes each element separately. Kubernetes does not pack numbers either. */
 function writeList(field: FieldEncoding, value: unknown, depth: number): void {
   if (!Array.isArray(value)) throw typeMismatch(field.name, 'a list');
-  for (let index = value.length - 1; index >= 0; index -= 1) writeField(field, value[index] ?? undefined, depth);
+  for (let index = value.length - 1; index >= 0; index -= 1)
+    writeField(field, value[index] ?? undefined, depth);
 }
 
 /** Writes messages { 1 key, 2 value }, sorted by key like in Go. */
@@ -162,7 +163,8 @@ const stringListEncoding: Encoding = {
   wireType: 2,
   write: (value = [], name) => {
     if (!Array.isArray(value)) throw typeMismatch(name, 'a list');
-    for (let index = value.length - 1; index >= 0; index -= 1) writeText(1, requireString(value[index], name));
+    for (let index = value.length - 1; index >= 0; index -= 1)
+      writeText(1, requireString(value[index], name));
   },
 };
 

@@ -43,12 +43,22 @@ export function readToken(json: Uint8Array, start: number, previous: Token | und
     token.end = offset + 1;
   } else if (firstByte === openBrace || firstByte === openBracket) {
     while (offset < length && json[offset] !== closeBrace && json[offset] !== closeBracket) {
-      token.lastChild = readToken(json, json[offset] === comma || json[offset] === colon ? offset + 1 : offset, token.lastChild);
+      token.lastChild = readToken(
+        json,
+        json[offset] === comma || json[offset] === colon ? offset + 1 : offset,
+        token.lastChild,
+      );
       offset = token.lastChild.end;
     }
     token.end = offset + 1;
   } else {
-    while (offset < length && json[offset] !== comma && json[offset] !== closeBrace && json[offset] !== closeBracket) offset += 1;
+    while (
+      offset < length &&
+      json[offset] !== comma &&
+      json[offset] !== closeBrace &&
+      json[offset] !== closeBracket
+    )
+      offset += 1;
     token.end = offset;
   }
   return token;
@@ -57,7 +67,8 @@ export function readToken(json: Uint8Array, start: number, previous: Token | und
 /** Whether a string token consists of these bytes. */
 export function hasText(json: Uint8Array, { start, end }: Token, text: Uint8Array): boolean {
   if (end - start - 2 !== text.length) return false;
-  for (let offset = 0; offset < text.length; offset += 1) if (json[start + 1 + offset] !== text[offset]) return false;
+  for (let offset = 0; offset < text.length; offset += 1)
+    if (json[start + 1 + offset] !== text[offset]) return false;
   return true;
 }
 

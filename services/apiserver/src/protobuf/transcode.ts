@@ -1,15 +1,15 @@
 import { groupVersionOf, type KindInfo } from '@kubelab/api';
 import {
   bytesWrittenBy,
-  fieldEncodingsOf,
   type FieldEncoding,
+  fieldEncodingsOf,
   findPlainMessage,
   writeField,
   writeMember,
   writer,
 } from './fields.js';
-import { hasText, openBrace, openBracket, parseToken, quote, type Token, readToken } from './json-tokens.js';
-import { type MessageSpec, findKindMessage } from './tables.js';
+import { hasText, openBrace, openBracket, parseToken, quote, readToken, type Token } from './json-tokens.js';
+import { findKindMessage, type MessageSpec } from './tables.js';
 
 /**
  * Converts JSON that this apiserver wrote directly to protobuf. The result equals that of encodeMessage().
@@ -97,7 +97,8 @@ function writeObject(layout: Layout, json: Buffer, object: Token): void {
     } else if (field.shape === 'one') {
       writeValue(member, json, value);
     } else if (field.shape === 'list' && json[value.start] === openBracket) {
-      for (let item = value.lastChild; item !== undefined; item = item.previous) writeValue(member, json, item);
+      for (let item = value.lastChild; item !== undefined; item = item.previous)
+        writeValue(member, json, item);
     } else {
       writeMember(field, parseToken(json, value), 0);
     }

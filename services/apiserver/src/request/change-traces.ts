@@ -62,5 +62,7 @@ function isUserWrite({ method, path, query, headers, user }: RequestHead): boole
   if (query.dryRun !== undefined || routinePaths.test(path)) return false;
   // An impersonated write counts as a user's write, because the dashboard impersonates the signed-in user.
   if (headers['impersonate-user'] !== undefined) return true;
-  return !componentUserPattern.test(user.name) && !user.groups.some((group) => componentGroups.includes(group));
+  return (
+    !componentUserPattern.test(user.name) && !user.groups.some((group) => componentGroups.includes(group))
+  );
 }

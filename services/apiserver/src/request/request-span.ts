@@ -2,7 +2,7 @@ import { isObject, type KindInfo } from '@kubelab/api';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import { childTraceparent, isSampled, parseTraceparent, sampledTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import type { WriteTraceSampler, RequestHead } from './change-traces.js';
+import type { RequestHead, WriteTraceSampler } from './change-traces.js';
 import type { ApiCall, ApiReply } from './contract.js';
 import type { RequestInfo } from './request-info.js';
 import type { AcceptedWrite } from './scope.js';
@@ -26,7 +26,9 @@ export function deriveTraceContext(
   }
   // Unsampled traces get no span, so their context is passed on unchanged.
   return {
-    trace: isSampled(traceparentHeader) ? childTraceparent(traceparentHeader, world.random) : traceparentHeader,
+    trace: isSampled(traceparentHeader)
+      ? childTraceparent(traceparentHeader, world.random)
+      : traceparentHeader,
     parent: traceparentHeader,
   };
 }

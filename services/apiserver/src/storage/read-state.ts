@@ -1,11 +1,11 @@
 import type { KindInfo } from '@kubelab/api';
 import { prefixEnd, type Store } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { convertValues } from './version-conversion.js';
 import { bytesOf, collectionPrefixText, keyAfter } from './keys.js';
-import { type EventLoop, TimeSlice } from './time-slice.js';
 import { readRangePage } from './range-page.js';
 import { type StoredObject, tryDecode, type UndecodableError } from './stored-object.js';
+import { type EventLoop, TimeSlice } from './time-slice.js';
+import { convertValues } from './version-conversion.js';
 
 /** Number of objects per read, so that loading a large kind does not block the event loop. */
 const pageSize = 500;

@@ -13,10 +13,8 @@ import type { Timer, World } from '@kubelab/world';
 import type { RequestScope } from '../request/scope.js';
 import type { ChangeJournal } from './change-journal.js';
 import { packColdObjects, packEveryMs } from './cold-objects.js';
-import { convertToStored, convertValues } from './version-conversion.js';
-import { isUnprunedValue } from './legacy-values.js';
 import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, textOf } from './keys.js';
-import { TimeSlice } from './time-slice.js';
+import { isUnprunedValue } from './legacy-values.js';
 import { readRangePage } from './range-page.js';
 import { kindsReadByServer } from './read-by-server.js';
 import { RevisionCheck } from './revision-check.js';
@@ -30,7 +28,9 @@ import {
   WrittenValue,
 } from './stored-json.js';
 import { decodeAll, decodeStored, type StoredObject, storedText, UndecodableError } from './stored-object.js';
+import { TimeSlice } from './time-slice.js';
 import { TurnQueue } from './turn-queue.js';
+import { convertToStored, convertValues } from './version-conversion.js';
 import { WatchCache } from './watch-cache.js';
 
 const writeAttemptsMax = 12;
@@ -322,7 +322,9 @@ export class Storage {
       objects,
       undecodableKeys: undecodable.map((error) => error.key),
       revision,
-      ...(more && last !== undefined ? { remaining: { after: textOf(last.key), count: count - kvs.length } } : {}),
+      ...(more && last !== undefined
+        ? { remaining: { after: textOf(last.key), count: count - kvs.length } }
+        : {}),
     };
   }
 
@@ -350,7 +352,9 @@ export class Storage {
       options,
       async () => {
         const { kvs, header } = await withStatusErrors(this.store.range({ key }));
-        return kvs.every(({ createRevision }) => createRevision > expectedRevision) ? header.revision : undefined;
+        return kvs.every(({ createRevision }) => createRevision > expectedRevision)
+          ? header.revision
+          : undefined;
       },
     );
     const { scope } = options;
@@ -379,7 +383,8 @@ export class Storage {
     const expectedRevision = before === undefined ? 0 : revisionOf(before);
     const skipsPruning =
       kind.custom !== undefined && before !== undefined && (await this.#isUnpruned(kind, before));
-    const objectToStore = kind.custom === undefined || skipsPruning ? object : await convertToStored(kind, object);
+    const objectToStore =
+      kind.custom === undefined || skipsPruning ? object : await convertToStored(kind, object);
     const keyText = objectKeyText(kind, object.metadata.namespace ?? '', object.metadata.name);
     const writtenValue = new WrittenValue(storedText(kind, objectToStore, !skipsPruning));
     const [key, value] = [Buffer.from(keyText), writtenValue.bytes];
@@ -405,7 +410,10 @@ export class Storage {
     );
     this.#changeJournal.add({ kind, scope: options.scope, revision, timeMs, before, object, value });
     // Respond with the object as a GET would return it: converted back, and with a defaulted status.
-    if (objectToStore !== object || (kind.custom !== undefined && kind.hasStatus && object.status === undefined))
+    if (
+      objectToStore !== object ||
+      (kind.custom !== undefined && kind.hasStatus && object.status === undefined)
+    )
       return readBack(kind, value, revision);
     const result = withRevision(object, revision);
     if (isStoredAsServed(kind)) rememberWritten(result, writtenValue, revision);
@@ -413,10 +421,10 @@ export class Storage {
   }
 
   /**
-   * Executes an operation and its companions exactly once, if the key is still at `expectedRevision`. If the response
-   * is lost, for example because the leader failed, `findAppliedRevision` checks whether the write was
-   * applied. Returns the new revision, and the start time of the successful attempt. Rejects with RacedError
-   * if a condition fails.
+   * Executes an operation and its companions exactly once, if the key is still at `expectedRevision`. If the
+   * response is lost, for example because the leader failed, `findAppliedRevision` checks whether the write
+   * was applied. Returns the new revision, and the start time of the successful attempt. Rejects with
+   * RacedError if a condition fails.
    */
   async #execute(
     operation: Operation & { readonly key: Uint8Array },

@@ -13,7 +13,10 @@ export interface FeedListener {
    */
   reload(): void;
   onEvent(type: 'put' | 'delete', key: string, kv: KeyValue): void;
-  /** Called when the feed's revision has increased, but only on listeners in the feed's `waitingListeners` set. */
+  /**
+   * Called when the feed's revision has increased, but only on listeners in the feed's `waitingListeners`
+   * set.
+   */
   onRevisionAdvanced(): void;
 }
 

@@ -1,4 +1,4 @@
-import { downgradeErrorText, kubernetesMinorInRecord, encodeFormatRecord } from '@kubelab/api';
+import { downgradeErrorText, encodeFormatRecord, kubernetesMinorInRecord } from '@kubelab/api';
 import type { Store } from '@kubelab/store';
 import { bytesOf, internalPrefix } from './keys.js';
 
@@ -12,7 +12,11 @@ export class DowngradeError extends Error {}
  * NewerFormatError if a newer release of kubelab has written to the store, and with DowngradeError if the
  * store has a higher version.
  */
-export async function ensureStoreFormat(store: Store, serverMinor: number, recordRevision = 0): Promise<boolean> {
+export async function ensureStoreFormat(
+  store: Store,
+  serverMinor: number,
+  recordRevision = 0,
+): Promise<boolean> {
   const { succeeded, responses } = await store.txn({
     compare: [{ key, target: 'modRevision', result: 'equal', number: recordRevision }],
     success: [{ type: 'put', key, value: bytesOf(encodeFormatRecord(serverMinor)) }],

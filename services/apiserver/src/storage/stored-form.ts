@@ -1,10 +1,10 @@
 import { deepEqual, type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
 import type { KeyValue } from '@kubelab/store';
-import { convertToStored, convertValues } from './version-conversion.js';
-import { isUnprunedValue } from './legacy-values.js';
 import { bytesOf, textOf } from './keys.js';
+import { isUnprunedValue } from './legacy-values.js';
 import { hasCurrentFormat } from './stored-json.js';
 import { decodeStored, encodeStored, storedText } from './stored-object.js';
+import { convertToStored, convertValues } from './version-conversion.js';
 
 /*
  * What a client reads of a custom object differs from the stored value: the object is converted, pruned and

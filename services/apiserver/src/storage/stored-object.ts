@@ -17,11 +17,11 @@ import {
 } from '@kubelab/api';
 import { PackedBytes } from '@kubelab/component';
 import { messageOf } from '@kubelab/world/helpers';
-import type { ConvertedValue } from './version-conversion.js';
-import { isUnprunedValue, prunedMark, upgradeObject } from './legacy-values.js';
 import { bytesOf, textOf } from './keys.js';
-import type { TimeSlice } from './time-slice.js';
+import { isUnprunedValue, prunedMark, upgradeObject } from './legacy-values.js';
 import { hasCurrentFormat, jsonOfValue } from './stored-json.js';
+import type { TimeSlice } from './time-slice.js';
+import type { ConvertedValue } from './version-conversion.js';
 
 /**
  * A value in the store is not an object: it is not JSON, or has another structure. The other objects of its
@@ -217,7 +217,8 @@ export function servedForm(kind: KindInfo, object: KubeObject): KubeObject {
 }
 
 function parseStoredObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array): KubeObject {
-  const undecodableError = (why: string) => new UndecodableError(typeof key === 'string' ? key : textOf(key), why);
+  const undecodableError = (why: string) =>
+    new UndecodableError(typeof key === 'string' ? key : textOf(key), why);
   // Only custom resources and their definitions can contain integers beyond a JavaScript number's precision.
   const parse =
     kind.custom !== undefined || kind.schema.includes('CustomResourceDefinition') ? parseExact : JSON.parse;

@@ -36,7 +36,9 @@ export class TurnQueue {
     this.#isScheduled = true;
     this.#timers.setImmediate(() => {
       this.#isScheduled = false;
-      const oldestWaiter = this.#waiters.reduce((first, waiter) => (waiter.order < first.order ? waiter : first));
+      const oldestWaiter = this.#waiters.reduce((first, waiter) =>
+        waiter.order < first.order ? waiter : first,
+      );
       this.#waiters = this.#waiters.filter((waiter) => waiter !== oldestWaiter);
       oldestWaiter.proceed();
       this.#schedule();

@@ -2,17 +2,17 @@ import { ApiError, eventKind, type KindInfo, statusErrors } from '@kubelab/api';
 import { type KeyValue, type Store, StoreError } from '@kubelab/store';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { type ConvertedValue, convertValues } from './version-conversion.js';
 import { type CacheEvent, EventWindow } from './event-window.js';
 import { collectionPrefixText } from './keys.js';
-import { PendingWrites } from './pending-writes.js';
 import { undoEvents } from './past-objects.js';
+import { PendingWrites } from './pending-writes.js';
 import { type LoadedState, readState } from './read-state.js';
 import { RevisionWaiters } from './revision-waiters.js';
 import { SortedObjects } from './sorted-objects.js';
 import type { FeedListener, StoreFeed } from './store-feed.js';
 import { isStoredAsServed } from './stored-json.js';
 import { type StoredObject, tryDecode, UndecodableError } from './stored-object.js';
+import { type ConvertedValue, convertValues } from './version-conversion.js';
 
 const reloadDelayMs = 200;
 const revisionTimeoutMs = 3_000;
@@ -97,7 +97,9 @@ export class WatchCache implements FeedListener {
   get revision(): number {
     const [next] = this.#unconvertedEvents;
     if (next !== undefined) return Math.max(this.#revision, next.kv.modRevision - 1);
-    return this.#eventsDuringLoad === undefined ? Math.max(this.#revision, this.#feed.revision) : this.#revision;
+    return this.#eventsDuringLoad === undefined
+      ? Math.max(this.#revision, this.#feed.revision)
+      : this.#revision;
   }
 
   /** The cache can rebuild the states from this revision on. */
@@ -170,7 +172,10 @@ export class WatchCache implements FeedListener {
     if (!isInWindow || this.#undecodableEntries.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
     const prefix = collectionPrefixText(this.kind, scope);
-    return undoEvents(this.#objects.slice(prefix, after), this.#window.eventsAfter(revision), { prefix, after });
+    return undoEvents(this.#objects.slice(prefix, after), this.#window.eventsAfter(revision), {
+      prefix,
+      after,
+    });
   }
 
   /**
@@ -200,7 +205,9 @@ export class WatchCache implements FeedListener {
   /** Throws Expired (410) if the window no longer contains all events after `from`. */
   assertRetained(afterRevision: number): void {
     if (afterRevision < this.#window.startRevision)
-      throw statusErrors.expired(`too old resource version: ${afterRevision} (${this.#window.startRevision})`);
+      throw statusErrors.expired(
+        `too old resource version: ${afterRevision} (${this.#window.startRevision})`,
+      );
   }
 
   /**
@@ -387,7 +394,8 @@ export class WatchCache implements FeedListener {
   /** The objects that clients seldom read and that are not packed yet: earlier versions, and all Events. */
   coldObjects(): StoredObject[] {
     const candidates: StoredObject[] = [];
-    for (const { previous } of this.#window.events) if (previous?.isPacked === false) candidates.push(previous);
+    for (const { previous } of this.#window.events)
+      if (previous?.isPacked === false) candidates.push(previous);
     if (this.kind.kind === eventKind.kind && this.kind.custom === undefined)
       for (const stored of this.#objects.values()) if (!stored.isPacked) candidates.push(stored);
     return candidates;

@@ -67,7 +67,11 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
       upgradedConnection.socket.destroy();
       target.done();
     };
-    const upgrade = { type: 'connection', head: formatUpgradeHead(response), initialBytes: upgradedConnection.head } as const;
+    const upgrade = {
+      type: 'connection',
+      head: formatUpgradeHead(response),
+      initialBytes: upgradedConnection.head,
+    } as const;
     return {
       code: 101,
       headers: {},
@@ -122,7 +126,8 @@ function htmlDecoder(
   const type = headers['content-type']?.split(';')[0]?.trim().toLowerCase();
   if (type !== 'text/html' || method === 'HEAD') return undefined;
   // pipeline() destroys the decoder with the error, so the reader receives it.
-  const decodeWith = (decoder: Duplex) => (response: IncomingMessage) => pipeline(response, decoder, () => {});
+  const decodeWith = (decoder: Duplex) => (response: IncomingMessage) =>
+    pipeline(response, decoder, () => {});
   switch (headers['content-encoding']?.toLowerCase() ?? '') {
     case '':
     case 'identity':
@@ -199,7 +204,9 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
       reject(error);
     });
     request.on('response', (response) => resolve({ response }));
-    request.on('upgrade', (response, socket, head) => resolve({ response, upgradedConnection: { socket, head } }));
+    request.on('upgrade', (response, socket, head) =>
+      resolve({ response, upgradedConnection: { socket, head } }),
+    );
     if (call.bodyStream === undefined) request.end(call.body);
     else void pipeBody(call.bodyStream, request);
   });

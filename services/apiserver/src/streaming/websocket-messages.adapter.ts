@@ -28,7 +28,8 @@ export function streamOverWebSocket(client: UpgradeRequest, response: StreamedRe
   const { request, socket, head } = client;
   const clientProtocols = offeredProtocols(request);
   const isLog = response.messages === 'bytes';
-  const protocol = (isLog ? clientProtocols.find((name) => byteProtocols.includes(name)) : clientProtocols[0]) ?? '';
+  const protocol =
+    (isLog ? clientProtocols.find((name) => byteProtocols.includes(name)) : clientProtocols[0]) ?? '';
   const isProtobuf = !isLog && response.headers['content-type'] !== 'application/json';
   const binary = isProtobuf || (isLog && protocol !== base64Protocol);
   const toMessage = (bytes: Uint8Array): Uint8Array | string => {

@@ -3,9 +3,9 @@ import type { WebSocket } from 'ws';
 import type { Upgrade } from '../request/contract.js';
 import {
   forwardToKubelet,
-  parseBinaryMessage,
-  parseBase64Message,
   isBase64Protocol,
+  parseBase64Message,
+  parseBinaryMessage,
   readMessages,
   sendOnChannel,
 } from './websocket.adapter.js';

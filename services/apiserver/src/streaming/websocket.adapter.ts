@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { apiError, parseChannelHeader, channels, closeChannel } from '@kubelab/api';
+import { apiError, channels, closeChannel, parseChannelHeader } from '@kubelab/api';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { ByteTransport } from '@kubelab/wire/spdy';
 import { createWebSocketStream, type RawData, WebSocket, WebSocketServer } from 'ws';

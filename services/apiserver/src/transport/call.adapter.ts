@@ -2,9 +2,9 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { type ApiRequestHead, apiRequestContent } from '@kubelab/telemetry/contents';
 import { propertiesOf } from '@kubelab/world/helpers';
-import type { RequestBatcher } from '../request/request-batcher.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import { toCallHeaders, type ReceivedHeaders } from '../request/headers.js';
+import { type ReceivedHeaders, toCallHeaders } from '../request/headers.js';
+import type { RequestBatcher } from '../request/request-batcher.js';
 import { deriveTraceContext } from '../request/request-span.js';
 import {
   authenticateRequest,

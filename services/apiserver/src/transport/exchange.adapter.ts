@@ -167,7 +167,8 @@ export async function readBody(
         if (size > 8 * bodyBytesMax) request.destroy();
       }
     });
-    const rejectIncomplete = () => reject(rejection ?? statusErrors.badRequest('the body of the request is incomplete'));
+    const rejectIncomplete = () =>
+      reject(rejection ?? statusErrors.badRequest('the body of the request is incomplete'));
     request.on('end', settle).on('close', () => request.readableEnded || rejectIncomplete());
     if (request.destroyed) rejectIncomplete();
   });
@@ -198,7 +199,8 @@ export interface EncodedReply {
 /** Returns the headers and the body to send. Large bodies are compressed if the client accepts that. */
 export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Promise<EncodedReply> {
   const allHeaders: Record<string, string | string[] | number> = {};
-  for (const name in reply.headers) if (name !== 'transfer-encoding') allHeaders[name] = reply.headers[name] ?? '';
+  for (const name in reply.headers)
+    if (name !== 'transfer-encoding') allHeaders[name] = reply.headers[name] ?? '';
   for (const name in reply.repeated) allHeaders[name] = [...(reply.repeated[name] ?? [])];
   const isEncoded = allHeaders['content-encoding'] !== undefined;
   const shouldGzip = !isEncoded && typeof acceptEncoding === 'string' && acceptEncoding.includes('gzip');
@@ -211,7 +213,10 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
   allHeaders['content-length'] = body.byteLength;
   if (body.byteLength <= gzipBytesMin || !shouldGzip) return { headers: allHeaders, body };
   const compressedBody = await compress(body, { level: gzipLevel });
-  return { headers: { ...allHeaders, ...gzipHeaders, 'content-length': compressedBody.byteLength }, body: compressedBody };
+  return {
+    headers: { ...allHeaders, ...gzipHeaders, 'content-length': compressedBody.byteLength },
+    body: compressedBody,
+  };
 }
 
 /**
@@ -235,7 +240,11 @@ export async function writeStreamedBody(
   };
   // Fast path: the producer writes chunks directly as long as they fit into the output buffer.
   setChunkSink?.((chunk) => {
-    if (destination.destroyed || destination.writableLength + chunk.bytes.byteLength >= destination.writableHighWaterMark) return false;
+    if (
+      destination.destroyed ||
+      destination.writableLength + chunk.bytes.byteLength >= destination.writableHighWaterMark
+    )
+      return false;
     write(chunk);
     return true;
   });

@@ -3,7 +3,10 @@ import { createGzip } from 'node:zlib';
 import type { StreamChunk } from '../request/contract.js';
 
 /** Compresses a streamed body piece by piece, so that the whole body is never in memory. */
-export async function* gzipStream(body: AsyncIterable<StreamChunk>, level: number): AsyncGenerator<StreamChunk> {
+export async function* gzipStream(
+  body: AsyncIterable<StreamChunk>,
+  level: number,
+): AsyncGenerator<StreamChunk> {
   const compressor = createGzip({ level });
   // The callback can ignore errors, because the loop below throws them.
   pipeline(Readable.from(bytesOf(body)), compressor, () => {});

@@ -7,10 +7,10 @@ import {
 } from 'node:http2';
 import type { Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import type { RequestBatcher } from '../request/request-batcher.js';
-import type { ApiReply } from '../request/contract.js';
 import { discardBody } from '../request/body-streams.js';
-import { hopByHopHeaders, type ReceivedHeaders, decodeUtf8Header } from '../request/headers.js';
+import type { ApiReply } from '../request/contract.js';
+import { decodeUtf8Header, hopByHopHeaders, type ReceivedHeaders } from '../request/headers.js';
+import type { RequestBatcher } from '../request/request-batcher.js';
 import { handleRequest } from './call.adapter.js';
 import {
   encodeReply,
@@ -115,11 +115,7 @@ interface Http2Request {
 }
 
 /** Serves a request: authenticates the user, calls the handler and sends the response. */
-async function serve(
-  options: HttpsOptions,
-  stream: ServerHttp2Stream,
-  request: Http2Request,
-): Promise<void> {
+async function serve(options: HttpsOptions, stream: ServerHttp2Stream, request: Http2Request): Promise<void> {
   const abortController = new AbortController();
   let hasResponse = false;
   stream.on('close', () => hasResponse || abortController.abort());
@@ -149,11 +145,14 @@ async function serve(
 /** Removes the client's token and the pseudo-headers. Each Impersonate-* header is kept separately. */
 function sanitizeHeaders({ headers, rawHeaders }: Http2Request): ReceivedHeaders {
   const { authorization: _secret, ':authority': host, ...otherHeaders } = headers;
-  const safeHeaders: Record<string, string | readonly string[] | undefined> = host === undefined ? {} : { host };
+  const safeHeaders: Record<string, string | readonly string[] | undefined> =
+    host === undefined ? {} : { host };
   for (const [name, value] of Object.entries(otherHeaders)) {
     if (name.startsWith(':')) continue;
     const isValue = (_: string, index: number) => index % 2 === 1 && rawHeaders[index - 1] === name;
-    safeHeaders[name] = name.startsWith('impersonate-') ? rawHeaders.filter(isValue).map(decodeUtf8Header) : value;
+    safeHeaders[name] = name.startsWith('impersonate-')
+      ? rawHeaders.filter(isValue).map(decodeUtf8Header)
+      : value;
   }
   return safeHeaders;
 }

@@ -11,14 +11,15 @@ import {
   type World,
 } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
-import { RequestBatcher } from '../request/request-batcher.js';
-import type { ApiReply } from '../request/contract.js';
 import { discardBody } from '../request/body-streams.js';
-import { type ReceivedHeaders, decodeUtf8Header } from '../request/headers.js';
+import type { ApiReply } from '../request/contract.js';
+import { decodeUtf8Header, type ReceivedHeaders } from '../request/headers.js';
+import { RequestBatcher } from '../request/request-batcher.js';
 import { serveUpgrade, type UpgradeRequest, upgradeProtocol } from '../streaming/upgrade.adapter.js';
 import { offeredProtocols } from '../streaming/websocket.adapter.js';
 import { isWebSocketStream, streamOverWebSocket } from '../streaming/websocket-messages.adapter.js';
 import { handleRequest } from './call.adapter.js';
+import { encodeChunk, lastChunk, useManualChunking } from './chunked-encoding.adapter.js';
 import { abortOnDisconnect } from './disconnects.adapter.js';
 import {
   encodeReply,
@@ -27,7 +28,6 @@ import {
   splitTarget,
   writeStreamedBody,
 } from './exchange.adapter.js';
-import { encodeChunk, lastChunk, useManualChunking } from './chunked-encoding.adapter.js';
 import { serveHttp2 } from './http2.adapter.js';
 import { OpenStreams } from './open-streams.js';
 
@@ -191,7 +191,9 @@ function sanitizeHeaders(request: IncomingMessage): ReceivedHeaders {
   if (impersonationNames.length === 0) return safeHeaders;
   // Read only if needed, because Node.js computes this property at the first access.
   const { headersDistinct } = request;
-  const impersonationHeaders = impersonationNames.map((name) => [name, headersDistinct[name]?.map(decodeUtf8Header)] as const);
+  const impersonationHeaders = impersonationNames.map(
+    (name) => [name, headersDistinct[name]?.map(decodeUtf8Header)] as const,
+  );
   return { ...safeHeaders, ...Object.fromEntries(impersonationHeaders) };
 }
 

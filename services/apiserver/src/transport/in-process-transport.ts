@@ -1,8 +1,8 @@
 import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from '@kubelab/client';
 import { childTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import type { ApiCall, ApiHandler } from '../request/contract.js';
 import { collectBody } from '../request/body-streams.js';
+import type { ApiCall, ApiHandler } from '../request/contract.js';
 import { toCallHeaders } from '../request/headers.js';
 import type { UserInfo } from '../request/scope.js';
 
@@ -32,7 +32,9 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
   });
   return {
     request: async (request) => {
-      const { code, headers, body, finite } = await handler(toApiCall(request, linkedAbortController(request.signal).signal));
+      const { code, headers, body, finite } = await handler(
+        toApiCall(request, linkedAbortController(request.signal).signal),
+      );
       if (body instanceof Uint8Array) return { code, headers, body } satisfies ApiResponse;
       return { code, headers, body: await collectBody(body, finite === true ? undefined : streamedBytesMax) };
     },

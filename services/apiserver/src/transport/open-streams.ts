@@ -11,8 +11,8 @@ export class OpenStreams {
   #isStopping = false;
 
   /**
-   * Aborts `controller` when the server stops, if the response is endless. Returns a function to call when the
-   * response ends.
+   * Aborts `controller` when the server stops, if the response is endless. Returns a function to call when
+   * the response ends.
    */
   add(controller: AbortController, { body, messages }: ApiReply, query: Query): () => void {
     const isEndless = messages === 'events' || (messages === 'bytes' && readBoolean(query, 'follow'));

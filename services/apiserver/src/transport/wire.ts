@@ -11,15 +11,15 @@ import {
 import { isRecord } from '@kubelab/world/helpers';
 import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
-import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
 import { collectBody } from '../request/body-streams.js';
+import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
 import { toCallHeaders } from '../request/headers.js';
 import type { Method, Query } from '../request/request-info.js';
 import { deriveTraceContext, type TraceDependencies } from '../request/request-span.js';
 import type { UserInfo } from '../request/scope.js';
 import { unauthorizedReply } from './exchange.adapter.js';
-import { wireMessageContent, type WireResponse } from './message-contents.js';
-import { relayCommand, assertExecOrAttachPath } from './wire-command.js';
+import { type WireResponse, wireMessageContent } from './message-contents.js';
+import { assertExecOrAttachPath, relayCommand } from './wire-command.js';
 
 const supportedMethods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 

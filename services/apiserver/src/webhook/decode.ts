@@ -118,13 +118,18 @@ function decodeStruct(value: JsonObject, type: string, { version, path }: FieldL
 function decodeValue(value: unknown, type: string, location: FieldLocation): unknown {
   if (type === 'runtime.RawExtension') return value;
   if (type === '[]uint8' && typeof value === 'string') return fromBase64(value);
-  if (jsonTypeOf(value) !== jsonTypeOfGoType(type) || (typeof value === 'number' && !Number.isInteger(value))) {
+  if (
+    jsonTypeOf(value) !== jsonTypeOfGoType(type) ||
+    (typeof value === 'number' && !Number.isInteger(value))
+  ) {
     const field = `${location.struct}${location.path} of type ${type.replace(/^V/, location.version)}`;
     throw new Error(`json: cannot unmarshal ${jsonTypeOf(value)} into Go struct field ${field}`);
   }
   if (isObject(value)) return type in goStructs ? decodeStruct(value, type, location) : value;
   if (!Array.isArray(value)) return value;
-  const items = value.filter((item) => item !== null).map((item) => decodeValue(item, type.slice(2), location));
+  const items = value
+    .filter((item) => item !== null)
+    .map((item) => decodeValue(item, type.slice(2), location));
   return type === '[]uint8' ? Buffer.from(items.map(Number)).toString() : items;
 }
 
@@ -137,6 +142,7 @@ function jsonTypeOfGoType(type: string): string {
 
 function fromBase64(text: string): string {
   const singleLine = text.replace(/[\r\n]/g, '');
-  if (singleLine.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(singleLine)) throw new Error(base64Error(text));
+  if (singleLine.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(singleLine))
+    throw new Error(base64Error(text));
   return Buffer.from(singleLine, 'base64').toString();
 }

@@ -56,8 +56,13 @@ export async function postReview(
     ...(service && (await resolveService(lookup, service).catch(rejectWithUrl))),
   };
   let reply = await callWebhook(target, body).catch(rejectWithUrl);
-  for (let redirectCount = 1, redirectUrl = redirectTarget(reply, url); redirectUrl !== undefined; redirectCount += 1) {
-    if (redirectCount === redirectsMax) throw new Error(`Post "${reply.location}": stopped after ${redirectCount} redirects`);
+  for (
+    let redirectCount = 1, redirectUrl = redirectTarget(reply, url);
+    redirectUrl !== undefined;
+    redirectCount += 1
+  ) {
+    if (redirectCount === redirectsMax)
+      throw new Error(`Post "${reply.location}": stopped after ${redirectCount} redirects`);
     reply = await callWebhook({ ...target, url: redirectUrl }, body).catch(rejectWithUrl);
     redirectUrl = redirectTarget(reply, redirectUrl);
   }

@@ -1,5 +1,11 @@
 import t from 'tap';
-import { commonNameAttribute, encodeInAllStringTypes, organizationAttribute, createCsr, encodeTlv } from '../auth/certificate-requests.js';
+import {
+  commonNameAttribute,
+  createCsr,
+  encodeInAllStringTypes,
+  encodeTlv,
+  organizationAttribute,
+} from '../auth/certificate-requests.js';
 import { type ApiResult, eventually, startReadyServer } from '../harness.js';
 
 const defaultNamespacePath = '/api/v1/namespaces/default';
@@ -39,7 +45,7 @@ t.test('admission', async (t) => {
       );
     });
     await eventually(
-      "the exempt priority level exists",
+      'the exempt priority level exists',
       async () => (await call('GET', `${flowControlPath}/prioritylevelconfigurations/exempt`)).code === 200,
     );
   });
@@ -71,7 +77,9 @@ t.test('admission', async (t) => {
     t.match(createResponse.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
     const tryCreatePod = async (requests: object, containerLimits: object) =>
       codeAndMessage(
-        await call('POST', podsPath('limited'), { body: makePod('x', {}, { resources: { requests, limits: containerLimits } }) }),
+        await call('POST', podsPath('limited'), {
+          body: makePod('x', {}, { resources: { requests, limits: containerLimits } }),
+        }),
       );
     t.equal(
       await tryCreatePod({ cpu: '1', memory: '1Mi' }, { cpu: '2', memory: '2Mi' }),
@@ -91,7 +99,9 @@ t.test('admission', async (t) => {
 
   t.test('the ServiceAccount plugin checks the account, and adds its token and pull secrets', async (t) => {
     t.equal(
-      codeAndMessage(await call('POST', podsPath(), { body: makePod('x', { serviceAccountName: 'nobody' }) })),
+      codeAndMessage(
+        await call('POST', podsPath(), { body: makePod('x', { serviceAccountName: 'nobody' }) }),
+      ),
       '403 pods "x" is forbidden: error looking up service account default/nobody: serviceaccount "nobody" not found',
     );
     const annotations = { 'kubernetes.io/enforce-mountable-secrets': 'true' };
@@ -101,11 +111,15 @@ t.test('admission', async (t) => {
       imagePullSecrets: [{ name: 'key' }],
       secrets: [{ name: 's' }],
     });
-    const createResponse = await call('POST', podsPath(), { body: makePod('pulls', { serviceAccountName: 'puller' }) });
+    const createResponse = await call('POST', podsPath(), {
+      body: makePod('pulls', { serviceAccountName: 'puller' }),
+    });
     t.strictSame(createResponse.at('spec.imagePullSecrets'), [{ name: 'key' }]);
     const [{ name = '' } = {}] = createResponse.at('spec.volumes') as { name?: string }[];
     t.match(name, /^kube-api-access-[a-z0-9]{5}$/);
-    t.match(createResponse.at('spec.volumes.0.projected.sources.0'), { serviceAccountToken: { path: 'token' } });
+    t.match(createResponse.at('spec.volumes.0.projected.sources.0'), {
+      serviceAccountToken: { path: 'token' },
+    });
     t.match(createResponse.at('spec.containers.0.volumeMounts'), [
       { name, mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
     ]);
@@ -124,7 +138,12 @@ t.test('admission', async (t) => {
 
   t.test('the Priority plugin applies the default class, and rejects invalid priorities', async (t) => {
     const priorityClassesPath = '/apis/scheduling.k8s.io/v1/priorityclasses';
-    const lowPriorityClass = { metadata: { name: 'low' }, value: -5, globalDefault: true, preemptionPolicy: 'Never' };
+    const lowPriorityClass = {
+      metadata: { name: 'low' },
+      value: -5,
+      globalDefault: true,
+      preemptionPolicy: 'Never',
+    };
     await create(priorityClassesPath, lowPriorityClass);
     await eventually('the default class', async () => {
       const response = await call('POST', podsPath(), { body: makePod('x'), query: dryRun });
@@ -133,7 +152,11 @@ t.test('admission', async (t) => {
       );
     });
     t.equal(
-      codeAndMessage(await call('POST', priorityClassesPath, { body: { ...lowPriorityClass, metadata: { name: 'again' } } })),
+      codeAndMessage(
+        await call('POST', priorityClassesPath, {
+          body: { ...lowPriorityClass, metadata: { name: 'again' } },
+        }),
+      ),
       '403 priorityclasses.scheduling.k8s.io "again" is forbidden: PriorityClass low is already marked as default. Only one default can exist',
     );
     const tryCreatePod = async (spec: object) =>
@@ -170,7 +193,10 @@ t.test('admission', async (t) => {
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     const claimsPath = `${defaultNamespacePath}/persistentvolumeclaims`;
     await eventually('the default class', async () => {
-      const response = await call('POST', claimsPath, { body: { metadata: { name: 'x' }, spec }, query: dryRun });
+      const response = await call('POST', claimsPath, {
+        body: { metadata: { name: 'x' }, spec },
+        query: dryRun,
+      });
       return response.at('spec.storageClassName') === 'std';
     });
     const claim = await create(claimsPath, { metadata: { name: 'data' }, spec });
@@ -180,7 +206,10 @@ t.test('admission', async (t) => {
       codeAndMessage(await call('PATCH', `${claimsPath}/data`, { body, headers: mergePatchHeaders })),
       /^4\d\d .*forbidden|immutable/i,
     );
-    await call('PATCH', `${claimsPath}/data/status`, { body: { status: { phase: 'Bound' } }, headers: mergePatchHeaders });
+    await call('PATCH', `${claimsPath}/data/status`, {
+      body: { status: { phase: 'Bound' } },
+      headers: mergePatchHeaders,
+    });
     t.equal(
       (await call('PATCH', `${claimsPath}/data`, { body, headers: mergePatchHeaders })).code,
       200,
@@ -216,7 +245,10 @@ t.test('admission', async (t) => {
 
   t.test('PodSecurity rejects and warns as configured by the labels of the namespace', async (t) => {
     const modeLabel = (mode: string) => `pod-security.kubernetes.io/${mode}`;
-    await createNamespace('strict', { [modeLabel('enforce')]: 'baseline', [modeLabel('warn')]: 'restricted' });
+    await createNamespace('strict', {
+      [modeLabel('enforce')]: 'baseline',
+      [modeLabel('warn')]: 'restricted',
+    });
     const rejectedResponse = await call('POST', podsPath('strict'), {
       body: makePod('x', { hostNetwork: true, hostPID: true }, { securityContext: { privileged: true } }),
     });
@@ -225,7 +257,9 @@ t.test('admission', async (t) => {
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host namespaces (hostNetwork=true, hostPID=true), privileged (container "c" must not set securityContext.privileged=true)',
     );
     t.equal(
-      codeAndMessage(await call('POST', podsPath('strict'), { body: makePod('x', { runtimeClassName: 'process' }) })),
+      codeAndMessage(
+        await call('POST', podsPath('strict'), { body: makePod('x', { runtimeClassName: 'process' }) }),
+      ),
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host process (pod must not use the RuntimeClass "process", which runs it as a process of the node)',
     );
     const warnedResponse = await call('POST', podsPath('strict'), { body: makePod('y') });
@@ -240,7 +274,9 @@ t.test('admission', async (t) => {
     t.equal(warnedResponse.headers.warning, `299 - ${JSON.stringify(warning)}`);
     const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [makeContainer()] } };
     const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } };
-    const createResponse = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
+    const createResponse = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', {
+      body: deployment,
+    });
     t.equal(createResponse.code, 201);
     t.match(createResponse.headers.warning, /would violate PodSecurity/, 'a workload gets only a warning');
     const enforceResponse = await call('PATCH', '/api/v1/namespaces/strict', {
@@ -251,7 +287,10 @@ t.test('admission', async (t) => {
       'existing pods in namespace "strict" violate the new PodSecurity enforce level "restricted:latest"',
       'y: allowPrivilegeEscalation != false, unrestricted capabilities, runAsNonRoot != true, seccompProfile',
     ];
-    t.equal(enforceResponse.headers.warning, `299 - ${JSON.stringify(summaryWarning)}, 299 - ${JSON.stringify(podWarning)}`);
+    t.equal(
+      enforceResponse.headers.warning,
+      `299 - ${JSON.stringify(summaryWarning)}, 299 - ${JSON.stringify(podWarning)}`,
+    );
     t.match(
       codeAndMessage(
         await call('POST', '/api/v1/namespaces', {
@@ -276,7 +315,11 @@ t.test('admission', async (t) => {
       /^403 .* is forbidden: use of kubernetes.io\/kube-apiserver-client signer with (\S+) group is not allowed$/;
     const mastersGroup = 'system:masters';
     for (const [type, name] of Object.entries(encodeInAllStringTypes(mastersGroup)))
-      t.equal(rejectedGroupPattern.exec(await submitCsr(createCsr([[organizationAttribute(name)]]).pem))?.[1], mastersGroup, type);
+      t.equal(
+        rejectedGroupPattern.exec(await submitCsr(createCsr([[organizationAttribute(name)]]).pem))?.[1],
+        mastersGroup,
+        type,
+      );
     // 0x0c is the DER tag of a UTF8String.
     const groupAttribute = (name: string) => organizationAttribute(encodeTlv(0x0c, Buffer.from(name)));
     for (const [subject, expected] of [
@@ -295,11 +338,16 @@ t.test('admission', async (t) => {
       ['kubelab:history', /^403 .* with the user name kubelab:history is not allowed$/],
       ['dashboard-user', /^(?!403)/],
     ] as const)
-      t.match(await submitCsr(createCsr([[groupAttribute('developers')], [commonNameAttribute(name)]]).pem), expected);
+      t.match(
+        await submitCsr(createCsr([[groupAttribute('developers')], [commonNameAttribute(name)]]).pem),
+        expected,
+      );
     const malformedPem = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
     t.match(await submitCsr(malformedPem), /^422 .* cannot read the certificate request/);
     // 0x1a is the DER tag of a VisibleString, which is not accepted in a subject.
-    const unreadablePem = createCsr([[organizationAttribute(encodeTlv(0x1a, Buffer.from(mastersGroup)))]]).pem;
+    const unreadablePem = createCsr([
+      [organizationAttribute(encodeTlv(0x1a, Buffer.from(mastersGroup)))],
+    ]).pem;
     t.match(await submitCsr(unreadablePem), /^403 .* is forbidden: failed to parse CSR$/);
     const kubeletResult = await submitCsr(
       createCsr([[groupAttribute('system:nodes')]]).pem,

@@ -52,15 +52,20 @@ const primitives: Readonly<Record<string, Type>> = {
 
 function parseType(json: unknown): Type {
   const fieldAt = (path: string) => pick(json, path);
-  const primitiveType = primitives[String(fieldAt('primitive') ?? fieldAt('wellKnown') ?? fieldAt('wrapper'))];
-  if (primitiveType !== undefined) return fieldAt('wrapper') === undefined ? primitiveType : { ...primitiveType, isNullable: true };
+  const primitiveType =
+    primitives[String(fieldAt('primitive') ?? fieldAt('wellKnown') ?? fieldAt('wrapper'))];
+  if (primitiveType !== undefined)
+    return fieldAt('wrapper') === undefined ? primitiveType : { ...primitiveType, isNullable: true };
   if (fieldAt('listType') !== undefined) return listOf(parseType(fieldAt('listType.elemType')));
   if (fieldAt('mapType') !== undefined)
     return mapOf(parseType(fieldAt('mapType.keyType')), parseType(fieldAt('mapType.valueType')));
   if (fieldAt('messageType') !== undefined) throw new NotApplicable();
   const params = fieldAt('abstractType.parameterTypes');
   if (fieldAt('abstractType') === undefined) return types.dyn;
-  return opaqueType(String(fieldAt('abstractType.name')), ...(Array.isArray(params) ? params.map(parseType) : []));
+  return opaqueType(
+    String(fieldAt('abstractType.name')),
+    ...(Array.isArray(params) ? params.map(parseType) : []),
+  );
 }
 
 const listAt = (json: unknown, path: string): unknown[] => {

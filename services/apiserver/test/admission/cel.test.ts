@@ -33,8 +33,15 @@ const fields: Record<string, Schema> = {
   constructor: stringSchema,
   nl: { type: 'array', nullable: true, items: integerSchema },
   no: { type: 'object', nullable: true, properties: { a: stringSchema } },
-  refs: { type: 'array', items: { type: 'object', properties: { p: stringSchema, namespace: stringSchema } } },
-  items: { type: 'array', ...listKeyedByName, items: { type: 'object', properties: { name: stringSchema, v: integerSchema } } },
+  refs: {
+    type: 'array',
+    items: { type: 'object', properties: { p: stringSchema, namespace: stringSchema } },
+  },
+  items: {
+    type: 'array',
+    ...listKeyedByName,
+    items: { type: 'object', properties: { name: stringSchema, v: integerSchema } },
+  },
 };
 
 type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
@@ -223,7 +230,8 @@ t.test('rules that evaluate to false reject the object', async (t) => {
   for (const [rule, spec, expected] of failingRules) t.equal(errorText(rule, spec), expected, rule);
 });
 
-const invalidRuleError = (rule: string, reason: string) => `${rulePath}.rule: Invalid value: ${ruleAsGoJson(rule)}: ${reason}`;
+const invalidRuleError = (rule: string, reason: string) =>
+  `${rulePath}.rule: Invalid value: ${ruleAsGoJson(rule)}: ${reason}`;
 /** Formats a rule as Kubernetes prints its Go struct in validation errors. */
 const ruleAsGoJson = (Rule: string, MessageExpression = '') =>
   JSON.stringify({
@@ -285,7 +293,8 @@ const rejectedRules: readonly (readonly [rule: string, expected: string, more?: 
 ];
 
 t.test('invalid rules are reported with the reason', async (t) => {
-  for (const [rule, expected, overrides] of rejectedRules) t.equal(errorText(rule, {}, undefined, overrides), expected, rule);
+  for (const [rule, expected, overrides] of rejectedRules)
+    t.equal(errorText(rule, {}, undefined, overrides), expected, rule);
   t.match(errorText('self.a >', {}), /^schema.*rule: Invalid value: .*: compilation failed: /);
 });
 
@@ -323,7 +332,11 @@ t.test('transition rules compare with the old object', async (t) => {
   t.equal(errorText('self.o == oldSelf.o', { o: { x: '1' } }, { o: { x: '1' } }), '');
   t.match(errorText('self.o == oldSelf.o', { o: { x: '2' } }, { o: { x: '1' } }), /failed rule/);
   const withOptionalOldSelf = { optionalOldSelf: true };
-  t.match(errorText('oldSelf.hasValue()', { a: 1 }, undefined, withOptionalOldSelf), /failed rule/, 'runs on create');
+  t.match(
+    errorText('oldSelf.hasValue()', { a: 1 }, undefined, withOptionalOldSelf),
+    /failed rule/,
+    'runs on create',
+  );
   t.equal(errorText('self.a <= oldSelf.orValue(self).a', { a: 1 }, { a: 3 }, withOptionalOldSelf), '');
   const unchangedSpec = { a: 5 };
   t.equal(errorText('self.a < 3', unchangedSpec, { a: 5 }), '', 'an unchanged value may violate the rule');
@@ -426,12 +439,18 @@ t.test('rules that could take too long are refused', async (t) => {
     `${rulePath}.rule: Forbidden: contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema`,
     `schema: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of more than 100x ${advice}`,
   ]);
-  t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nestedExpression), []);
+  t.strictSame(
+    costErrorsOf({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nestedExpression),
+    [],
+  );
   const intOrStringList = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
   t.strictSame(costErrorsOf(intOrStringList, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
   for (const parserName of ['quantity', 'ip', 'cidr'])
     t.strictSame(
-      costErrorsOf({ items: stringSchema, maxItems: 2 }, `${parserName}(self.l[0]) == ${parserName}(self.l[1])`),
+      costErrorsOf(
+        { items: stringSchema, maxItems: 2 },
+        `${parserName}(self.l[0]) == ${parserName}(self.l[1])`,
+      ),
       [],
       parserName,
     );
@@ -442,10 +461,17 @@ t.test('rules that could take too long are refused', async (t) => {
   );
   // Istio's ServiceEntry has such a rule. Kubernetes assumes that the elements of a computed list are short.
   const computedListRule = '(has(self.l) ? self.l : []).exists(x, x.contains("/"))';
-  t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 64 }, maxItems: 256 }, computedListRule), []);
-  t.match(costErrorsOf({ items: stringSchema, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [/exceeds budget/]);
+  t.strictSame(
+    costErrorsOf({ items: { ...stringSchema, maxLength: 64 }, maxItems: 256 }, computedListRule),
+    [],
+  );
+  t.match(costErrorsOf({ items: stringSchema, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [
+    /exceeds budget/,
+  ]);
   const itemSchema: Schema = { ...stringSchema, maxLength: 100 };
-  t.match(costErrorsOf({ items: itemSchema, maxItems: 1000 }, nestedExpression), [/ exceeds budget by factor of [\d.]+x /]);
+  t.match(costErrorsOf({ items: itemSchema, maxItems: 1000 }, nestedExpression), [
+    / exceeds budget by factor of [\d.]+x /,
+  ]);
 });
 
 t.test('exponentially growing expressions and long strings use bounded time and memory', async (t) => {
@@ -454,7 +480,10 @@ t.test('exponentially growing expressions and long strings use bounded time and 
     environment.compile(expression).evaluate((name) => (name === 'x' ? x : undefined), { limit: 1_000_000 });
   /** Binds a0 to a short list, and each further variable to a value that contains the previous one twice. */
   const doublingExpression = (grow: (before: string) => string, result: string) => {
-    const bindPrefixes = Array.from({ length: 40 }, (_, index) => `cel.bind(a${index + 1}, ${grow(`a${index}`)}, `);
+    const bindPrefixes = Array.from(
+      { length: 40 },
+      (_, index) => `cel.bind(a${index + 1}, ${grow(`a${index}`)}, `,
+    );
     return `cel.bind(a0, [1, 1], ${bindPrefixes.join('')}${result}${')'.repeat(41)}`;
   };
   const before = process.cpuUsage();
@@ -463,13 +492,19 @@ t.test('exponentially growing expressions and long strings use bounded time and 
     () => evaluate(doublingExpression((operand) => `${operand} + ${operand}`, 'size(a40)')),
     /cost limit exceeded/,
   );
-  const nestedExpression = doublingExpression((operand) => `[dyn(${operand}), dyn(${operand})]`, "'%s'.format([a40])");
+  const nestedExpression = doublingExpression(
+    (operand) => `[dyn(${operand}), dyn(${operand})]`,
+    "'%s'.format([a40])",
+  );
   t.throws(() => evaluate(nestedExpression), /values with more than 5000000 parts/);
   t.throws(() => environment.compile(`1${' + 1'.repeat(20_000)}`), CompileError);
   const longLength = 200_000;
   t.throws(() => evaluate('duration(x)', `${'1'.repeat(longLength)}x`), EvaluationError);
   t.equal(evaluate('size(x.trim())', ` a${' '.repeat(longLength)}b\n`), BigInt(longLength + 2));
-  t.equal(evaluate("size(url(x).getQuery()['a'])", `http://a/?${'a&'.repeat(longLength)}`), BigInt(longLength));
+  t.equal(
+    evaluate("size(url(x).getQuery()['a'])", `http://a/?${'a&'.repeat(longLength)}`),
+    BigInt(longLength),
+  );
   const { user, system } = process.cpuUsage(before);
   t.ok(user + system < 15_000_000, `${user + system} µs`);
 });

@@ -45,7 +45,8 @@ const waitForResponse = (expected: string, request: () => Promise<string>) =>
   eventually(expected, async () => (await request()).includes(expected));
 const podYaml = (spec: string, metadata = 'name: a') =>
   `metadata: {${metadata}}, spec: {containers: [{name: c, image: i}], ${spec}}`;
-const dryRunPod = (spec: string, metadata?: string) => send('POST', `${namespacePath}/pods?dry`, podYaml(spec, metadata));
+const dryRunPod = (spec: string, metadata?: string) =>
+  send('POST', `${namespacePath}/pods?dry`, podYaml(spec, metadata));
 const mirrorPodMetadata = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
 
 t.test('built-in PriorityClasses and FlowSchemas are protected', async (t) => {
@@ -64,7 +65,10 @@ t.test('the newest default IngressClass is used, and the name breaks a tie', asy
   const ingress = 'metadata: {name: a}, spec: {defaultBackend: {service: {name: a, port: {number: 1}}}}';
   for (const name of ['b', 'a']) {
     const defaultClassMetadata = `name: ${name}, annotations: {ingressclass.kubernetes.io/is-default-class: 'true'}`;
-    await create(`${networkingPath}/ingressclasses`, `metadata: {${defaultClassMetadata}}, spec: {controller: a.io/b}`);
+    await create(
+      `${networkingPath}/ingressclasses`,
+      `metadata: {${defaultClassMetadata}}, spec: {controller: a.io/b}`,
+    );
     await waitForResponse(`"ingressClassName":"${name}"`, () =>
       send('POST', `${networkingPath}/namespaces/default/ingresses?dry`, ingress),
     );
@@ -89,14 +93,24 @@ t.test('mountable secrets also limit init and ephemeral containers', async (t) =
     "metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}",
   );
   const containersYaml = '[{name: e, image: i, envFrom: [{secretRef: {name: a}}]}]';
-  t.match(await dryRunPod(`serviceAccountName: a, initContainers: ${containersYaml}`), 'init container e with envFrom');
+  t.match(
+    await dryRunPod(`serviceAccountName: a, initContainers: ${containersYaml}`),
+    'init container e with envFrom',
+  );
   await create(`${namespacePath}/pods`, podYaml('serviceAccountName: a', 'name: b'));
   t.match(
-    await send('PATCH', `${namespacePath}/pods/b/ephemeralcontainers`, `spec: {ephemeralContainers: ${containersYaml}}`),
+    await send(
+      'PATCH',
+      `${namespacePath}/pods/b/ephemeralcontainers`,
+      `spec: {ephemeralContainers: ${containersYaml}}`,
+    ),
     /^500 ephemeral container e/,
   );
   t.match(
-    await dryRunPod('volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', mirrorPodMetadata),
+    await dryRunPod(
+      'volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]',
+      mirrorPodMetadata,
+    ),
     'may not reference secrets',
   );
 });
@@ -152,8 +166,14 @@ t.test('a TLS Secret with a mismatched key pair gets a warning', async (t) => {
       `metadata: {name: a}, type: kubernetes.io/tls, data: {tls.crt: ${btoa(certificate)}, tls.key: ${btoa(key)}}`,
     );
   t.match(await createTlsSecret(adminIdentity?.certPem, adminIdentity?.keyPem), /^201 {/);
-  t.match(await createTlsSecret(adminIdentity?.keyPem, adminIdentity?.certPem), 'PEM inputs may have been switched');
-  t.match(await createTlsSecret(adminIdentity?.certPem, readerIdentity?.keyPem), 'private key does not match public key');
+  t.match(
+    await createTlsSecret(adminIdentity?.keyPem, adminIdentity?.certPem),
+    'PEM inputs may have been switched',
+  );
+  t.match(
+    await createTlsSecret(adminIdentity?.certPem, readerIdentity?.keyPem),
+    'private key does not match public key',
+  );
 });
 
 t.test('the selectors of access reviews are checked', async (t) => {

@@ -1,6 +1,13 @@
 import t from 'tap';
 import { eventually, pick, type TestServer } from '../harness.js';
-import { codeAndMessage, makeWebhook, configMapsPath, mutatingConfigsPath, patchResponse, serverWithFakeWebhooks } from './webhook-support.js';
+import {
+  codeAndMessage,
+  configMapsPath,
+  makeWebhook,
+  mutatingConfigsPath,
+  patchResponse,
+  serverWithFakeWebhooks,
+} from './webhook-support.js';
 
 const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
@@ -20,11 +27,14 @@ const denialPrefix = (binding: string) => `403 policy '${binding}' with binding 
 interface PolicyCase {
   readonly name: string;
   /**
-   * Policy specs by name; `expressions` holds the mutation expressions. Each policy has one binding of the same
-   * name.
+   * Policy specs by name; `expressions` holds the mutation expressions. Each policy has one binding of the
+   * same name.
    */
   readonly policies: Readonly<
-    Record<string, { readonly expressions: string | readonly string[]; readonly [overrides: string]: unknown }>
+    Record<
+      string,
+      { readonly expressions: string | readonly string[]; readonly [overrides: string]: unknown }
+    >
   >;
   readonly binding?: object;
   readonly path?: string;
@@ -56,7 +66,10 @@ const policyCases: readonly PolicyCase[] = [
         expressions: appendToSeen('b'),
         matchConditions: [{ name: 'prod', expression: 'object.metadata.labels.?env.orValue("") == "prod"' }],
       },
-      'condition-c': { expressions: appendToSeen('c'), matchConditions: [{ name: 'never', expression: 'false' }] },
+      'condition-c': {
+        expressions: appendToSeen('c'),
+        matchConditions: [{ name: 'never', expression: 'false' }],
+      },
     },
     resultPath: 'data.seen',
     result: 'b',
@@ -72,10 +85,11 @@ const policyCases: readonly PolicyCase[] = [
     result: 'aba',
   },
   {
-    name: "expressions can use variables, parameters, the namespace and the authorizer",
+    name: 'expressions can use variables, parameters, the namespace and the authorizer',
     policies: {
       values: {
-        expressions: 'Object{data: {"all": variables.both + string(authorizer.requestResource.check("create").allowed())}}',
+        expressions:
+          'Object{data: {"all": variables.both + string(authorizer.requestResource.check("create").allowed())}}',
         paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
         variables: [
           { name: 'both', expression: 'params.data.x + namespaceObject.metadata.name + request.operation' },
@@ -87,8 +101,10 @@ const policyCases: readonly PolicyCase[] = [
     result: 'pdefaultCREATEtrue',
   },
   {
-    name: "missing parameters reject the request",
-    policies: { unbound: { expressions: appendToSeen('a'), paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } } },
+    name: 'missing parameters reject the request',
+    policies: {
+      unbound: { expressions: appendToSeen('a'), paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } },
+    },
     binding: { paramRef: { name: 'nobody', parameterNotFoundAction: 'Deny' } },
     result: `${denialPrefix('unbound')} failed to configure binding: no params found for policy binding with \`Deny\` parameterNotFoundAction`,
   },
@@ -100,7 +116,10 @@ const policyCases: readonly PolicyCase[] = [
   {
     name: 'an error in a condition rejects the request',
     policies: {
-      unclear: { expressions: appendToSeen('a'), matchConditions: [{ name: 'c', expression: 'object.none' }] },
+      unclear: {
+        expressions: appendToSeen('a'),
+        matchConditions: [{ name: 'c', expression: 'object.none' }],
+      },
     },
     result: `${denialPrefix('unclear')} expression 'object.none' resulted in error: no such key: none`,
   },
@@ -116,10 +135,11 @@ const policyCases: readonly PolicyCase[] = [
     result: { seen: 'ab' },
   },
   {
-    name: "a policy for autoscaling/v1 also mutates a v2 object",
+    name: 'a policy for autoscaling/v1 also mutates a v2 object',
     policies: {
       version: {
-        expressions: 'Object{spec: Object.spec{targetCPUUtilizationPercentage: object.spec.targetCPUUtilizationPercentage + 20}}',
+        expressions:
+          'Object{spec: Object.spec{targetCPUUtilizationPercentage: object.spec.targetCPUUtilizationPercentage + 20}}',
         matchConstraints: {
           resourceRules: [
             { ...ruleForCreates, apiGroups: ['autoscaling'], apiVersions: ['v1'], resources: ['*'] },
@@ -140,12 +160,14 @@ const policyCases: readonly PolicyCase[] = [
   },
   {
     name: 'the name cannot change',
-    policies: { renames: { expressions: 'Object{metadata: Object.metadata{name: "other", labels: {"a": "b"}}}' } },
+    policies: {
+      renames: { expressions: 'Object{metadata: Object.metadata{name: "other", labels: {"a": "b"}}}' },
+    },
     resultPath: 'metadata.name',
     result: 'row-9',
   },
   {
-    name: "webhooks run after policies, and an IfNeeded policy runs again after a webhook",
+    name: 'webhooks run after policies, and an IfNeeded policy runs again after a webhook',
     policies: {
       'hooked-a': {
         expressions: 'Object{data: {"copy": object.data.?hook.orValue("none")}}',
@@ -201,7 +223,8 @@ t.test('mutating policies apply through their bindings', async (t) => {
   );
   for (const [caseIndex, row] of policyCases.entries()) {
     const response = await dryRunCreate(caseIndex, row);
-    const actualResult = row.resultPath === undefined ? codeAndMessage(response) : response.at(row.resultPath);
+    const actualResult =
+      row.resultPath === undefined ? codeAndMessage(response) : response.at(row.resultPath);
     t.strictSame(actualResult, row.result, `${row.name}: ${response.text}`);
   }
 
@@ -238,7 +261,10 @@ t.test('invalid policies are rejected', async (t) => {
       { mutations: [{ ...applyConfigMutation('Object{}'), jsonPatch: { expression: '[]' } }] },
       'spec.mutations[0].jsonPatch: Invalid value: "{jsonPatch}": must not be specified when patchType is ApplyConfiguration',
     ],
-    [{ mutations: [applyConfigMutation(' ')] }, 'spec.mutations[0].applyConfiguration.expression: Required value'],
+    [
+      { mutations: [applyConfigMutation(' ')] },
+      'spec.mutations[0].applyConfiguration.expression: Required value',
+    ],
     [
       { mutations: [applyConfigMutation('1')] },
       'spec.mutations[0].applyConfiguration.expression: Invalid value: "1": must evaluate to Object but got int',
@@ -304,5 +330,8 @@ t.test('a policy for v1 of a custom resource also mutates updates through v2', a
   t.equal((await dryRunUpdate()).at('apiVersion'), 'example.com/v2');
   await createBoundPolicy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
   const expectedError = `${denialPrefix('tags')} ${atomicError}: .spec.tags`;
-  await eventually('atomic lists are refused', async () => codeAndMessage(await dryRunUpdate()) === expectedError);
+  await eventually(
+    'atomic lists are refused',
+    async () => codeAndMessage(await dryRunUpdate()) === expectedError,
+  );
 });

@@ -58,13 +58,17 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
   ],
   [
     'a changed item, found by its key',
-    podSpecMutation(`containers: [${containerType}{name: "a", env: [${containerType}.env{name: "Y", value: "2"}]}]`),
+    podSpecMutation(
+      `containers: [${containerType}{name: "a", env: [${containerType}.env{name: "Y", value: "2"}]}]`,
+    ),
     `${containersPath}.0.env.1`,
     { name: 'Y', value: '2' },
   ],
   [
     'items made by a macro',
-    podSpecMutation(`containers: object.${containersPath}.map(c, ${containerType}{name: c.name, imagePullPolicy: "Always"})`),
+    podSpecMutation(
+      `containers: object.${containersPath}.map(c, ${containerType}{name: c.name, imagePullPolicy: "Always"})`,
+    ),
     `${containersPath}.1.imagePullPolicy`,
     'Always',
   ],
@@ -110,7 +114,7 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     'error',
     `${conversionError}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
   ],
-  ["a result that is not an object", '"text"', 'error', 'must evaluate to Object but got string'],
+  ['a result that is not an object', '"text"', 'error', 'must evaluate to Object but got string'],
   ['a part of an object', 'Object.spec{}', 'error', 'must evaluate to Object but got Object.spec'],
   [
     'an error of the expression',
@@ -147,7 +151,7 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     { a: 'b' },
   ],
   [
-    "a failed JSON Patch test operation leaves the object unchanged",
+    'a failed JSON Patch test operation leaves the object unchanged',
     '[JSONPatch{op: "replace", path: "/spec/replicas", value: 3}, JSONPatch{op: "test", path: "/spec/replicas", value: 2}]',
     'spec.replicas',
     2,
@@ -183,7 +187,12 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     'error',
     'Internal error occurred: strict decoding error: unknown field "spec.template.spec.containers[2].namex"',
   ],
-  ["a JSONPatch that is not in a list", 'true ? JSONPatch{} : JSONPatch{}', 'error', 'must evaluate to Object but got JSONPatch'],
+  [
+    'a JSONPatch that is not in a list',
+    'true ? JSONPatch{} : JSONPatch{}',
+    'error',
+    'must evaluate to Object but got JSONPatch',
+  ],
   [
     'a result that is larger than any object',
     `Object{data: ${elevenItemList}.map(a, ${elevenItemList}.map(b, ${elevenItemList}.map(c, "${'x'.repeat(5_000)}")))}`,

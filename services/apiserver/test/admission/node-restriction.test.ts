@@ -33,7 +33,10 @@ t.test('a kubelet may write its own objects only', async (t) => {
     );
     const patchNode = (body: object, path = '/api/v1/nodes/node-1') =>
       call('PATCH', path, { ...asNode1, headers: mergePatchHeaders, body });
-    t.equal((await patchNode({ metadata: { labels: { 'kubernetes.io/os': 'linux', mine: 'yes' } } })).code, 200);
+    t.equal(
+      (await patchNode({ metadata: { labels: { 'kubernetes.io/os': 'linux', mine: 'yes' } } })).code,
+      200,
+    );
     const labels = { 'node-restriction.kubernetes.io/zone': 'a', 'x.k8s.io/y': 'b' };
     t.equal(
       await messageOf(patchNode({ metadata: { labels } })),
@@ -160,7 +163,9 @@ t.test('a kubelet may write its own objects only', async (t) => {
       ['there', 'node-2'],
     ]) {
       await call('POST', podsPath, { body: { metadata: { name }, spec } });
-      await call('POST', `${podsPath}/${name}/binding`, { body: { target: { kind: 'Node', name: nodeName } } });
+      await call('POST', `${podsPath}/${name}/binding`, {
+        body: { target: { kind: 'Node', name: nodeName } },
+      });
     }
     const uidOf = async (name: string) => (await call('GET', `${podsPath}/${name}`)).at('metadata.uid');
     const [localUid, remoteUid] = [await uidOf('here'), await uidOf('there')];
@@ -170,7 +175,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       return call('POST', `${accountsPath}/runner/token`, { ...asNode1, body });
     };
     await eventually(
-      "the apiserver has seen the bound pods",
+      'the apiserver has seen the bound pods',
       async () => (await requestToken({ name: 'here', uid: localUid })).code === 201,
     );
     const cases: readonly (readonly [object | undefined, string])[] = [

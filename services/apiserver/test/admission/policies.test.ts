@@ -1,12 +1,12 @@
 import type { ValidatingAdmissionPolicy } from '@kubelab/api';
 import { EvaluationError, fromJson, LazyMap } from '@kubelab/api/cel';
 import t from 'tap';
-import { evaluatePolicy } from '../../src/admission/dynamic/validating-policies.js';
 import {
   createPolicyBudget,
   policyExpressions,
   withVariables,
 } from '../../src/admission/dynamic/policy-expressions.js';
+import { evaluatePolicy } from '../../src/admission/dynamic/validating-policies.js';
 import { type ApiResult, eventually, pick, startReadyServer } from '../harness.js';
 
 /** ValidatingAdmissionPolicy (KEP-3488). */
@@ -131,7 +131,8 @@ t.test('a policy accepts or denies an object', async (t) => {
       ({ reason, message }) => `${reason} ${message}`,
     );
     t.equal(denials.length, expected.length, `${name}: ${denials.join('; ')}`);
-    for (const [index, text] of expected.entries()) t.ok(denials[index]?.includes(text), `${name}: ${denials[index]}`);
+    for (const [index, text] of expected.entries())
+      t.ok(denials[index]?.includes(text), `${name}: ${denials[index]}`);
   }
 });
 
@@ -148,12 +149,23 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
   const cases = {
     validations: { validations: makeArray(40, () => ({ expression })) },
     variables: { variables, validations: variableReferences },
-    conditions: { validations, matchConditions: makeArray(10, (index) => ({ name: `c${index}`, expression })) },
+    conditions: {
+      validations,
+      matchConditions: makeArray(10, (index) => ({ name: `c${index}`, expression })),
+    },
     'variables of conditions': { variables, validations, matchConditions: variableReferences.slice(0, 10) },
   };
   for (const [name, spec] of Object.entries(cases)) {
-    t.strictSame(evaluatePolicy(makePolicy(spec), celBindings(object)), [{ reason: 'Invalid', message }], name);
-    t.strictSame(evaluatePolicy(makePolicy({ ...spec, failurePolicy: 'Ignore' }), celBindings(object)), [], name);
+    t.strictSame(
+      evaluatePolicy(makePolicy(spec), celBindings(object)),
+      [{ reason: 'Invalid', message }],
+      name,
+    );
+    t.strictSame(
+      evaluatePolicy(makePolicy({ ...spec, failurePolicy: 'Ignore' }), celBindings(object)),
+      [],
+      name,
+    );
   }
   t.strictSame(
     evaluatePolicy(makePolicy({ validations: [{ expression }] }), celBindings(object)),
@@ -201,7 +213,10 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
   ];
   const spec = {
     matchConstraints: {
-      resourceRules: [resourceRule(['apps'], ['deployments', 'deployments/scale']), resourceRule(['*'], ['pods'])],
+      resourceRules: [
+        resourceRule(['apps'], ['deployments', 'deployments/scale']),
+        resourceRule(['*'], ['pods']),
+      ],
     },
     paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
     variables: [{ name: 'replicas', expression: 'object.spec.replicas' }],
@@ -210,7 +225,10 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
   const createResponse = await call('POST', policiesPath, { body: { metadata: { name: 'typed' }, spec } });
   t.equal(createResponse.code, 201, codeAndMessage(createResponse));
   const readStatus = async () => (await call('GET', `${policiesPath}/typed`)).at('status');
-  await eventually('the policy is type-checked', async () => pick(await readStatus(), 'observedGeneration') === 1);
+  await eventually(
+    'the policy is type-checked',
+    async () => pick(await readStatus(), 'observedGeneration') === 1,
+  );
   const caretLine = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
   const typeWarning = (index: number, column: number, text: string) => ({
     fieldRef: `spec.validations[${index}].expression`,
@@ -258,13 +276,19 @@ t.test('policies and bindings', async (t) => {
       metadata: { name: 'good' },
       spec: { matchConstraints: matchRules(['configmaps']), validations },
     });
-    t.equal((await call('POST', configMapsPath, { body: makeConfigMap('free', { bad: 'x' }), query: dryRun })).code, 201);
+    t.equal(
+      (await call('POST', configMapsPath, { body: makeConfigMap('free', { bad: 'x' }), query: dryRun })).code,
+      201,
+    );
     const spec = { policyName: 'good', validationActions: ['Warn'] };
     await create(bindingsPath, { metadata: { name: 'warns' }, spec });
     const expectedWarning =
       "Validation failed for ValidatingAdmissionPolicy 'good' with binding 'warns': no bad things";
-    await eventually("the binding causes a warning", async () => {
-      const response = await call('POST', configMapsPath, { body: makeConfigMap('warned', { bad: 'x' }), query: dryRun });
+    await eventually('the binding causes a warning', async () => {
+      const response = await call('POST', configMapsPath, {
+        body: makeConfigMap('warned', { bad: 'x' }),
+        query: dryRun,
+      });
       t.equal(response.code, 201);
       return (response.headers.warning ?? '').includes(expectedWarning);
     });
@@ -287,7 +311,10 @@ t.test('policies and bindings', async (t) => {
       t.match(response.at('details.causes'), [{ message: /no bad things/ }]);
       return true;
     });
-    const unlabelledResponse = await call('POST', configMapsPath, { body: makeConfigMap('lax', { bad: 'x' }), query: dryRun });
+    const unlabelledResponse = await call('POST', configMapsPath, {
+      body: makeConfigMap('lax', { bad: 'x' }),
+      query: dryRun,
+    });
     t.equal(unlabelledResponse.code, 201, 'the binding narrows the policy');
   });
 
@@ -320,7 +347,7 @@ t.test('policies and bindings', async (t) => {
       ),
     );
     await create(configMapsPath, makeConfigMap('limits', { max: '1' }));
-    await eventually("a Secret with too many keys is denied", async () =>
+    await eventually('a Secret with too many keys is denied', async () =>
       (await dryRunCreateSecret()).endsWith('denied request: at most 1 in default'),
     );
     t.match(await dryRunCreateSecret(), /^422 /);
@@ -331,7 +358,10 @@ t.test('policies and bindings', async (t) => {
     const validations = [
       { expression: "authorizer.requestResource.check('create').allowed()", message: 'the sender may not' },
       { expression: "authorizer.path('/healthz').check('get').allowed()", message: 'no health' },
-      { expression: `authorizer.serviceAccount('default', 'x').${deletePodsCheck}`, message: 'the account may not' },
+      {
+        expression: `authorizer.serviceAccount('default', 'x').${deletePodsCheck}`,
+        message: 'the account may not',
+      },
     ];
     await create(policiesPath, {
       metadata: { name: 'rights' },

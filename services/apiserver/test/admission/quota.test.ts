@@ -67,14 +67,18 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
       'services.nodeports': '0',
     },
   );
-  const createResource = (resource: string, body: object, query = {}) => call('POST', `${namespacePath}/${resource}`, { body, query });
+  const createResource = (resource: string, body: object, query = {}) =>
+    call('POST', `${namespacePath}/${resource}`, { body, query });
 
   t.equal(
     codeAndMessage(await createResource('pods', makePod('silent'))),
     '403 pods "silent" is forbidden: failed quota: q: must specify limits.memory for: c; requests.cpu for: c',
   );
   const requestsAndLimits = [{ cpu: '600m' }, { memory: '600Mi' }] as const;
-  t.equal((await createResource('pods', makePod('trial', ...requestsAndLimits), { dryRun: 'All' })).code, 201);
+  t.equal(
+    (await createResource('pods', makePod('trial', ...requestsAndLimits), { dryRun: 'All' })).code,
+    201,
+  );
   t.match(await readUsage(server, 'q'), { pods: '0' }, 'a dry run is not charged');
   t.equal((await createResource('pods', makePod('a', ...requestsAndLimits))).code, 201);
   t.match(await readUsage(server, 'q'), { pods: '1', 'requests.cpu': '600m', 'limits.memory': '600Mi' });
@@ -120,7 +124,12 @@ t.test('a quota with scopes applies only to matching pods', async (t) => {
   const onePodLimit = { hard: { pods: '1' } };
   const matchExpressions = [{ scopeName: 'PriorityClass', operator: 'In', values: ['system-node-critical'] }];
   await createQuota([server], 'short', { ...onePodLimit, scopes: ['Terminating'] }, { pods: '1' });
-  await createQuota([server], 'critical', { ...onePodLimit, scopeSelector: { matchExpressions } }, { pods: '1' });
+  await createQuota(
+    [server],
+    'critical',
+    { ...onePodLimit, scopeSelector: { matchExpressions } },
+    { pods: '1' },
+  );
   const dryRunPod = async (body: object) => {
     const response = await server.call('POST', `${namespacePath}/pods`, { body, query: { dryRun: 'All' } });
     return response.code === 201 ? 'made' : /exceeded quota: (\w+)/.exec(String(response.at('message')))?.[1];

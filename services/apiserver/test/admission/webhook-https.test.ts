@@ -162,7 +162,7 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   t.equal(acceptedResponse.code, 201, String(acceptedResponse.at('message')));
   t.strictSame(acceptedResponse.at('metadata.annotations'), { 'hooks.example.com/seen': 'yes' });
   child.kill('SIGKILL');
-  await eventually("requests fail because the webhook is down", async () => {
+  await eventually('requests fail because the webhook is down', async () => {
     const response = await createConfigMap('good', {});
     return (
       response.code === 500 &&

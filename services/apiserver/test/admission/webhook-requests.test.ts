@@ -1,14 +1,14 @@
 import t from 'tap';
 import { type ApiResult, eventually, pick, type TestServer } from '../harness.js';
 import {
-  configureWebhooks,
   codeAndMessage,
+  configureWebhooks,
+  makeRules,
   makeWebhook,
   mutatingConfigsPath,
   patchResponse,
-  makeRules,
-  validatingConfigsPath,
   serverWithFakeWebhooks,
+  validatingConfigsPath,
 } from './webhook-support.js';
 
 /**
@@ -60,7 +60,10 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
     });
     hooks.handlers.set('/connects', () => ({ allowed: false, status: { code: 403, message: 'not now' } }));
     const rejection = await call('GET', path, { query });
-    t.equal(codeAndMessage(rejection), '403 admission webhook "connects.example.com" denied the request: not now');
+    t.equal(
+      codeAndMessage(rejection),
+      '403 admission webhook "connects.example.com" denied the request: not now',
+    );
   }
 });
 
@@ -73,9 +76,15 @@ t.test('a policy can forbid exec', async (t) => {
   };
   await createAdmissionObject(server, 'validatingadmissionpolicies', { metadata: { name: 'no-rm' }, spec });
   const binding = { policyName: 'no-rm', validationActions: ['Deny'] };
-  await createAdmissionObject(server, 'validatingadmissionpolicybindings', { metadata: { name: 'no-rm' }, spec: binding });
-  const execInPod = (command: string) => call('GET', `${podsPath}/web/exec`, { query: { command, stdout: '1' } });
-  await eventually('exec is forbidden', async () => /denied request: no rm$/.test(codeAndMessage(await execInPod('rm'))));
+  await createAdmissionObject(server, 'validatingadmissionpolicybindings', {
+    metadata: { name: 'no-rm' },
+    spec: binding,
+  });
+  const execInPod = (command: string) =>
+    call('GET', `${podsPath}/web/exec`, { query: { command, stdout: '1' } });
+  await eventually('exec is forbidden', async () =>
+    /denied request: no rm$/.test(codeAndMessage(await execInPod('rm'))),
+  );
   t.equal((await execInPod('ls')).code, 404);
   await call('DELETE', `${admissionApiPath}/validatingadmissionpolicybindings/no-rm`);
 });
@@ -98,7 +107,9 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     }),
   ];
   for (const response of createResponses) t.equal(response.code, 201, codeAndMessage(response));
-  const broadRules = { rules: makeRules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
+  const broadRules = {
+    rules: makeRules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']),
+  };
   await configureWebhooks(server, validatingConfigsPath, [makeWebhook('sees', broadRules)]);
   await call('POST', mutatingConfigsPath, {
     body: { metadata: { name: 'test' }, webhooks: [makeWebhook('changes', broadRules)] },
@@ -175,9 +186,14 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     t.match(hooks.calls[1]?.request, request, path);
   }
   t.equal((await call('GET', `${deploymentsPath}/web`)).at('spec.replicas'), 4);
-  t.match((await call('GET', `${podsPath}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
+  t.match((await call('GET', `${podsPath}/other`)).json, {
+    metadata: { annotations },
+    spec: { nodeName: 'n1' },
+  });
   hooks.handlers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
-  const rejection = await call('POST', `${podsPath}/other/eviction`, { body: { metadata: { name: 'other' } } });
+  const rejection = await call('POST', `${podsPath}/other/eviction`, {
+    body: { metadata: { name: 'other' } },
+  });
   t.equal(codeAndMessage(rejection), '400 admission webhook "sees.example.com" denied the request: no');
 });
 
@@ -224,7 +240,10 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
     makeWebhook('unknown', { rules: rulesForVersion('v2beta2'), matchPolicy: 'Equivalent' }),
   ]);
   await call('POST', mutatingConfigsPath, {
-    body: { metadata: { name: 'test' }, webhooks: [makeWebhook('mutates', { rules: rulesForVersion('v1') })] },
+    body: {
+      metadata: { name: 'test' },
+      webhooks: [makeWebhook('mutates', { rules: rulesForVersion('v1') })],
+    },
   });
   hooks.handlers.set('/mutates', () =>
     patchResponse([{ op: 'replace', path: '/spec/targetCPUUtilizationPercentage', value: 70 }]),

@@ -21,7 +21,10 @@ type AdmissionReply = { allowed: boolean } & Record<string, unknown>;
 export class FakeWebhooks {
   readonly calls: RecordedCall[] = [];
   /** Responses by the path of the webhook's URL. */
-  readonly handlers = new Map<string, (request: Record<string, unknown>) => AdmissionReply | Error | string>();
+  readonly handlers = new Map<
+    string,
+    (request: Record<string, unknown>) => AdmissionReply | Error | string
+  >();
 
   readonly call: WebhookCaller = async (target, body) => {
     const request = JSON.parse(body).request as Record<string, unknown>;

@@ -1,15 +1,15 @@
 import t from 'tap';
 import { eventually, pick, startReadyServer } from '../harness.js';
 import {
-  configureWebhooks,
   codeAndMessage,
-  makeWebhook,
   configMapsPath,
+  configureWebhooks,
+  makeRules,
+  makeWebhook,
   mutatingConfigsPath,
   patchResponse,
-  makeRules,
-  validatingConfigsPath,
   serverWithFakeWebhooks,
+  validatingConfigsPath,
 } from './webhook-support.js';
 
 t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t) => {
@@ -21,7 +21,9 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
       ? { allowed: true, warnings: ['looked at it'] }
       : { allowed: false, status: { code: 403, message: 'no bad things', reason: 'Forbidden' } },
   );
-  const acceptedResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'good' }, data: { a: 'b' } } });
+  const acceptedResponse = await call('POST', configMapsPath, {
+    body: { metadata: { name: 'good' }, data: { a: 'b' } },
+  });
   t.equal(acceptedResponse.code, 201, codeAndMessage(acceptedResponse));
   t.match(acceptedResponse.headers.warning ?? '', /looked at it/);
   const [firstCall] = hooks.calls;
@@ -39,13 +41,21 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
     dryRun: false,
     options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' },
   });
-  const deniedResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'bad' }, data: { bad: 'x' } } });
-  t.equal(codeAndMessage(deniedResponse), '403 admission webhook "check.example.com" denied the request: no bad things');
+  const deniedResponse = await call('POST', configMapsPath, {
+    body: { metadata: { name: 'bad' }, data: { bad: 'x' } },
+  });
+  t.equal(
+    codeAndMessage(deniedResponse),
+    '403 admission webhook "check.example.com" denied the request: no bad things',
+  );
   t.equal(deniedResponse.at('reason'), 'Forbidden');
   t.equal((await call('GET', `${configMapsPath}/bad`)).code, 404);
   hooks.handlers.set('/check', () => ({ allowed: false }));
   const deleteResponse = await call('DELETE', `${configMapsPath}/good`);
-  t.equal(codeAndMessage(deleteResponse), '400 admission webhook "check.example.com" denied the request without explanation');
+  t.equal(
+    codeAndMessage(deleteResponse),
+    '400 admission webhook "check.example.com" denied the request without explanation',
+  );
   t.match(hooks.calls.at(-1)?.request, {
     operation: 'DELETE',
     object: null,
@@ -72,7 +82,8 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
       'add operation does not apply: doc is missing path: "/a/b"',
     ],
   ] as const;
-  const createConfigMap = () => server.call('POST', configMapsPath, { body: { metadata: { name: 'broken' } } });
+  const createConfigMap = () =>
+    server.call('POST', configMapsPath, { body: { metadata: { name: 'broken' } } });
   for (const [response, expectedError] of cases) {
     hooks.handlers.set('/a', () => response);
     t.match(codeAndMessage(await createConfigMap()), expectedError);
@@ -83,13 +94,21 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
 
 t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are supported", async (t) => {
   const { server, hooks } = await serverWithFakeWebhooks();
-  const secondHookFields = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
-  await configureWebhooks(server, mutatingConfigsPath, [makeWebhook('a'), makeWebhook('b', secondHookFields)]);
+  const secondHookFields = {
+    objectSelector: { matchLabels: { a: 'b' } },
+    admissionReviewVersions: ['v1beta1', 'v1'],
+  };
+  await configureWebhooks(server, mutatingConfigsPath, [
+    makeWebhook('a'),
+    makeWebhook('b', secondHookFields),
+  ]);
   hooks.handlers.set('/a', () => patchResponse([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
   hooks.handlers.set('/b', () =>
     JSON.stringify({ response: patchResponse([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
   );
-  const createResponse = await server.call('POST', configMapsPath, { body: { metadata: { name: 'chained' } } });
+  const createResponse = await server.call('POST', configMapsPath, {
+    body: { metadata: { name: 'chained' } },
+  });
   t.equal(createResponse.at('metadata.name'), 'renamed', codeAndMessage(createResponse));
 });
 
@@ -117,7 +136,10 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
   const createAndListCalls = async (namespace: string, extraFields: object) => {
     hooks.calls.length = 0;
     const response = await call('POST', `/api/v1/namespaces/${namespace}/configmaps`, {
-      body: { metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` }, ...extraFields },
+      body: {
+        metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` },
+        ...extraFields,
+      },
     });
     t.equal(response.code, 201, codeAndMessage(response));
     return hooks.calledPaths().sort();
@@ -151,7 +173,8 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
     makeWebhook('lenient', { ...withCondition('object.none'), failurePolicy: 'Ignore' }),
     makeWebhook('strict', withCondition('object.metadata.name == "b" && object.none')),
   ]);
-  const createConfigMap = (name: string) => server.call('POST', configMapsPath, { body: { metadata: { name } } });
+  const createConfigMap = (name: string) =>
+    server.call('POST', configMapsPath, { body: { metadata: { name } } });
   t.equal((await createConfigMap('a')).code, 201);
   t.equal(
     codeAndMessage(await createConfigMap('b')),
@@ -167,7 +190,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const createConfigMap = (name: string) => call('POST', configMapsPath, { body: { metadata: { name } } });
   const cases: readonly [string, () => Error | string, RegExp][] = [
     [
-      "the connection is refused",
+      'the connection is refused',
       () => new Error('dial tcp: connection refused'),
       /failed to call webhook: Post "https:\/\/hooks.example.com\/strict\?timeout=10s": dial tcp: connection refused$/,
     ],
@@ -194,7 +217,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const body = { metadata, webhooks: [makeWebhook('strict', { failurePolicy: 'Ignore' })] };
   const updateResponse = await call('PUT', `${validatingConfigsPath}/test`, { body });
   t.equal(updateResponse.code, 200, codeAndMessage(updateResponse));
-  await eventually("the failing webhook is ignored", async () => (await createConfigMap('m')).code === 201);
+  await eventually('the failing webhook is ignored', async () => (await createConfigMap('m')).code === 201);
 });
 
 t.test('a webhook without side effects is called for a dry run, with dryRun set', async (t) => {
@@ -260,7 +283,9 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   });
   const service = { namespace: 'default', name: 'hook', path: '/check' };
   const caBundle = btoa(server.caPem);
-  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('x', { clientConfig: { service, caBundle } })]);
+  await configureWebhooks(server, validatingConfigsPath, [
+    makeWebhook('x', { clientConfig: { service, caBundle } }),
+  ]);
   t.equal((await call('POST', configMapsPath, { body: { metadata: { name: 'served' } } })).code, 201);
   t.match(hooks.calls[0]?.target, {
     url: 'https://hook.default.svc:443/check?timeout=10s',
@@ -298,8 +323,11 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
   const tabsPath = `/apis/${group}/v1/tabs`;
   await eventually('served', async () => (await call('GET', tabsPath)).code === 200);
   t.equal(
-    (await call('POST', tabsPath, { body: { apiVersion: `${group}/v1`, kind: 'Tab', metadata: { name: 'a' } } }))
-      .code,
+    (
+      await call('POST', tabsPath, {
+        body: { apiVersion: `${group}/v1`, kind: 'Tab', metadata: { name: 'a' } },
+      })
+    ).code,
     201,
   );
   const runtimeClassPath = '/apis/node.k8s.io/v1/runtimeclasses/process';
@@ -308,12 +336,19 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
     200,
     'a built-in RuntimeClass is deleted, so the next apiserver must recreate it',
   );
-  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('down', { rules: makeRules(['runtimeclasses', 'tabs']) })]);
+  await configureWebhooks(server, validatingConfigsPath, [
+    makeWebhook('down', { rules: makeRules(['runtimeclasses', 'tabs']) }),
+  ]);
   hooks.handlers.set('/down', () => new Error('connect ECONNREFUSED'));
   t.equal((await call('DELETE', `${tabsPath}/a`)).code, 500);
-  const secondServer = await startReadyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
+  const secondServer = await startReadyServer(server.store, 'apiserver-1', undefined, {
+    callWebhook: hooks.call,
+  });
   t.teardown(() => secondServer.stop());
   t.equal((await secondServer.call('GET', runtimeClassPath)).code, 200);
   await call('DELETE', `${crdsPath}/tabs.${group}`);
-  await eventually("the CRD is deleted", async () => (await call('GET', `${crdsPath}/tabs.${group}`)).code === 404);
+  await eventually(
+    'the CRD is deleted',
+    async () => (await call('GET', `${crdsPath}/tabs.${group}`)).code === 404,
+  );
 });

@@ -26,7 +26,8 @@ t.test('an error in an audit policy is reported with its line', async (t) => {
     ['{level: None, nonResourceURLs: [/a*b]}', 'line 3: nonResourceURLs begin with /'],
     ['{level: None, resources: [{group: apps/v1}]}', 'line 3: group must be'],
   ] as const;
-  for (const [rules, message] of invalidPolicies) t.throws(() => parseRules(rules), { message: `p.yaml, ${message}` });
+  for (const [rules, message] of invalidPolicies)
+    t.throws(() => parseRules(rules), { message: `p.yaml, ${message}` });
 });
 
 t.test('rules select requests as in Kubernetes', async (t) => {
@@ -65,14 +66,24 @@ t.test('HTTPS and wire requests are audited, and requests succeed even if the au
   };
   const wireClient = connectApiserver(context, { addresses: [apiserver.address], tls });
   const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
-  const httpsClient = httpsTransport({ url, tls: { ca: tls.caPem }, userAgent: 'test', toConnectionError: (error) => error });
+  const httpsClient = httpsTransport({
+    url,
+    tls: { ca: tls.caPem },
+    userAgent: 'test',
+    toConnectionError: (error) => error,
+  });
   for (const [transport, username, userAgent] of [
     [wireClient, admin.name, 'kube-scheduler/'],
     [httpsClient, 'system:anonymous', 'test'],
   ] as const) {
     const { headers } = await transport.request({ method: 'GET', path: '/livez/ping' });
     await transport.request({ method: 'GET', path: '/api', headers: { authorization: 'Bearer wrong' } });
-    const commonFields = { auditID: headers['audit-id'], user: { username }, userAgent, sourceIPs: ['127.0.0.1'] };
+    const commonFields = {
+      auditID: headers['audit-id'],
+      user: { username },
+      userAgent,
+      sourceIPs: ['127.0.0.1'],
+    };
     t.match(events.splice(0), [
       { ...commonFields, stage: 'RequestReceived' },
       { ...commonFields, stage: 'ResponseComplete', responseStatus: { code: 200 } },

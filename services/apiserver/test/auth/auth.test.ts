@@ -100,7 +100,7 @@ t.test('authorization', async (t) => {
     const asWorker = { user: makeUser('worker') };
     const getConfigMap = (name: string, namespace = 'default') =>
       call('GET', `/api/v1/namespaces/${namespace}/configmaps/${name}`, asWorker);
-    await eventually("the Role has taken effect", async () => (await getConfigMap('one')).code === 404);
+    await eventually('the Role has taken effect', async () => (await getConfigMap('one')).code === 404);
     t.equal((await getConfigMap('two')).code, 403);
     t.equal((await getConfigMap('one', 'kube-system')).code, 403);
     const listConfigMaps = (selector: string) =>
@@ -125,7 +125,10 @@ t.test('authorization', async (t) => {
     await call('POST', bindingsPath, { body: { metadata: { name: 'boss' }, roleRef, subjects } });
     const asBoss = { user: makeUser('boss') };
     const rolesPath = `${rbacPath}/namespaces/default/roles`;
-    await eventually("the binding has taken effect", async () => (await call('GET', rolesPath, asBoss)).code === 200);
+    await eventually(
+      'the binding has taken effect',
+      async () => (await call('GET', rolesPath, asBoss)).code === 200,
+    );
     const makeReadRole = (name: string, resource: string) => ({
       metadata: { name },
       rules: [{ apiGroups: [''], resources: [resource], verbs: ['get', 'list'] }],
@@ -171,7 +174,11 @@ t.test('authorization', async (t) => {
       },
     ];
     await call('POST', `${rbacPath}/clusterroles`, { body: { metadata: { name: 'keeper' }, rules } });
-    const clusterRoleRef = (name: string) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name });
+    const clusterRoleRef = (name: string) => ({
+      apiGroup: 'rbac.authorization.k8s.io',
+      kind: 'ClusterRole',
+      name,
+    });
     const subjects = [{ kind: 'User', name: 'keeper', apiGroup: 'rbac.authorization.k8s.io' }];
     const bind = (name: string, role: string, caller?: UserInfo) =>
       call('POST', `${rbacPath}/clusterrolebindings`, {
@@ -207,8 +214,11 @@ t.test('authorization', async (t) => {
     await call('POST', `${rbacPath}/clusterrolebindings`, {
       body: { metadata: { name: 'writer' }, roleRef, subjects },
     });
-    const writeClusterRole = () => call('POST', `${rbacPath}/clusterroles`, { user: makeUser('writer'), body });
-    await eventually('bound', async () => /aggregationRule/.test(String((await writeClusterRole()).at('message'))));
+    const writeClusterRole = () =>
+      call('POST', `${rbacPath}/clusterroles`, { user: makeUser('writer'), body });
+    await eventually('bound', async () =>
+      /aggregationRule/.test(String((await writeClusterRole()).at('message'))),
+    );
     t.equal(
       (await writeClusterRole()).at('message'),
       'clusterroles.rbac.authorization.k8s.io "gatherer" is forbidden: must have cluster-admin privileges to use the aggregationRule',
@@ -272,14 +282,18 @@ t.test('authorization', async (t) => {
     const podsPath = '/api/v1/namespaces/default/pods';
     await call('POST', podsPath, { body: makePod('p', { volumes }) });
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
-    const readSecret = (caller: UserInfo) => call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: caller });
+    const readSecret = (caller: UserInfo) =>
+      call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: caller });
     await eventually('the pod is known', async () => (await readSecret(node)).code === 200);
     t.equal((await readSecret(otherNode)).code, 403);
     t.equal((await call('DELETE', `${podsPath}/p`, { user: otherNode })).code, 403);
     const nodeObject = { metadata: { name: 'node-1' } };
     t.equal((await call('POST', '/api/v1/nodes', { user: otherNode, body: nodeObject })).code, 403);
     const createResponse = await call('POST', '/api/v1/nodes', { user: node, body: nodeObject });
-    t.match(createResponse.at('spec.taints.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' });
+    t.match(createResponse.at('spec.taints.0'), {
+      key: 'node.kubernetes.io/not-ready',
+      effect: 'NoSchedule',
+    });
   });
 
   t.test('impersonation: users and permissions', async (t) => {
@@ -365,7 +379,10 @@ t.test('authorization', async (t) => {
       reason:
         'RBAC: allowed by ClusterRoleBinding "system:kube-scheduler" of ClusterRole "system:kube-scheduler" to User "system:kube-scheduler"',
     });
-    const conflictingSpec = { resourceAttributes: listNodesAttributes, nonResourceAttributes: { path: '/', verb: 'get' } };
+    const conflictingSpec = {
+      resourceAttributes: listNodesAttributes,
+      nonResourceAttributes: { path: '/', verb: 'get' },
+    };
     t.equal((await call('POST', path, { body: { spec: conflictingSpec } })).code, 422);
     t.equal((await call('POST', path, { body: { spec: {} } })).code, 422);
     const rules = '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews';

@@ -25,7 +25,10 @@ t.test('after a key rotation, an apiserver still accepts tokens signed with the 
   const newKeyServer = await startReadyServer(store, 'apiserver-1', rotatedConfig);
   t.teardown(() => newKeyServer.stop());
   await createServiceAccount(oldKeyServer, 'robot');
-  const [firstToken, secondToken] = [await requestToken(oldKeyServer, 'robot'), await requestToken(newKeyServer, 'robot')];
+  const [firstToken, secondToken] = [
+    await requestToken(oldKeyServer, 'robot'),
+    await requestToken(newKeyServer, 'robot'),
+  ];
   t.equal((await whoami(newKeyServer, firstToken)).code, 201, 'a token of the previous key is accepted');
   t.equal((await whoami(newKeyServer, secondToken)).code, 201);
   t.equal((await whoami(oldKeyServer, secondToken)).code, 401, 'an apiserver without the new key rejects it');
@@ -128,7 +131,11 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
   ];
   for (const [partialCredentials, expected] of cases) {
     const credentials = { certificate: undefined, authorization: '', ...partialCredentials };
-    t.strictSame(await authenticate(tokenAuthenticator, credentials), expected, JSON.stringify(partialCredentials));
+    t.strictSame(
+      await authenticate(tokenAuthenticator, credentials),
+      expected,
+      JSON.stringify(partialCredentials),
+    );
   }
   const protocols = `v4.channel.k8s.io, base64url.bearer.authorization.k8s.io.${Buffer.from('good').toString('base64url')}`;
   t.equal(

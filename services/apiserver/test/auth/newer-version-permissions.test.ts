@@ -93,7 +93,10 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
       (await call('POST', `${certificatesPath}/clustertrustbundles`, { body, user: writer })).text,
       'not permitted to attest',
     );
-    t.equal((await call('POST', `${certificatesPath}/clustertrustbundles`, { body, user: signer })).code, 201);
+    t.equal(
+      (await call('POST', `${certificatesPath}/clustertrustbundles`, { body, user: signer })).code,
+      201,
+    );
   });
 
   t.test('a kubelet requests a certificate for its own pod, and the signer issues it once', async (t) => {
@@ -137,7 +140,10 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
     t.equal(await requestCertificate({ stubPKCS10Request: 'AAAA' }), 422);
     t.equal(await requestCertificate({}), 201);
     t.equal((await call('GET', requestsPath, { user })).code, 403);
-    t.equal((await call('GET', requestsPath, { user, query: { fieldSelector: 'spec.nodeName=a' } })).code, 200);
+    t.equal(
+      (await call('GET', requestsPath, { user, query: { fieldSelector: 'spec.nodeName=a' } })).code,
+      200,
+    );
 
     const issueCertificate = async (csrPem: string, user = signer, durationMs = 7_200_000) => {
       const certificateChain = await signRequest(authority, csrPem, {
@@ -156,12 +162,19 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
         beginRefreshAt: timestamp(nowMs + durationMs / 2),
         notAfter: timestamp(Date.parse(validTo)),
       };
-      return (await call('PATCH', `${requestsPath}/web/status`, { user, headers: mergePatchHeaders, body: { status } })).at(
-        'message',
-      );
+      return (
+        await call('PATCH', `${requestsPath}/web/status`, {
+          user,
+          headers: mergePatchHeaders,
+          body: { status },
+        })
+      ).at('message');
     };
     t.match(await issueCertificate(pem, writer), 'not permitted to sign');
-    t.match(await issueCertificate(createCsr([[commonNameAttribute('web')]]).pem), 'not issued to the requested public key');
+    t.match(
+      await issueCertificate(createCsr([[commonNameAttribute('web')]]).pem),
+      'not issued to the requested public key',
+    );
     t.match(await issueCertificate(pem, signer, 60_000), 'must be >= 1 hour');
     t.equal(await issueCertificate(pem), undefined);
     t.match(await issueCertificate(pem), 'immutable after');

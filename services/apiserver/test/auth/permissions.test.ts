@@ -4,9 +4,10 @@ import { bootstrapBindings, bootstrapRoles } from '../../src/auth/bootstrap.js';
 import { eventually, startReadyServer } from '../harness.js';
 
 /**
- * Tests the default permissions of a new cluster. Each line of `permissionTable` has the form `identity: verbs:
- * resources: yes|no` and tests every verb with every resource. A resource is `group/resource/subresource`,
- * where `-` is the core group, optionally with ` @namespace` or ` #name`. Paths begin with `/`.
+ * Tests the default permissions of a new cluster. Each line of `permissionTable` has the form `identity:
+ * verbs: resources: yes|no` and tests every verb with every resource. A resource is
+ * `group/resource/subresource`, where `-` is the core group, optionally with ` @namespace` or ` #name`. Paths
+ * begin with `/`.
  */
 const identities: Readonly<Record<string, { user: string; groups: readonly string[] }>> = {
   anybody: { user: 'ann', groups: ['system:authenticated'] },
@@ -277,18 +278,22 @@ t.test('permissions in a new cluster', async (t) => {
   await createObject(teamPath('pods'), pod);
   await createObject(teamPath('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
 
-  const reviewAccess = async ({ identity, verb, target }: Pick<PermissionCase, 'identity' | 'verb' | 'target'>) => {
+  const reviewAccess = async ({
+    identity,
+    verb,
+    target,
+  }: Pick<PermissionCase, 'identity' | 'verb' | 'target'>) => {
     const spec = { ...identities[identity], ...reviewSpec(verb, target) };
     return createObject('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec });
   };
   const nodeProbe = { identity: 'node1', verb: 'get', target: '-/secrets@team#volume-secret' };
   await eventually(
-    "the node authorizer has seen the pod and its volumes",
+    'the node authorizer has seen the pod and its volumes',
     async () => (await reviewAccess(nodeProbe)).at('status.allowed') === true,
   );
   const bindingProbe = { identity: 'admin', verb: 'create', target: '-/secrets@team' };
   await eventually(
-    "the RoleBindings have taken effect",
+    'the RoleBindings have taken effect',
     async () => (await reviewAccess(bindingProbe)).at('status.allowed') === true,
   );
 
@@ -310,7 +315,9 @@ t.test('cluster-admin is the only wildcard role, and it is bound only to system:
     )
     .map((role) => role.metadata.name);
   t.strictSame(wildcardRoles, ['cluster-admin']);
-  const wildcardBindings = bootstrapBindings({}).filter((binding) => wildcardRoles.includes(binding.roleRef.name));
+  const wildcardBindings = bootstrapBindings({}).filter((binding) =>
+    wildcardRoles.includes(binding.roleRef.name),
+  );
   t.strictSame(
     wildcardBindings.flatMap((binding) => binding.subjects?.map((subject) => subject.name)),
     ['system:masters'],

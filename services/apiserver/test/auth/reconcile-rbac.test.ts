@@ -59,7 +59,9 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
   const protectedRole = makeRole([], { [autoupdateAnnotation]: 'false' });
   t.equal(reconcileRole(protectedRole, defaultRole), protectedRole);
   t.strictSame(
-    reconcileBinding(makeBinding('view', ['ann']), makeBinding('view', ['bob']))?.subjects?.map(({ name }) => name),
+    reconcileBinding(makeBinding('view', ['ann']), makeBinding('view', ['bob']))?.subjects?.map(
+      ({ name }) => name,
+    ),
     ['ann', 'bob'],
   );
   t.equal(
@@ -87,15 +89,21 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   const firstServer = await startReadyServer(store);
   const chaosSubject = { kind: 'User', name: 'kubelab:chaos-0', apiGroup: 'rbac.authorization.k8s.io' };
   const createBinding = (body: object) =>
-    firstServer.call('POST', `${rbacPath}/clusterrolebindings`, { body: { ...makeBinding('admin', []), ...body } });
+    firstServer.call('POST', `${rbacPath}/clusterrolebindings`, {
+      body: { ...makeBinding('admin', []), ...body },
+    });
   const labels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
   t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject] })).code, 201);
   const secondServer = await startReadyServer(store, 'apiserver-1');
-  const getBinding = async (name: string) => secondServer.call('GET', `${rbacPath}/clusterrolebindings/${name}`);
+  const getBinding = async (name: string) =>
+    secondServer.call('GET', `${rbacPath}/clusterrolebindings/${name}`);
   t.equal((await getBinding('admin')).code, 404, 'the default binding for chaos-0 is deleted');
   t.equal((await getBinding('kubelab:scenarios')).code, 200);
   const annSubject = { ...chaosSubject, name: 'ann' };
-  t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject, annSubject] })).code, 201);
+  t.equal(
+    (await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject, annSubject] })).code,
+    201,
+  );
   const thirdServer = await startReadyServer(store, 'apiserver-2');
   t.strictSame((await getBinding('admin')).at('subjects'), [annSubject]);
   for (const server of [thirdServer, secondServer, firstServer]) await server.stop();
@@ -128,12 +136,18 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
   const getRbacObject = async (path: string) => secondServer.call('GET', `${rbacPath}/${path}`);
   const defaultRules =
     bootstrapRoles({}).find(({ metadata }) => metadata.name === 'system:node-proxier')?.rules ?? [];
-  t.strictSame((await getRbacObject('clusterroles/system:node-proxier')).at('rules'), [extraRule, ...defaultRules]);
+  t.strictSame((await getRbacObject('clusterroles/system:node-proxier')).at('rules'), [
+    extraRule,
+    ...defaultRules,
+  ]);
   t.strictSame((await getRbacObject('clusterroles/system:kube-dns')).at('rules') ?? [], []);
   t.equal((await getRbacObject('clusterrolebindings/system:discovery')).code, 200);
   t.match((await getRbacObject('clusterrolebindings/system:basic-user')).at('subjects'), [
     { name: 'ann' },
     { name: 'system:authenticated' },
   ]);
-  await eventually("the bindings can be listed", async () => (await getRbacObject('clusterrolebindings')).code === 200);
+  await eventually(
+    'the bindings can be listed',
+    async () => (await getRbacObject('clusterrolebindings')).code === 200,
+  );
 });

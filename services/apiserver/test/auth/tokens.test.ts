@@ -8,7 +8,13 @@ import {
 } from '@kubelab/pki/tokens';
 import t from 'tap';
 import { eventually, startReadyServer } from '../harness.js';
-import { serviceAccountsPath, createServiceAccount, requestToken, sendRequest, whoami } from './token-support.js';
+import {
+  createServiceAccount,
+  requestToken,
+  sendRequest,
+  serviceAccountsPath,
+  whoami,
+} from './token-support.js';
 
 t.test('tokens of service accounts', async (t) => {
   const server = await startReadyServer();
@@ -57,7 +63,8 @@ t.test('tokens of service accounts', async (t) => {
       const response = await call('POST', `${serviceAccountsPath}/robot/token`, { body: { metadata, spec } });
       return [response.code, response.at('message')];
     };
-    const errorPrefix = 'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value';
+    const errorPrefix =
+      'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value';
     t.strictSame(await tryTokenRequest({ expirationSeconds: 599 }), [
       422,
       `${errorPrefix}: 599: may not specify a duration less than 10 minutes`,
@@ -133,7 +140,8 @@ t.test('tokens of service accounts', async (t) => {
       await requestBoundToken('Node', 'short'),
       await requestToken(server, 'passing'),
     ];
-    for (const token of [secretToken, nodeToken, unboundToken]) t.equal((await whoami(server, token)).code, 201);
+    for (const token of [secretToken, nodeToken, unboundToken])
+      t.equal((await whoami(server, token)).code, 201);
     await call('DELETE', '/api/v1/namespaces/default/secrets/leash');
     await eventually('the secret is gone', async () => (await whoami(server, secretToken)).code === 401);
     await call('DELETE', '/api/v1/nodes/short');
@@ -155,8 +163,11 @@ t.test('tokens of service accounts', async (t) => {
       expires: nowSeconds + 600,
       id: 'x',
     };
-    const signWith = (overrides: Partial<TokenClaims> = {}, key = signingKey, issuer = server.tokens.issuer) =>
-      signToken(key, issuer, { ...claims, ...overrides });
+    const signWith = (
+      overrides: Partial<TokenClaims> = {},
+      key = signingKey,
+      issuer = server.tokens.issuer,
+    ) => signToken(key, issuer, { ...claims, ...overrides });
     const validToken = signWith();
     t.equal((await whoami(server, validToken)).code, 201);
     const [jwtHeader = '', jwtPayload = '', signature = ''] = validToken.split('.');
@@ -164,7 +175,10 @@ t.test('tokens of service accounts', async (t) => {
     const publicPem = String(signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
     const hmacInput = `${base64url({ alg: 'HS256', kid: signingKey.kid })}.${jwtPayload}`;
     const hmac = createHmac('sha256', publicPem).update(hmacInput).digest('base64url');
-    const forgedPayload = base64url({ ...JSON.parse(Buffer.from(jwtPayload, 'base64url').toString()), sub: 'root' });
+    const forgedPayload = base64url({
+      ...JSON.parse(Buffer.from(jwtPayload, 'base64url').toString()),
+      sub: 'root',
+    });
     const invalidTokens: readonly (readonly [string, string])[] = [
       ['expired', signWith({ expires: nowSeconds - 1 })],
       ['not valid yet', signWith({ issuedAt: nowSeconds + 300 })],
@@ -182,7 +196,7 @@ t.test('tokens of service accounts', async (t) => {
       ['with four parts', `${validToken}.x`],
       ['no JSON', `a.b.c`],
       ['very long', `${validToken}${'A'.repeat(12_000)}`],
-      ["not a JWT", 'let-me-in'],
+      ['not a JWT', 'let-me-in'],
     ];
     for (const [title, token] of invalidTokens) {
       const response = await whoami(server, token);
@@ -217,7 +231,10 @@ t.test('tokens of service accounts', async (t) => {
         '[invalid bearer token, token audiences ["vault" "db"] is invalid for the target audiences ' +
         '["https://kubernetes.default.svc.cluster.local"]]',
     });
-    t.strictSame((await reviewToken({ token: 'nonsense' })).status, { user: {}, error: 'invalid bearer token' });
+    t.strictSame((await reviewToken({ token: 'nonsense' })).status, {
+      user: {},
+      error: 'invalid bearer token',
+    });
     t.equal((await reviewToken({})).code, 400);
   });
 
@@ -239,12 +256,15 @@ t.test('tokens of service accounts', async (t) => {
       },
     });
     const selfReview = await whoami(server, token);
-    t.match(selfReview.at('status.userInfo'), { username: 'system:serviceaccount:default:old', uid: legacyUid });
+    t.match(selfReview.at('status.userInfo'), {
+      username: 'system:serviceaccount:default:old',
+      uid: legacyUid,
+    });
     await call('PATCH', `${secretsPath}/old-token`, {
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { data: { token: Buffer.from('another').toString('base64') } },
     });
-    await eventually("the old token is rejected", async () => (await whoami(server, token)).code === 401);
+    await eventually('the old token is rejected', async () => (await whoami(server, token)).code === 401);
   });
 
   t.test('a bootstrap token is a Secret in kube-system', async (t) => {

@@ -32,12 +32,20 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     contentType: string,
     text: string,
     options: CallOptions = {},
-  ) => server.call(method, urlPath, { body: Buffer.from(text), headers: { 'content-type': contentType }, ...options });
+  ) =>
+    server.call(method, urlPath, {
+      body: Buffer.from(text),
+      headers: { 'content-type': contentType },
+      ...options,
+    });
   const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
   const crdJson = JSON.stringify(crd).replaceAll('"LARGE"', largeInt);
   const crdResponse = await send('POST', crdsPath, 'application/json', crdJson);
   t.equal(crdResponse.code, 201, crdResponse.text);
-  await eventually("the custom resource is served", async () => (await server.call('GET', thingsPath)).code === 200);
+  await eventually(
+    'the custom resource is served',
+    async () => (await server.call('GET', thingsPath)).code === 200,
+  );
 
   const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${largeInt},"set":[${largeInt},${largeIntPlusOne}]}}`;
   const createResponse = await send('POST', thingsPath, 'application/json', text);
@@ -51,7 +59,11 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     );
   const yaml = `apiVersion: e.com/v1\nkind: Thing\nmetadata: {name: b}\nspec: {id: ${largeInt}}\n`;
   t.equal((await send('POST', thingsPath, 'application/yaml', yaml)).code, 201);
-  const acceptHeaders = ['application/json', 'application/yaml', 'application/json;as=Table;v=v1;g=meta.k8s.io'];
+  const acceptHeaders = [
+    'application/json',
+    'application/yaml',
+    'application/json;as=Table;v=v1;g=meta.k8s.io',
+  ];
   for (const accept of acceptHeaders)
     for (const url of [`${thingsPath}/a`, thingsPath])
       t.match((await server.call('GET', url, { headers: { accept } })).text, largeInt, `${url} as ${accept}`);

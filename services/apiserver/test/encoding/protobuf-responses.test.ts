@@ -31,10 +31,14 @@ function withoutZeros(value: unknown): unknown {
   if (!isObject(value)) return value === '' || value === 0 || value === false ? undefined : value;
   const nonZeroEntries = Object.entries(value)
     .map(
-      ([key, fieldValue]) => [key, key === 'divisor' && fieldValue === '0' ? undefined : withoutZeros(fieldValue)] as const,
+      ([key, fieldValue]) =>
+        [key, key === 'divisor' && fieldValue === '0' ? undefined : withoutZeros(fieldValue)] as const,
     )
     .filter(
-      ([, fieldValue]) => fieldValue !== undefined && fieldValue !== null && !(Array.isArray(fieldValue) && fieldValue.length === 0),
+      ([, fieldValue]) =>
+        fieldValue !== undefined &&
+        fieldValue !== null &&
+        !(Array.isArray(fieldValue) && fieldValue.length === 0),
     )
     .sort(([a], [b]) => (a < b ? -1 : 1));
   return nonZeroEntries.length === 0 ? undefined : Object.fromEntries(nonZeroEntries);
@@ -52,7 +56,11 @@ function sampleOf(kind: KindInfo): Record<string, unknown> {
  */
 const emptyMetadata = '0a10 0a00 1200 1a00 2200 2a00 3200 3800 4200';
 
-const encodingCases: readonly { readonly title: string; readonly object: object; readonly expectedHex: string }[] = [
+const encodingCases: readonly {
+  readonly title: string;
+  readonly object: object;
+  readonly expectedHex: string;
+}[] = [
   {
     title: 'non-pointer fields are written even if zero; maps are sorted',
     object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: { b: '', a: 'é' } },
@@ -104,7 +112,10 @@ t.test('a protobuf body is the k8s magic prefix followed by a runtime.Unknown en
   });
   const statusHex = `0a060a0012001a001207${hexOfText('Success')}1a00220030c801`;
   const typeMeta = `0a02${hexOfText('v1')}1206${hexOfText('Status')}`;
-  t.equal(toHex(bytes), `6b3873000a0c${typeMeta}12${(statusHex.length / 2).toString(16)}${statusHex}1a002200`);
+  t.equal(
+    toHex(bytes),
+    `6b3873000a0c${typeMeta}12${(statusHex.length / 2).toString(16)}${statusHex}1a002200`,
+  );
 });
 
 t.test('values of special types survive a protobuf round trip', async (t) => {
@@ -145,8 +156,16 @@ t.test('values of special types survive a protobuf round trip', async (t) => {
 t.test(
   'for a wrong type, the error names the field, and the next object is still encoded correctly',
   async (t) => {
-    const invalidDeployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: {}, spec: { replicas: 'x' } };
-    t.throws(() => encodeProtobuf(invalidDeployment), new ProtobufError('the field replicas is not an integer'));
+    const invalidDeployment = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: {},
+      spec: { replicas: 'x' },
+    };
+    t.throws(
+      () => encodeProtobuf(invalidDeployment),
+      new ProtobufError('the field replicas is not an integer'),
+    );
     t.throws(() => encodeProtobuf({ apiVersion: 'v1', kind: 'Nothing' }), ProtobufError);
     const validDeployment = { ...invalidDeployment, spec: { replicas: 2 } };
     t.strictSame(pick(decodeProtobuf(encodeProtobuf(validDeployment)), 'spec.replicas'), 2);
@@ -207,17 +226,26 @@ t.test('a server responds in protobuf', async (t) => {
     'get, create, update, patch, delete and lists give the same results as with JSON',
     async (t) => {
       const requestBytes = encodeProtobuf(makeConfigMap('a', { x: '1' }));
-      const createResponse = await call('POST', configMapsPath, { body: requestBytes, headers: { accept, 'content-type': protobufType } });
+      const createResponse = await call('POST', configMapsPath, {
+        body: requestBytes,
+        headers: { accept, 'content-type': protobufType },
+      });
       t.equal(createResponse.code, 201);
       t.equal(createResponse.headers['content-type'], protobufType);
       const jsonResponse = await call('GET', `${configMapsPath}/a`);
       t.strictSame(withoutZeros(decodeProtobuf(createResponse.bytes)), withoutZeros(jsonResponse.json));
       const getResponse = await call('GET', `${configMapsPath}/a`, { headers });
       t.strictSame(withoutZeros(decodeProtobuf(getResponse.bytes)), withoutZeros(jsonResponse.json));
-      const putResponse = await call('PUT', `${configMapsPath}/a`, { body: makeConfigMap('a', { x: '2' }), headers });
+      const putResponse = await call('PUT', `${configMapsPath}/a`, {
+        body: makeConfigMap('a', { x: '2' }),
+        headers,
+      });
       t.strictSame(decodeProtobuf(putResponse.bytes).data, { x: '2' });
       const patchHeaders = { accept, 'content-type': 'application/merge-patch+json' };
-      const patchResponse = await call('PATCH', `${configMapsPath}/a`, { body: { data: { y: '3' } }, headers: patchHeaders });
+      const patchResponse = await call('PATCH', `${configMapsPath}/a`, {
+        body: { data: { y: '3' } },
+        headers: patchHeaders,
+      });
       t.strictSame(decodeProtobuf(patchResponse.bytes).data, { x: '2', y: '3' });
       const list = await call('GET', configMapsPath, { headers });
       t.equal(list.headers['content-type'], protobufType);
@@ -262,7 +290,9 @@ t.test('a server responds in protobuf', async (t) => {
 
   await t.test('clients can request PartialObjectMetadata', async (t) => {
     await call('POST', configMapsPath, { body: makeConfigMap('meta', { big: 'x'.repeat(100) }) });
-    const objectResponse = await call('GET', `${configMapsPath}/meta`, { headers: { accept: `${protobufType};${metadataParameters}` } });
+    const objectResponse = await call('GET', `${configMapsPath}/meta`, {
+      headers: { accept: `${protobufType};${metadataParameters}` },
+    });
     const object = decodeProtobuf(objectResponse.bytes);
     t.strictSame([object.kind, object.apiVersion], ['PartialObjectMetadata', 'meta.k8s.io/v1']);
     t.equal(pick(object, 'metadata.name'), 'meta');
@@ -348,7 +378,9 @@ t.test('a server responds in protobuf', async (t) => {
   await t.test('a streamed list has the same content', async (t) => {
     const publicConfigMapsPath = '/api/v1/namespaces/kube-public/configmaps';
     for (let index = 0; index < 30; index += 1)
-      await call('POST', publicConfigMapsPath, { body: makeConfigMap(`long-${index}`, { big: 'y'.repeat(10_000) }) });
+      await call('POST', publicConfigMapsPath, {
+        body: makeConfigMap(`long-${index}`, { big: 'y'.repeat(10_000) }),
+      });
     const response = await call('GET', publicConfigMapsPath, { headers });
     const jsonResponse = await call('GET', publicConfigMapsPath);
     t.ok(response.bytes.byteLength > 300_000);
@@ -387,8 +419,13 @@ t.test('a server responds in protobuf', async (t) => {
     t.strictSame([createResponse.code, createResponse.headers['content-type']], [201, 'application/json']);
     t.equal((await call('GET', customPath, { headers: { accept: protobufType } })).code, 406);
     const protobufHeaders = { 'content-type': protobufType };
-    t.equal((await call('POST', customPath, { body: encodeProtobuf(object), headers: protobufHeaders })).code, 415);
-    const metadata = await call('GET', `${customPath}/x`, { headers: { accept: `${protobufType};${metadataParameters}` } });
+    t.equal(
+      (await call('POST', customPath, { body: encodeProtobuf(object), headers: protobufHeaders })).code,
+      415,
+    );
+    const metadata = await call('GET', `${customPath}/x`, {
+      headers: { accept: `${protobufType};${metadataParameters}` },
+    });
     t.equal(pick(decodeProtobuf(metadata.bytes), 'metadata.name'), 'x');
   });
 });

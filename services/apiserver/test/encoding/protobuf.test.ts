@@ -32,21 +32,35 @@ const encodeField = (number: number, value: string | Buffer | number): Buffer =>
 const joinFields = (...fields: Buffer[]) => Buffer.concat(fields);
 /** Wraps a message in Kubernetes' envelope: the magic prefix and a runtime.Unknown. */
 const wrapInEnvelope = (apiVersion: string, kind: string, raw: Buffer) =>
-  joinFields(Buffer.from('k8s\0'), encodeField(1, joinFields(encodeField(1, apiVersion), encodeField(2, kind))), encodeField(2, raw));
+  joinFields(
+    Buffer.from('k8s\0'),
+    encodeField(1, joinFields(encodeField(1, apiVersion), encodeField(2, kind))),
+    encodeField(2, raw),
+  );
 
 t.test('a protobuf body is decoded to the same object as its JSON', async (t) => {
   const metadata = encodeField(
     1,
-    joinFields(encodeField(1, 'web'), encodeField(2, ''), encodeField(8, ''), encodeField(11, joinFields(encodeField(1, 'a'), encodeField(2, 'b')))),
+    joinFields(
+      encodeField(1, 'web'),
+      encodeField(2, ''),
+      encodeField(8, ''),
+      encodeField(11, joinFields(encodeField(1, 'a'), encodeField(2, 'b'))),
+    ),
   );
   const data = joinFields(encodeField(1, 'key'), encodeField(2, Buffer.from([1, 2, 3])));
-  t.strictSame(decodeProtobuf(wrapInEnvelope('v1', 'Secret', joinFields(metadata, encodeField(2, data), encodeField(3, 'Opaque')))), {
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: { name: 'web', labels: { a: 'b' } },
-    data: { key: 'AQID' },
-    type: 'Opaque',
-  });
+  t.strictSame(
+    decodeProtobuf(
+      wrapInEnvelope('v1', 'Secret', joinFields(metadata, encodeField(2, data), encodeField(3, 'Opaque'))),
+    ),
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'web', labels: { a: 'b' } },
+      data: { key: 'AQID' },
+      type: 'Opaque',
+    },
+  );
 });
 
 t.test('Go pointer fields keep zero values, and embedded structs are inlined in their parent', async (t) => {
@@ -54,7 +68,9 @@ t.test('Go pointer fields keep zero values, and embedded structs are inlined in 
   const spec = encodeField(2, encodeField(1, volume));
   const pod = decodeProtobuf(wrapInEnvelope('v1', 'Pod', spec));
   t.strictSame(pod.spec, { volumes: [{ name: 'v', emptyDir: {} }] });
-  const deployment = decodeProtobuf(wrapInEnvelope('apps/v1', 'Deployment', encodeField(2, encodeField(1, 0))));
+  const deployment = decodeProtobuf(
+    wrapInEnvelope('apps/v1', 'Deployment', encodeField(2, encodeField(1, 0))),
+  );
   t.strictSame(deployment.spec, { replicas: 0 });
 });
 
@@ -83,7 +99,11 @@ t.test('union types of schemas are decoded to their JSON form', async (t) => {
   );
   const version = joinFields(encodeField(1, 'v1'), encodeField(4, encodeField(1, schema)));
   const definition = decodeProtobuf(
-    wrapInEnvelope('apiextensions.k8s.io/v1', 'CustomResourceDefinition', encodeField(2, encodeField(7, version))),
+    wrapInEnvelope(
+      'apiextensions.k8s.io/v1',
+      'CustomResourceDefinition',
+      encodeField(2, encodeField(7, version)),
+    ),
   );
   const openAPIV3Schema = {
     type: 'object',
@@ -102,7 +122,9 @@ function fieldsOf(key: string): Map<string, string> {
   return new Map(
     fields.flatMap(([, name = '', type = '']) => {
       const baseType = type.replace(/[*[\]{}]/g, '');
-      return name === '^' ? [...fieldsOf(findMessageKey(baseType, scope) ?? '')] : [[name, baseType] as const];
+      return name === '^'
+        ? [...fieldsOf(findMessageKey(baseType, scope) ?? '')]
+        : [[name, baseType] as const];
     }),
   );
 }
@@ -131,7 +153,10 @@ t.test('every protobuf message has the same fields as its JSON schema, recursive
       const nestedSchema = objectTypeName(type);
       if (protobufType === undefined && !isTypeMeta) mismatches.push(`${schema} has ${name}, ${key} has not`);
       if (protobufType !== undefined && nestedSchema !== undefined)
-        compareFields(nestedSchema, findMessageKey(protobufType, key.split('.')[0] ?? '') ?? `no message ${protobufType}`);
+        compareFields(
+          nestedSchema,
+          findMessageKey(protobufType, key.split('.')[0] ?? '') ?? `no message ${protobufType}`,
+        );
     }
     for (const name of fields.keys())
       if (!objectType(schema).has(name)) mismatches.push(`${key} has ${name}, ${schema} has not`);

@@ -131,10 +131,13 @@ t.test('written YAML is parsed to the same value, by the rules of YAML 1.1 and 1
   const property = fc.asyncProperty(value, async (generatedValue) => {
     const jsonValue: unknown = JSON.parse(JSON.stringify(generatedValue));
     for (const version of ['1.1', '1.2'] as const)
-      if (JSON.stringify(sortKeys(parse(yamlText(jsonValue), { version }))) !== JSON.stringify(sortKeys(jsonValue)))
+      if (
+        JSON.stringify(sortKeys(parse(yamlText(jsonValue), { version }))) !==
+        JSON.stringify(sortKeys(jsonValue))
+      )
         throw new Error(yamlText(jsonValue));
   });
-  await checkProperty(t, "YAML round trip", property, 400);
+  await checkProperty(t, 'YAML round trip', property, 400);
 });
 
 function sortKeys(value: unknown): unknown {

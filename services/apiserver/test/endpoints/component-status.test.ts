@@ -8,7 +8,8 @@ t.test('component statuses and bindings', async (t) => {
   t.teardown(() => server.stop());
   const { call, world } = server;
   const statusesPath = '/api/v1/componentstatuses';
-  const readCondition = async (name: string) => (await call('GET', `${statusesPath}/${name}`)).at('conditions.0');
+  const readCondition = async (name: string) =>
+    (await call('GET', `${statusesPath}/${name}`)).at('conditions.0');
 
   t.test('ComponentStatuses report health from the leader Leases and from etcd', async (t) => {
     t.match(await readCondition('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
@@ -76,7 +77,9 @@ t.test('component statuses and bindings', async (t) => {
     t.equal((await call('GET', `${podsPath}/p`)).at('spec.nodeName'), 'node-1');
     const secondBinding = await call('POST', bindingsPath, { body: { metadata: { name: 'p' }, target } });
     t.match(codeAndMessage(secondBinding), /^409 .*pod p is already assigned to node "node-1"/);
-    const nameMismatch = await call('POST', `${podsPath}/p/binding`, { body: { metadata: { name: 'q' }, target } });
+    const nameMismatch = await call('POST', `${podsPath}/p/binding`, {
+      body: { metadata: { name: 'q' }, target },
+    });
     t.match(codeAndMessage(nameMismatch), /^400 .*name in URL does not match name in Binding object/);
     t.equal((await call('GET', bindingsPath)).code, 405);
   });

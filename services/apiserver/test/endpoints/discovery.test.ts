@@ -41,7 +41,9 @@ t.test('discovery and schema', async (t) => {
         const scope = pick(resource, 'namespaced') === true ? 'namespaced' : 'cluster';
         const verbs = asArray(pick(resource, 'verbs')).map(String);
         t.strictSame(verbs, [...verbs].sort(), `${name}: in order`);
-        discoveredResources.push(`${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`);
+        discoveredResources.push(
+          `${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`,
+        );
       }
     }
     // packages/api/test/kinds.test.ts covers kinds that are newer than `publishedResources`.
@@ -68,7 +70,10 @@ t.test('discovery and schema', async (t) => {
       const etag = firstResponse.headers.etag ?? '';
       t.match(etag, /^"[0-9A-F]{64,}"$/);
       const conditionalResponse = await call('GET', path, { headers: { accept, 'if-none-match': etag } });
-      t.strictSame([conditionalResponse.code, conditionalResponse.text, conditionalResponse.headers.etag], [304, '', etag]);
+      t.strictSame(
+        [conditionalResponse.code, conditionalResponse.text, conditionalResponse.headers.etag],
+        [304, '', etag],
+      );
       t.equal((await call('GET', path, { headers: { accept, 'if-none-match': '"other"' } })).code, 200);
     }
     const { headers } = await call('GET', '/apis', { headers: { accept: aggregatedMediaType('v2') } });
@@ -121,21 +126,30 @@ t.test('discovery and schema', async (t) => {
         }
       }
     }
-    const patchOperation = fieldAt(v2Document, 'paths', '/apis/apps/v1/namespaces/{namespace}/deployments/{name}', 'patch');
+    const patchOperation = fieldAt(
+      v2Document,
+      'paths',
+      '/apis/apps/v1/namespaces/{namespace}/deployments/{name}',
+      'patch',
+    );
     t.strictSame(pick(patchOperation, 'x-kubernetes-group-version-kind'), {
       group: 'apps',
       version: 'v1',
       kind: 'Deployment',
     });
     t.ok(
-      asArray(pick(patchOperation, 'parameters')).some((parameter) => pick(parameter, 'name') === 'fieldValidation'),
+      asArray(pick(patchOperation, 'parameters')).some(
+        (parameter) => pick(parameter, 'name') === 'fieldValidation',
+      ),
     );
   });
 
   t.test('every $ref in the OpenAPI documents resolves', async (t) => {
     const { text, json } = await call('GET', '/openapi/v2');
     const definitions = propertiesOf(pick(json, 'definitions'));
-    const referencedDefinitions = new Set([...text.matchAll(/"#\/definitions\/([^"]+)"/g)].map(([, name = '']) => name));
+    const referencedDefinitions = new Set(
+      [...text.matchAll(/"#\/definitions\/([^"]+)"/g)].map(([, name = '']) => name),
+    );
     t.strictSame(
       [...referencedDefinitions].filter((name) => propertiesOf(definitions)[name] === undefined),
       [],
@@ -145,7 +159,9 @@ t.test('discovery and schema', async (t) => {
       const document = await call('GET', `/openapi/v3/${name}`);
       const schemas = propertiesOf(document.at('components.schemas'));
       const referencedSchemas = new Set(
-        [...document.text.matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(([, schemaName = '']) => schemaName),
+        [...document.text.matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(
+          ([, schemaName = '']) => schemaName,
+        ),
       );
       t.strictSame(
         [...referencedSchemas].filter((schemaName) => propertiesOf(schemas)[schemaName] === undefined),
@@ -199,7 +215,10 @@ t.test('discovery and schema', async (t) => {
       if ((await call('GET', '/readyz')).code === 500) break;
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
-    t.match((await fetchHealth('/readyz'))[1], /\[-\]etcd failed: reason withheld\n[\s\S]*readyz check failed\n$/);
+    t.match(
+      (await fetchHealth('/readyz'))[1],
+      /\[-\]etcd failed: reason withheld\n[\s\S]*readyz check failed\n$/,
+    );
     t.match((await fetchHealth('/readyz/etcd'))[1], /^internal server error: /);
   });
 

@@ -50,7 +50,10 @@ const dualStackCases: readonly FamilyCase[] = [
     { selector, ipFamilyPolicy: 'PreferDualStack', clusterIP: 'fd00:96::5' },
     ['PreferDualStack', ['IPv6', 'IPv4'], 2],
   ],
-  [{ selector, ...headlessSpec, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 1]],
+  [
+    { selector, ...headlessSpec, ipFamilyPolicy: 'PreferDualStack' },
+    ['PreferDualStack', ['IPv4', 'IPv6'], 1],
+  ],
   [
     { selector, ipFamilies: ['IPv4', 'IPv6'] },
     `spec.ipFamilyPolicy: Invalid value: "SingleStack": must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified`,
@@ -132,13 +135,19 @@ t.test('in a dual-stack cluster', async (t) => {
       body: { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } },
     });
 
-  await t.test('Services get the IP families that they request', (t) => checkCases(t, server, dualStackCases));
+  await t.test('Services get the IP families that they request', (t) =>
+    checkCases(t, server, dualStackCases),
+  );
 
   await t.test('changing ipFamilyPolicy allocates or releases the second cluster IP', async (t) => {
     const createResponse = await createService('one', {});
     const primaryIp = createResponse.at('spec.clusterIP');
     const dualStackResponse = await patchService('one', { ipFamilyPolicy: 'PreferDualStack' });
-    t.strictSame(familiesOf(dualStackResponse), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dualStackResponse.text);
+    t.strictSame(
+      familiesOf(dualStackResponse),
+      ['PreferDualStack', ['IPv4', 'IPv6'], 2],
+      dualStackResponse.text,
+    );
     t.equal(dualStackResponse.at('spec.clusterIP'), primaryIp);
     const secondaryIp = dualStackResponse.at('spec.clusterIPs.1');
     t.match(secondaryIp, /^fd00:96::/);
@@ -160,7 +169,11 @@ t.test('in a dual-stack cluster', async (t) => {
       [...familiesOf(singleStackResponse), singleStackResponse.at('spec.clusterIPs.0')],
       ['SingleStack', ['IPv4'], 1, primaryIp],
     );
-    t.equal((await createService('two', { clusterIP: secondaryIp })).code, 201, 'the second address is free again');
+    t.equal(
+      (await createService('two', { clusterIP: secondaryIp })).code,
+      201,
+      'the second address is free again',
+    );
   });
 
   await t.test('ExternalName releases the cluster IPs, and ClusterIP allocates a new IP', async (t) => {
@@ -178,7 +191,11 @@ t.test('in a dual-stack cluster', async (t) => {
     const path = `${servicesPath}/prefers`;
     const body = { spec: { selector: { app: 'b' } } };
     const patchResponse = await singleStackServer.call('PATCH', path, { body, headers: mergePatchHeaders });
-    t.strictSame(patchResponse.at('spec.clusterIPs'), dualStackService.at('spec.clusterIPs'), patchResponse.text);
+    t.strictSame(
+      patchResponse.at('spec.clusterIPs'),
+      dualStackService.at('spec.clusterIPs'),
+      patchResponse.text,
+    );
   });
 });
 
@@ -187,7 +204,10 @@ t.test('the default ServiceCIDR describes the ranges', async (t) => {
   const server = await startReadyServer(undefined, undefined, undefined, { serviceCidr });
   t.teardown(() => server.stop());
   const readServiceCidr = () => server.call('GET', '/apis/networking.k8s.io/v1/servicecidrs/kubernetes');
-  await eventually('a condition is set', async () => (await readServiceCidr()).at('status.conditions') !== undefined);
+  await eventually(
+    'a condition is set',
+    async () => (await readServiceCidr()).at('status.conditions') !== undefined,
+  );
   const { json } = await readServiceCidr();
   t.match(json, {
     spec: { cidrs: serviceCidr.split(',') },

@@ -109,7 +109,11 @@ t.test('every kind', async (t) => {
         kind: kind.kind,
         metadata: { name, annotations: { a: 'b' } },
       };
-      const applyResponse = await call('PATCH', path, { body: applyConfiguration, headers: applyHeaders, query });
+      const applyResponse = await call('PATCH', path, {
+        body: applyConfiguration,
+        headers: applyHeaders,
+        query,
+      });
       t.equal(errorOf(applyResponse), '', 'apply');
       t.equal(
         applyResponse.at('metadata.generation'),
@@ -124,7 +128,10 @@ t.test('every kind', async (t) => {
         });
         t.equal(errorOf(statusResponse), '', 'status');
         t.match(statusResponse.at('status'), sampleStatus);
-        const mainResourcePatch = await call('PATCH', path, { body: { status: null }, headers: mergePatchHeaders });
+        const mainResourcePatch = await call('PATCH', path, {
+          body: { status: null },
+          headers: mergePatchHeaders,
+        });
         t.match(mainResourcePatch.at('status'), sampleStatus, 'status is written through /status alone');
       }
 

@@ -17,7 +17,8 @@ t.test('TCP ports get the preferred NodePorts in order; reserved ones must be re
         spec: { type: 'NodePort', ports: [{ port: 80 }], ...spec },
       },
     });
-  const allocateNodePort = async (spec = {}) => Number((await createService(spec)).at('spec.ports.0.nodePort'));
+  const allocateNodePort = async (spec = {}) =>
+    Number((await createService(spec)).at('spec.ports.0.nodePort'));
   const loadBalancer = await createService({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' });
   t.equal(loadBalancer.at('spec.ports.0.nodePort'), 30_081);
   const nonPreferredPorts = [

@@ -36,7 +36,9 @@ t.test('objects', async (t) => {
   const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
   t.test('create sets the server-generated fields, and rejects a duplicate name', async (t) => {
-    const createResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
+    const createResponse = await call('POST', configMapsPath, {
+      body: { metadata: { name: 'a' }, data: { x: '1' } },
+    });
     t.equal(createResponse.code, 201);
     t.match(createResponse.json, {
       apiVersion: 'v1',
@@ -59,7 +61,10 @@ t.test('objects', async (t) => {
   t.test('a no-op update or patch keeps the resourceVersion', async (t) => {
     const originalResponse = await call('GET', `${configMapsPath}/a`);
     const putResponse = await call('PUT', `${configMapsPath}/a`, { body: originalResponse.json });
-    const patchResponse = await call('PATCH', `${configMapsPath}/a`, { body: { data: { x: '1' } }, headers: mergePatchHeaders });
+    const patchResponse = await call('PATCH', `${configMapsPath}/a`, {
+      body: { data: { x: '1' } },
+      headers: mergePatchHeaders,
+    });
     const originalVersion = originalResponse.at('metadata.resourceVersion');
     t.strictSame(
       [putResponse, patchResponse].map((response) => response.at('metadata.resourceVersion')),
@@ -70,7 +75,11 @@ t.test('objects', async (t) => {
   t.test('a write with an old resourceVersion is a conflict; without one it always succeeds', async (t) => {
     const body = { metadata: { name: 'a', resourceVersion: '1' }, data: { x: '2' } };
     const staleUpdate = await call('PUT', `${configMapsPath}/a`, { body });
-    t.match(statusOf(staleUpdate), { code: 409, reason: 'Conflict', message: /the object has been modified/ });
+    t.match(statusOf(staleUpdate), {
+      code: 409,
+      reason: 'Conflict',
+      message: /the object has been modified/,
+    });
     const unconditionalUpdate = await call('PUT', `${configMapsPath}/a`, {
       body: { metadata: { name: 'a' }, data: { x: '2' } },
     });
@@ -83,9 +92,15 @@ t.test('objects', async (t) => {
       const key = Buffer.from(request.success[0]?.type === 'put' ? request.success[0].key : []).toString();
       if (hasRaced || key !== '/registry/core/configmaps/default/a') return;
       hasRaced = true;
-      await call('PATCH', `${configMapsPath}/a`, { body: { data: { other: '1' } }, headers: mergePatchHeaders });
+      await call('PATCH', `${configMapsPath}/a`, {
+        body: { data: { other: '1' } },
+        headers: mergePatchHeaders,
+      });
     };
-    const patchResponse = await call('PATCH', `${configMapsPath}/a`, { body: { data: { mine: '1' } }, headers: mergePatchHeaders });
+    const patchResponse = await call('PATCH', `${configMapsPath}/a`, {
+      body: { data: { mine: '1' } },
+      headers: mergePatchHeaders,
+    });
     server.store.beforeTxn = () => undefined;
     t.ok(hasRaced);
     t.match(patchResponse.at('data'), { mine: '1', other: '1' });
@@ -126,14 +141,22 @@ t.test('objects', async (t) => {
       headers: mergePatchHeaders,
     });
     t.equal(addFinalizerResponse.code, 422);
-    await call('PATCH', `${configMapsPath}/held`, { body: { metadata: { finalizers: null } }, headers: mergePatchHeaders });
+    await call('PATCH', `${configMapsPath}/held`, {
+      body: { metadata: { finalizers: null } },
+      headers: mergePatchHeaders,
+    });
     t.equal((await call('GET', `${configMapsPath}/held`)).code, 404);
   });
 
   t.test('propagation policies become finalizers, and preconditions are enforced', async (t) => {
     await call('POST', configMapsPath, { body: { metadata: { name: 'owner' } } });
-    const wrongUidResponse = await call('DELETE', `${configMapsPath}/owner`, { body: { preconditions: { uid: 'other' } } });
-    t.match(statusOf(wrongUidResponse), { code: 409, message: /the UID in the precondition \(other\) does not match/ });
+    const wrongUidResponse = await call('DELETE', `${configMapsPath}/owner`, {
+      body: { preconditions: { uid: 'other' } },
+    });
+    t.match(statusOf(wrongUidResponse), {
+      code: 409,
+      message: /the UID in the precondition \(other\) does not match/,
+    });
     const deleteResponse = await call('DELETE', `${configMapsPath}/owner`, {
       body: { propagationPolicy: 'Foreground' },
     });
@@ -160,8 +183,15 @@ t.test('objects', async (t) => {
 
   t.test('admission: tolerations, priority, service account, namespaces', async (t) => {
     const createResponse = await call('POST', podsPath, { body: makePod('admitted') });
-    t.match(createResponse.at('spec'), { serviceAccountName: 'default', priority: 0, enableServiceLinks: true });
-    t.match(createResponse.at('spec.tolerations.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute' });
+    t.match(createResponse.at('spec'), {
+      serviceAccountName: 'default',
+      priority: 0,
+      enableServiceLinks: true,
+    });
+    t.match(createResponse.at('spec.tolerations.0'), {
+      key: 'node.kubernetes.io/not-ready',
+      effect: 'NoExecute',
+    });
     const toleration = { key: 'x', operator: 'Exists' };
     for (const code of [201, 200]) {
       const applyResponse = await call('PATCH', `${podsPath}/applied`, {
@@ -175,15 +205,23 @@ t.test('objects', async (t) => {
         headers: { 'content-type': 'application/apply-patch+yaml' },
       });
       t.equal(applyResponse.code, code, 'an applied list of tolerations may be applied again');
-      t.match(applyResponse.at('spec.tolerations'), [toleration, {}, { key: 'node.kubernetes.io/unreachable' }]);
+      t.match(applyResponse.at('spec.tolerations'), [
+        toleration,
+        {},
+        { key: 'node.kubernetes.io/unreachable' },
+      ]);
     }
-    const missingNamespaceResponse = await call('POST', '/api/v1/namespaces/absent/pods', { body: makePod('x') });
+    const missingNamespaceResponse = await call('POST', '/api/v1/namespaces/absent/pods', {
+      body: makePod('x'),
+    });
     t.match(statusOf(missingNamespaceResponse), { code: 404, message: 'namespaces "absent" not found' });
     t.equal((await call('DELETE', '/api/v1/namespaces/default')).code, 403);
   });
 
   t.test('addresses and node ports are unique, kept by updates and released by deletions', async (t) => {
-    const createResponse = await call('POST', servicesPath, { body: makeService('one', { type: 'NodePort' }) });
+    const createResponse = await call('POST', servicesPath, {
+      body: makeService('one', { type: 'NodePort' }),
+    });
     const [ip, port] = [createResponse.at('spec.clusterIP'), createResponse.at('spec.ports.0.nodePort')];
     t.match(ip, /^127\.96\./);
     const duplicateIp = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
@@ -200,7 +238,9 @@ t.test('objects', async (t) => {
     });
     t.strictSame([putResponse.at('spec.clusterIP'), putResponse.at('spec.ports.0.nodePort')], [ip, port]);
     await call('DELETE', `${servicesPath}/one`);
-    const reusedIpResponse = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
+    const reusedIpResponse = await call('POST', servicesPath, {
+      body: makeService('two', { clusterIP: ip }),
+    });
     t.equal(reusedIpResponse.code, 201);
   });
 
@@ -213,7 +253,11 @@ t.test('objects', async (t) => {
     const createResponse = await call('POST', servicesPath, { body });
     const sharedNodePort = createResponse.at('spec.ports.0.nodePort');
     t.equal(createResponse.code, 201, createResponse.text);
-    t.equal(createResponse.at('spec.ports.1.nodePort'), sharedNodePort, 'both protocols get the same node port');
+    t.equal(
+      createResponse.at('spec.ports.1.nodePort'),
+      sharedNodePort,
+      'both protocols get the same node port',
+    );
     const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
     const asClusterIp = await call('PATCH', `${servicesPath}/dns`, {
       body: { spec: { type: 'ClusterIP' } },
@@ -233,22 +277,45 @@ t.test('objects', async (t) => {
     });
     const localPolicy = await call('PATCH', `${servicesPath}/balanced`, trafficPolicyPatch('Local'));
     const healthCheckPort = Number(localPolicy.at('spec.healthCheckNodePort'));
-    t.ok(healthCheckPort >= 30_000 && healthCheckPort <= 32_767, 'the policy Local allocates a healthCheckNodePort');
+    t.ok(
+      healthCheckPort >= 30_000 && healthCheckPort <= 32_767,
+      'the policy Local allocates a healthCheckNodePort',
+    );
     t.match(
-      statusOf(await call('PATCH', `${servicesPath}/balanced`, trafficPolicyPatch('Local', { healthCheckNodePort: 30_000 }))),
+      statusOf(
+        await call(
+          'PATCH',
+          `${servicesPath}/balanced`,
+          trafficPolicyPatch('Local', { healthCheckNodePort: 30_000 }),
+        ),
+      ),
       { code: 422, message: /spec.healthCheckNodePort: Forbidden: field is immutable/ },
     );
-    const conflictingService = makeService('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: healthCheckPort }] });
-    t.match(statusOf(await call('POST', servicesPath, { body: conflictingService })), { message: /already allocated/ });
+    const conflictingService = makeService('taken', {
+      type: 'NodePort',
+      ports: [{ port: 1, nodePort: healthCheckPort }],
+    });
+    t.match(statusOf(await call('POST', servicesPath, { body: conflictingService })), {
+      message: /already allocated/,
+    });
     const clusterPolicy = await call('PATCH', `${servicesPath}/balanced`, trafficPolicyPatch('Cluster'));
     t.equal(clusterPolicy.at('spec.healthCheckNodePort'), undefined);
-    t.equal((await call('POST', servicesPath, { body: conflictingService })).code, 201, 'the port is free again');
+    t.equal(
+      (await call('POST', servicesPath, { body: conflictingService })).code,
+      201,
+      'the port is free again',
+    );
     const externalNamePatch = { spec: { type: 'ExternalName', externalName: 'a.b' } };
-    const asExternalName = await call('PATCH', `${servicesPath}/balanced`, { body: externalNamePatch, headers: mergePatchHeaders });
+    const asExternalName = await call('PATCH', `${servicesPath}/balanced`, {
+      body: externalNamePatch,
+      headers: mergePatchHeaders,
+    });
     t.equal(asExternalName.code, 200, asExternalName.text);
     t.match(
       statusOf(
-        await call('POST', servicesPath, { body: makeService('dual', { ipFamilyPolicy: 'RequireDualStack' }) }),
+        await call('POST', servicesPath, {
+          body: makeService('dual', { ipFamilyPolicy: 'RequireDualStack' }),
+        }),
       ),
       { code: 422, message: /spec.ipFamilyPolicy: Invalid value: "RequireDualStack": this cluster is not/ },
     );
@@ -259,14 +326,23 @@ t.test('objects', async (t) => {
     const createResponse = await call('POST', '/api/v1/nodes', { body: node });
     t.equal(createResponse.at('status.capacity.memory'), '1181116006400m');
     await call('DELETE', '/api/v1/nodes/n');
-    const controllerRef = (name: string) => ({ apiVersion: 'v1', kind: 'K', name, uid: name, controller: true });
+    const controllerRef = (name: string) => ({
+      apiVersion: 'v1',
+      kind: 'K',
+      name,
+      uid: name,
+      controller: true,
+    });
     const metadata = { name: 'owned', ownerReferences: [controllerRef('a'), controllerRef('b')] };
     t.match(statusOf(await call('POST', configMapsPath, { body: { metadata } })), {
       code: 422,
       message: /Found "true" in references for K\/a and K\/b$/,
     });
     const headers = { 'content-type': 'application/json' };
-    const plainTextResponse = await call('POST', configMapsPath, { body: new TextEncoder().encode('hi'), headers });
+    const plainTextResponse = await call('POST', configMapsPath, {
+      body: new TextEncoder().encode('hi'),
+      headers,
+    });
     t.match(statusOf(plainTextResponse), {
       code: 400,
       message: /^the object provided is unrecognized \(must be of type ConfigMap\): .* \(6869\)$/,
@@ -336,7 +412,10 @@ t.test('objects', async (t) => {
       invalidOptionsError('limitBytes: Invalid value: 0: must be greater than 0'),
     );
     const negativeTailResult = await requestLogs({ tailLines: '-1' });
-    t.strictSame(negativeTailResult, invalidOptionsError('tailLines: Invalid value: -1: must be greater than or equal to 0'));
+    t.strictSame(
+      negativeTailResult,
+      invalidOptionsError('tailLines: Invalid value: -1: must be greater than or equal to 0'),
+    );
     const bothSinceResult = await requestLogs({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
     t.equal(bothSinceResult[0], 422);
     t.match(bothSinceResult[1], /at most one of `sinceTime` or `sinceSeconds` may be specified/);
@@ -347,7 +426,10 @@ t.test('objects', async (t) => {
   t.test('a namespace keeps its finalizers until finalize removes them, and is then deleted', async (t) => {
     const path = '/api/v1/namespaces/passing';
     await call('POST', '/api/v1/namespaces', { body: { metadata: { name: 'passing' } } });
-    const updated = await call('PATCH', path, { body: { spec: { finalizers: [] } }, headers: mergePatchHeaders });
+    const updated = await call('PATCH', path, {
+      body: { spec: { finalizers: [] } },
+      headers: mergePatchHeaders,
+    });
     t.strictSame(updated.at('spec.finalizers'), ['kubernetes']);
     t.equal((await call('DELETE', path)).at('status.phase'), 'Terminating');
     const finalizeRequest = { body: { metadata: { name: 'passing' }, spec: { finalizers: [] } } };
@@ -357,8 +439,14 @@ t.test('objects', async (t) => {
 
   t.test('unknown fields cause an error, a warning or nothing, as requested', async (t) => {
     const body = { ...makePod('strict'), spec: { ...makePod('').spec, foo: 1 } };
-    const strictResponse = await call('POST', podsPath, { body, query: { fieldValidation: 'Strict', dryRun: 'All' } });
-    t.match(statusOf(strictResponse), { code: 400, message: /strict decoding error: unknown field "spec.foo"/ });
+    const strictResponse = await call('POST', podsPath, {
+      body,
+      query: { fieldValidation: 'Strict', dryRun: 'All' },
+    });
+    t.match(statusOf(strictResponse), {
+      code: 400,
+      message: /strict decoding error: unknown field "spec.foo"/,
+    });
     const warnResponse = await call('POST', podsPath, { body, query: { dryRun: 'All' } });
     t.match(warnResponse.headers.warning, '299 - "unknown field \\"spec.foo\\""');
   });

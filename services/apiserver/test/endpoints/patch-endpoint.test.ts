@@ -74,7 +74,7 @@ const patchCases: readonly PatchCase[] = [
     message: /^Apply failed with 1 conflict: conflict with "unknown" using v1: \.data\.k$/,
   },
   {
-    name: "a forced apply overrides a conflict",
+    name: 'a forced apply overrides a conflict',
     type: 'apply',
     body: applyBody({ k: '2' }),
     query: { ...managerQuery, force: 'true' },
@@ -82,7 +82,7 @@ const patchCases: readonly PatchCase[] = [
     data: { k: '2' },
   },
   {
-    name: "an apply accepts a YAML body",
+    name: 'an apply accepts a YAML body',
     type: 'apply',
     body: 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  z: "3"\n',
     query: managerQuery,
@@ -176,21 +176,21 @@ const patchCases: readonly PatchCase[] = [
     message: 'metadata.managedFields must be nil',
   },
   {
-    name: "changing the name is rejected",
+    name: 'changing the name is rejected',
     type: 'merge',
     body: { metadata: { name: 'b' } },
     code: 400,
     message: 'the name of the object (b) does not match the name on the URL (a)',
   },
   {
-    name: "changing the namespace is rejected",
+    name: 'changing the namespace is rejected',
     type: 'merge',
     body: { metadata: { namespace: 'kube-system' } },
     code: 400,
     message: 'the namespace of the provided object does not match the namespace sent on the request',
   },
   {
-    name: "an apply of a different kind is rejected",
+    name: 'an apply of a different kind is rejected',
     type: 'apply',
     body: { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' } },
     query: managerQuery,
@@ -211,17 +211,17 @@ const patchCases: readonly PatchCase[] = [
     code: 409,
   },
   {
-    name: "changing the uid is rejected",
+    name: 'changing the uid is rejected',
     type: 'merge',
     body: { metadata: { uid: 'x' } },
     code: 422,
     message: 'metadata.uid: Invalid value: "x": field is immutable',
   },
-  { name: "malformed JSON is rejected", type: 'merge', body: '{', code: 400 },
-  { name: "a merge patch must be an object", type: 'merge', body: [1], code: 400 },
-  { name: "a JSON patch must be a list", type: 'json', body: {}, code: 400 },
+  { name: 'malformed JSON is rejected', type: 'merge', body: '{', code: 400 },
+  { name: 'a merge patch must be an object', type: 'merge', body: [1], code: 400 },
+  { name: 'a JSON patch must be a list', type: 'json', body: {}, code: 400 },
   {
-    name: "a failing JSON Patch test operation is rejected",
+    name: 'a failing JSON Patch test operation is rejected',
     type: 'json',
     body: [{ op: 'test', path: '/data/k', value: '2' }],
     code: 422,
@@ -250,7 +250,13 @@ const patchCases: readonly PatchCase[] = [
     code: 422,
     message: /: cannot restore map from slice$/,
   },
-  { name: "a patch can make a ConfigMap immutable", type: 'merge', body: { immutable: true }, code: 200, data: { k: '1' } },
+  {
+    name: 'a patch can make a ConfigMap immutable',
+    type: 'merge',
+    body: { immutable: true },
+    code: 200,
+    data: { k: '1' },
+  },
   { name: 'an empty patch', type: 'merge', body: {}, code: 200, data: { k: '1' } },
 ];
 
@@ -282,10 +288,14 @@ t.test(
       body,
       query: { fieldManager: 'kubectl-create' },
     });
-    const [entry] = pick(createResponse.json, 'metadata.managedFields') as { manager: string; fieldsV1: object }[];
+    const [entry] = pick(createResponse.json, 'metadata.managedFields') as {
+      manager: string;
+      fieldsV1: object;
+    }[];
     t.equal(entry?.manager, 'kubectl-create');
     const fields = JSON.stringify(entry?.fieldsV1);
-    for (const ownedField of ['f:image', 'f:restartPolicy', 'f:labels', 'f:schedulerName']) t.match(fields, ownedField);
+    for (const ownedField of ['f:image', 'f:restartPolicy', 'f:labels', 'f:schedulerName'])
+      t.match(fields, ownedField);
     for (const addedField of ['f:tolerations', 'f:serviceAccountName', 'f:priority', 'f:status'])
       t.notMatch(fields, addedField);
   },

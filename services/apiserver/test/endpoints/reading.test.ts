@@ -37,7 +37,7 @@ const invalidOptionsError = (text: string): [number, RegExp] => [
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list */
 const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ['unset', () => ({}), allNames],
-  ["an empty resourceVersion", () => ({ resourceVersion: '' }), allNames],
+  ['an empty resourceVersion', () => ({ resourceVersion: '' }), allNames],
   ['0', () => ({ resourceVersion: '0' }), allNames],
   ['n', ({ old }) => ({ resourceVersion: old }), allNames],
   ['now', ({ now }) => ({ resourceVersion: now }), allNames],
@@ -97,7 +97,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['a negative number', () => ({ resourceVersion: '-1' }), [400, /invalid syntax/]],
   ['a number too large', () => ({ resourceVersion: '99999999999999999999' }), [400, /value out of range/]],
   [
-    "a non-numeric limit",
+    'a non-numeric limit',
     () => ({ limit: 'many' }),
     [400, /^strconv.ParseInt: parsing "many": invalid syntax$/],
   ],
@@ -153,7 +153,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ],
   ['labels, continue', (revisions) => ({ labelSelector: 'odd', continue: revisions.continue }), ['c3']],
   ['name', () => ({ fieldSelector: 'metadata.name=c2' }), ['c2']],
-  ["a negated name selector", () => ({ fieldSelector: 'metadata.name!=c2' }), ['c1', 'c3']],
+  ['a negated name selector', () => ({ fieldSelector: 'metadata.name!=c2' }), ['c1', 'c3']],
   ['namespace', () => ({ fieldSelector: 'metadata.namespace==reading,metadata.name=c1' }), ['c1']],
   ['another namespace', () => ({ fieldSelector: 'metadata.namespace=default' }), []],
 ];
@@ -192,7 +192,11 @@ const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] =
   ],
   [
     'initial events not older than n',
-    ({ old }) => ({ sendInitialEvents: 'true', allowWatchBookmarks: 'true', ...versionMatch('NotOlderThan', old) }),
+    ({ old }) => ({
+      sendInitialEvents: 'true',
+      allowWatchBookmarks: 'true',
+      ...versionMatch('NotOlderThan', old),
+    }),
     ['ADDED c1', 'ADDED c2', 'ADDED c3', 'BOOKMARK end', 'BOOKMARK'],
   ],
   [
@@ -212,7 +216,7 @@ const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] =
     ['ERROR 504 Timeout'],
   ],
   [
-    "initial events without resourceVersionMatch",
+    'initial events without resourceVersionMatch',
     () => ({ sendInitialEvents: 'true' }),
     invalidOptionsError(
       'resourceVersionMatch: Forbidden: sendInitialEvents requires setting resourceVersionMatch to NotOlderThan',
@@ -327,7 +331,9 @@ t.test('reading', async (t) => {
   });
 
   t.test('after the error for a future revision, the client can retry', async (t) => {
-    const response = await call('GET', `${configMapsPath}/c1`, { query: { resourceVersion: revisions.future } });
+    const response = await call('GET', `${configMapsPath}/c1`, {
+      query: { resourceVersion: revisions.future },
+    });
     t.match(response.json, {
       reason: 'Timeout',
       details: {
@@ -340,11 +346,16 @@ t.test('reading', async (t) => {
   });
 
   t.test('remainingItemCount is set, except with selectors', async (t) => {
-    t.equal((await call('GET', configMapsPath, { query: { limit: '1' } })).at('metadata.remainingItemCount'), 2);
+    t.equal(
+      (await call('GET', configMapsPath, { query: { limit: '1' } })).at('metadata.remainingItemCount'),
+      2,
+    );
     const filteredPage = await call('GET', configMapsPath, { query: { limit: '1', labelSelector: 'odd' } });
     t.equal(filteredPage.at('metadata.remainingItemCount'), undefined);
     t.type(filteredPage.at('metadata.continue'), 'string');
-    const secondPage = await call('GET', configMapsPath, { query: { limit: '1', continue: revisions.continue } });
+    const secondPage = await call('GET', configMapsPath, {
+      query: { limit: '1', continue: revisions.continue },
+    });
     t.equal(secondPage.at('metadata.remainingItemCount'), 1);
     t.equal(secondPage.at('metadata.resourceVersion'), now);
   });
@@ -363,9 +374,10 @@ t.test('reading', async (t) => {
 
   t.test('formats: tables with or without objects, metadata only, YAML, indented', async (t) => {
     const listRowKinds = async (includeObject: string, accept = tableMediaType('v1')) =>
-      itemsOf(await call('GET', configMapsPath, { headers: { accept }, query: { includeObject } }), 'rows').map((row) =>
-        pick(row, 'object.kind'),
-      );
+      itemsOf(
+        await call('GET', configMapsPath, { headers: { accept }, query: { includeObject } }),
+        'rows',
+      ).map((row) => pick(row, 'object.kind'));
     t.strictSame(await listRowKinds('None'), [undefined, undefined, undefined]);
     t.strictSame(await listRowKinds(''), Array(3).fill('PartialObjectMetadata'));
     t.strictSame(await listRowKinds('Metadata'), Array(3).fill('PartialObjectMetadata'));
@@ -374,11 +386,16 @@ t.test('reading', async (t) => {
       headers: { accept: tableMediaType('v1') },
       query: { includeObject: 'All' },
     });
-    t.match([invalidOptionResponse.code, invalidOptionResponse.at('message')], [400, /must be 'Metadata', 'Object', 'None', or empty/]);
+    t.match(
+      [invalidOptionResponse.code, invalidOptionResponse.at('message')],
+      [400, /must be 'Metadata', 'Object', 'None', or empty/],
+    );
     const betaTable = await call('GET', configMapsPath, { headers: { accept: tableMediaType('v1beta1') } });
     t.equal(betaTable.at('apiVersion'), 'meta.k8s.io/v1beta1');
     t.equal((await call('GET', configMapsPath, { headers: { accept: tableMediaType('v9') } })).code, 406);
-    const metadataList = await call('GET', configMapsPath, { headers: { accept: metadataMediaType('PartialObjectMetadataList') } });
+    const metadataList = await call('GET', configMapsPath, {
+      headers: { accept: metadataMediaType('PartialObjectMetadataList') },
+    });
     t.match(metadataList.json, {
       kind: 'PartialObjectMetadataList',
       items: [{ kind: 'PartialObjectMetadata', metadata: { name: 'c1' } }],
@@ -403,9 +420,16 @@ t.test('reading', async (t) => {
     const queries: readonly Query[] = [{}, { labelSelector: 'none' }];
     for (const query of queries) {
       const compactResponse = await call('GET', configMapsPath, { query });
-      const curlResponse = await call('GET', configMapsPath, { query, headers: { 'user-agent': 'curl/8.0' } });
+      const curlResponse = await call('GET', configMapsPath, {
+        query,
+        headers: { 'user-agent': 'curl/8.0' },
+      });
       t.strictSame(curlResponse.json, compactResponse.json);
-      t.equal(curlResponse.text.trimEnd(), JSON.stringify(curlResponse.json, null, 2), 'curl gets indented JSON');
+      t.equal(
+        curlResponse.text.trimEnd(),
+        JSON.stringify(curlResponse.json, null, 2),
+        'curl gets indented JSON',
+      );
       t.equal(
         (
           await call('GET', configMapsPath, {

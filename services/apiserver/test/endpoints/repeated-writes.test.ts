@@ -26,7 +26,12 @@ t.test('repeated and concurrent writes', async (t) => {
       ).code;
     };
     t.strictSame(
-      [await applyCpuLimit('a', 0.5), await applyCpuLimit('a', 0.5), await applyCpuLimit('b', 0.5), await applyCpuLimit('b', '500m')],
+      [
+        await applyCpuLimit('a', 0.5),
+        await applyCpuLimit('a', 0.5),
+        await applyCpuLimit('b', 0.5),
+        await applyCpuLimit('b', '500m'),
+      ],
       [201, 200, 409, 200],
     );
   });
@@ -48,7 +53,9 @@ t.test('repeated and concurrent writes', async (t) => {
   await t.test('simultaneous applies of a new object all succeed', async (t) => {
     const managerNames = [...'abcdefghijklmnop'];
     await Promise.all(
-      managerNames.map((name) => apply(name, `${namespacePath}/configmaps`, { kind: 'ConfigMap', data: { [name]: '' } })),
+      managerNames.map((name) =>
+        apply(name, `${namespacePath}/configmaps`, { kind: 'ConfigMap', data: { [name]: '' } }),
+      ),
     );
     t.strictSame(
       (await call('GET', `${namespacePath}/configmaps/a`)).at('data'),

@@ -38,7 +38,9 @@ t.test('the API surface', async (t) => {
       const groupVersion = groupVersionOf(servedVersion);
       const path = servedVersion.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
       for (const resource of asArray((await call('GET', path)).at('resources')))
-        legacyEntries.push(`${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`);
+        legacyEntries.push(
+          `${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`,
+        );
     }
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
     const aggregatedEntries: string[] = [];
@@ -130,7 +132,10 @@ t.test('the API surface', async (t) => {
     const eventsGroupPath = '/apis/events.k8s.io/v1/namespaces/default/events';
     const eventList = await call('GET', eventsGroupPath, { query: { fieldSelector: 'regarding.name=p' } });
     t.match(eventList.at('items.0'), { note: 'm', regarding: involvedObject });
-    t.equal((await call('GET', eventsGroupPath, { query: { fieldSelector: 'involvedObject.name=p' } })).code, 400);
+    t.equal(
+      (await call('GET', eventsGroupPath, { query: { fieldSelector: 'involvedObject.name=p' } })).code,
+      400,
+    );
     t.equal((await call('GET', coreEventsPath, { query: { fieldSelector: 'regarding.name=p' } })).code, 400);
   });
 
@@ -146,7 +151,11 @@ t.test('the API surface', async (t) => {
       'batch.kubernetes.io/job-name': 'j',
       'job-name': 'j',
     });
-    t.match(createResponse.at('metadata.labels'), jobLabels, "a Job without labels gets its template's labels");
+    t.match(
+      createResponse.at('metadata.labels'),
+      jobLabels,
+      "a Job without labels gets its template's labels",
+    );
     const templatePatch = await call('PATCH', `${jobsPath}/j`, {
       body: { spec: { template: { spec: { schedulerName: 'x' } } } },
       headers: mergePatchHeaders,
@@ -154,7 +163,10 @@ t.test('the API surface', async (t) => {
     t.match(codeAndMessage(templatePatch), [422, /spec.template: Invalid value: .*: field is immutable/]);
     const deleteResponse = await call('DELETE', `${jobsPath}/j`);
     t.strictSame(deleteResponse.at('metadata.finalizers'), ['orphan']);
-    const manualSpec = { template: { metadata: { labels: { a: 'b' } }, ...jobTemplate }, manualSelector: true };
+    const manualSpec = {
+      template: { metadata: { labels: { a: 'b' } }, ...jobTemplate },
+      manualSelector: true,
+    };
     const manualJob = await call('POST', jobsPath, {
       body: { metadata: { name: 'k' }, spec: { ...manualSpec, selector: { matchLabels: { a: 'b' } } } },
     });
@@ -184,7 +196,10 @@ t.test('the API surface', async (t) => {
     t.match(approvalResponse.at('status'), { conditions, certificate: undefined });
     t.match(approvalResponse.at('status.conditions.0'), { lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ });
     const patch = { metadata: { annotations: { by: 'hand' } } };
-    const annotatedCsr = await call('PATCH', `${path}/c/approval`, { body: patch, headers: mergePatchHeaders });
+    const annotatedCsr = await call('PATCH', `${path}/c/approval`, {
+      body: patch,
+      headers: mergePatchHeaders,
+    });
     t.strictSame(annotatedCsr.at('metadata.annotations'), { by: 'hand' });
     t.strictSame(annotatedCsr.at('status'), approvalResponse.at('status'));
     const issuedCsr = await call('PATCH', `${path}/c/status`, {
@@ -242,7 +257,9 @@ t.test('the API surface', async (t) => {
     });
     const names = { plural: 'things', kind: 'Thing' };
     const spec = { group: 'example.com', scope: 'Cluster', names, versions: [version('v1', true)] };
-    const createResponse = await call('POST', path, { body: { metadata: { name: 'things.example.com' }, spec } });
+    const createResponse = await call('POST', path, {
+      body: { metadata: { name: 'things.example.com' }, spec },
+    });
     t.match(createResponse.json, {
       spec: { names: { singular: 'thing', listKind: 'ThingList' }, conversion: { strategy: 'None' } },
       status: { storedVersions: ['v1'] },

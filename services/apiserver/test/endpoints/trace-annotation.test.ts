@@ -22,7 +22,9 @@ t.test('creating an object with a trace annotation adds a child span to the anno
   const childSpanNames = (id?: string) =>
     spans.filter((span) => span.parentSpanId === id).map(({ name }) => name);
   t.strictSame(childSpanNames(annotatedSpanId), ['create configmaps']);
-  t.match(childSpanNames(spans.find(({ name }) => name === 'create configmaps')?.spanId), ['admission mutate']);
+  t.match(childSpanNames(spans.find(({ name }) => name === 'create configmaps')?.spanId), [
+    'admission mutate',
+  ]);
   await createConfigMap();
   t.match(
     telemetry.tracer.spans(traceId).findLast(({ name }) => name === 'create configmaps')?.error,

@@ -4,8 +4,8 @@ import {
   type ApiResult,
   type CallOptions,
   eventually,
-  startServerWithVersion,
   startServer,
+  startServerWithVersion,
 } from '../harness.js';
 import { samples } from '../samples.js';
 
@@ -28,8 +28,12 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     extractResult: (response: ApiResult) => unknown,
     options?: CallOptions,
   ) => (await Promise.all(servers.map(({ call }) => call(method, path, options)))).map(extractResult);
-  const createOnAll = (path: string, name: string, spec: unknown, extractResult: (response: ApiResult) => unknown) =>
-    requestAll('POST', path, extractResult, { body: { metadata: { name }, spec } });
+  const createOnAll = (
+    path: string,
+    name: string,
+    spec: unknown,
+    extractResult: (response: ApiResult) => unknown,
+  ) => requestAll('POST', path, extractResult, { body: { metadata: { name }, spec } });
   const codeOf = (response: ApiResult) => response.code;
   const warningOf = ({ headers }: ApiResult) => headers.warning ?? 'none';
   const bodyIncludes = (word: string) => (response: ApiResult) => response.text.includes(word);
@@ -41,13 +45,16 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
       t.strictSame(await requestAll('GET', `/apis/${path}`, codeOf), [404, 404, 200], path);
     for (const path of ['/statusz', '/flagz'])
       t.strictSame(await requestAll('GET', path, codeOf), [404, 200, 200], path);
-    t.strictSame(await requestAll('GET', '/openapi/v3/apis/storage.k8s.io/v1', bodyIncludes('preventPodScheduling')), [
-      false,
-      true,
-      true,
-    ]);
     t.strictSame(
-      await requestAll('GET', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', bodyIncludes('trust-bundle')),
+      await requestAll('GET', '/openapi/v3/apis/storage.k8s.io/v1', bodyIncludes('preventPodScheduling')),
+      [false, true, true],
+    );
+    t.strictSame(
+      await requestAll(
+        'GET',
+        '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings',
+        bodyIncludes('trust-bundle'),
+      ),
       [false, false, true],
     );
   });
@@ -60,7 +67,11 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     const alphaSpec = { schedulingGroup: { podGroupName: 'gang' } };
     t.match(await createPod('unknown', alphaSpec, warningOf), [/unknown field/, 'none', 'none']);
     t.strictSame(await createPod('dropped', alphaSpec, bodyIncludes('gang')), [false, false, false]);
-    t.match(await createPod('early', { hostnameOverride: 'a' }, warningOf), [/only from 1.35 on/, 'none', 'none']);
+    t.match(await createPod('early', { hostnameOverride: 'a' }, warningOf), [
+      /only from 1.35 on/,
+      'none',
+      'none',
+    ]);
     const noEffectSpec = { nodeAllocatableUpdatePeriodSeconds: 10 };
     t.match(await createOnAll('/apis/storage.k8s.io/v1/csidrivers', 'a', noEffectSpec, warningOf), [
       'none',
@@ -102,17 +113,30 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     const labels = { 'topology.kubernetes.io/zone': 'north' };
     await requestAll('POST', '/api/v1/nodes', codeOf, { body: { metadata: { name: 'n', labels } } });
     await requestAll('GET', '/api/v1/nodes', codeOf);
-    await requestAll('POST', `${namespacePath}/pods/image/binding`, codeOf, { body: { target: { name: 'n' } } });
-    t.strictSame(await requestAll('GET', `${namespacePath}/pods/image`, bodyIncludes('north')), [false, true, true]);
+    await requestAll('POST', `${namespacePath}/pods/image/binding`, codeOf, {
+      body: { target: { name: 'n' } },
+    });
+    t.strictSame(await requestAll('GET', `${namespacePath}/pods/image`, bodyIncludes('north')), [
+      false,
+      true,
+      true,
+    ]);
   });
 
   t.test('the version decides whether a node shows its architecture and limits a resize', async (t) => {
     const status = { allocatable: { cpu: '2' }, nodeInfo: { kernelVersion: '6.1', architecture: 'arm64' } };
-    await requestAll('PATCH', '/api/v1/nodes/n/status', codeOf, { headers: mergePatchHeaders, body: { status } });
+    await requestAll('PATCH', '/api/v1/nodes/n/status', codeOf, {
+      headers: mergePatchHeaders,
+      body: { status },
+    });
     const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-    const kernelCells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
+    const kernelCells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), {
+      headers,
+    });
     t.strictSame(kernelCells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
-    const specWithCpu = (cpu: string) => ({ containers: [{ ...containers[0], resources: { requests: { cpu } } }] });
+    const specWithCpu = (cpu: string) => ({
+      containers: [{ ...containers[0], resources: { requests: { cpu } } }],
+    });
     await createOnAll(`${namespacePath}/pods`, 'sized', { nodeName: 'n', ...specWithCpu('1') }, codeOf);
     const resize = (cpu: string, extractResult: (response: ApiResult) => unknown) =>
       requestAll('PATCH', `${namespacePath}/pods/sized/resize`, extractResult, {
@@ -147,6 +171,12 @@ t.test('a store can be upgraded to a newer Kubernetes version, but not downgrade
   const upgradedServer = await startServerWithVersion(parseVersion('1.37'), oldServer.store);
   const downgradedServer = await startServer(oldServer.store);
   t.teardown(() => Promise.all([oldServer, upgradedServer, downgradedServer].map((server) => server.stop())));
-  t.strictSame((await upgradedServer.call('PUT', `${namespacePath}/pods/a`, { body: createdPod.json })).json, createdPod.json);
-  t.match((await downgradedServer.apiserver.failed)?.message, 'has Kubernetes 1.37 and cannot go back to 1.34');
+  t.strictSame(
+    (await upgradedServer.call('PUT', `${namespacePath}/pods/a`, { body: createdPod.json })).json,
+    createdPod.json,
+  );
+  t.match(
+    (await downgradedServer.apiserver.failed)?.message,
+    'has Kubernetes 1.37 and cannot go back to 1.34',
+  );
 });

@@ -11,8 +11,12 @@ t.test('lists and watches', async (t) => {
   const createConfigMap = (name: string, labels: object = {}) =>
     call('POST', configMapsPath, { body: { metadata: { name, labels } } });
   const setLabels = (name: string, labels: object) =>
-    call('PATCH', `${configMapsPath}/${name}`, { body: { metadata: { labels } }, headers: mergePatchHeaders });
-  const currentRevision = async () => String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
+    call('PATCH', `${configMapsPath}/${name}`, {
+      body: { metadata: { labels } },
+      headers: mergePatchHeaders,
+    });
+  const currentRevision = async () =>
+    String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
   t.test('all pages of a list have the same revision, despite concurrent writes', async (t) => {
     for (const name of ['a', 'b', 'c']) await createConfigMap(name);
@@ -36,7 +40,9 @@ t.test('lists and watches', async (t) => {
     const remainingPage = await call('GET', configMapsPath, { query: { limit: '2', continue: newToken } });
     t.equal(remainingPage.code, 200, 'the new token continues at the latest revision');
     t.equal(remainingPage.at('items.0.metadata.name'), 'd');
-    t.ok(Number(remainingPage.at('metadata.resourceVersion')) > Number(firstPage.at('metadata.resourceVersion')));
+    t.ok(
+      Number(remainingPage.at('metadata.resourceVersion')) > Number(firstPage.at('metadata.resourceVersion')),
+    );
   });
 
   t.test('a list honours exact and minimum resourceVersions, and rejects invalid values', async (t) => {
@@ -129,7 +135,9 @@ t.test('lists and watches', async (t) => {
     t.match((await call('GET', configMapsPath)).text, '"name":"after"');
     const expiredWatch = await startWatch(server, { resourceVersion: '2' });
     await expiredWatch.finished;
-    t.match(expiredWatch.events, [{ type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } }]);
+    t.match(expiredWatch.events, [
+      { type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } },
+    ]);
   });
 
   t.test('an apiserver returns 503 and is not ready while etcd is down, then recovers', async (t) => {

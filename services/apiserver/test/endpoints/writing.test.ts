@@ -37,16 +37,39 @@ t.test('writing', async (t) => {
     const body = { metadata: { name: 'new' }, data: {} };
     t.equal((await call('POST', configMapsPath, { body, query: dryRunAll })).code, 201);
     t.equal(
-      (await call('PUT', `${configMapsPath}/kept`, { body: { metadata: { name: 'kept' } }, query: dryRunAll })).code,
+      (
+        await call('PUT', `${configMapsPath}/kept`, {
+          body: { metadata: { name: 'kept' } },
+          query: dryRunAll,
+        })
+      ).code,
       200,
     );
     const patch = { data: { a: '2' } };
-    const patched = await call('PATCH', `${configMapsPath}/kept`, { body: patch, headers: mergePatchHeaders, query: dryRunAll });
+    const patched = await call('PATCH', `${configMapsPath}/kept`, {
+      body: patch,
+      headers: mergePatchHeaders,
+      query: dryRunAll,
+    });
     t.match(patched.json, patch, 'the response shows the patched object');
     const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
-    const applyConfiguration = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { b: '1' } };
+    const applyConfiguration = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'kept' },
+      data: { b: '1' },
+    };
     const query = { ...dryRunAll, fieldManager: 'm' };
-    t.equal((await call('PATCH', `${configMapsPath}/kept`, { body: applyConfiguration, headers: applyHeaders, query })).code, 200);
+    t.equal(
+      (
+        await call('PATCH', `${configMapsPath}/kept`, {
+          body: applyConfiguration,
+          headers: applyHeaders,
+          query,
+        })
+      ).code,
+      200,
+    );
     t.equal((await call('DELETE', `${configMapsPath}/kept`, { query: dryRunAll })).code, 200);
     t.equal(
       (await call('DELETE', `${configMapsPath}/kept`, { body: { dryRun: ['All'] } })).code,
@@ -67,7 +90,13 @@ t.test('writing', async (t) => {
     );
     const status = { status: { phase: 'Running' } };
     t.equal(
-      (await call('PATCH', `${podsPath}/kept/status`, { body: status, headers: mergePatchHeaders, query: dryRunAll })).code,
+      (
+        await call('PATCH', `${podsPath}/kept/status`, {
+          body: status,
+          headers: mergePatchHeaders,
+          query: dryRunAll,
+        })
+      ).code,
       200,
     );
     t.strictSame(await readState(), initialState);
@@ -90,7 +119,8 @@ t.test('writing', async (t) => {
   t.test('a write with a failed UID or resourceVersion precondition gets 409', async (t) => {
     const created = await create(configMapsPath, { metadata: { name: 'p' } });
     const uid = created.at('metadata.uid');
-    const deleteWith = (preconditions: object) => call('DELETE', `${configMapsPath}/p`, { body: { preconditions } });
+    const deleteWith = (preconditions: object) =>
+      call('DELETE', `${configMapsPath}/p`, { body: { preconditions } });
     t.equal(
       codeAndMessage(await deleteWith({ uid: 'other' })),
       '409 Operation cannot be fulfilled on ConfigMap "p": the UID in the precondition (other) does not match ' +
@@ -107,7 +137,9 @@ t.test('writing', async (t) => {
       /^409 .*the object has been modified; please apply your changes to the latest version and try again$/,
     );
     t.match(
-      codeAndMessage(await call('PUT', `${configMapsPath}/p`, { body: { metadata: { name: 'p', uid: 'other' } } })),
+      codeAndMessage(
+        await call('PUT', `${configMapsPath}/p`, { body: { metadata: { name: 'p', uid: 'other' } } }),
+      ),
       /^409 .*UID in precondition: other/,
     );
     t.equal(
@@ -116,28 +148,47 @@ t.test('writing', async (t) => {
       'without a version the last writer wins',
     );
     const versionZeroBody = { metadata: { name: 'p', resourceVersion: '0' } };
-    t.equal((await call('PUT', `${configMapsPath}/p`, { body: versionZeroBody })).code, 200, 'version 0 matches any');
+    t.equal(
+      (await call('PUT', `${configMapsPath}/p`, { body: versionZeroBody })).code,
+      200,
+      'version 0 matches any',
+    );
   });
 
   t.test('finalizers block deletions, and express the propagation policy', async (t) => {
     await create(configMapsPath, { metadata: { name: 'f', finalizers: ['e.com/x'] } });
-    const deleteResponse = await call('DELETE', `${configMapsPath}/f`, { body: { propagationPolicy: 'Foreground' } });
+    const deleteResponse = await call('DELETE', `${configMapsPath}/f`, {
+      body: { propagationPolicy: 'Foreground' },
+    });
     t.strictSame(deleteResponse.at('metadata.finalizers'), ['e.com/x', 'foregroundDeletion']);
     t.match(deleteResponse.at('metadata.deletionTimestamp'), /Z$/);
     t.equal(deleteResponse.at('metadata.deletionGracePeriodSeconds'), 0);
     const addFinalizerPatch = { metadata: { finalizers: ['e.com/x', 'e.com/y', 'foregroundDeletion'] } };
     t.match(
-      codeAndMessage(await call('PATCH', `${configMapsPath}/f`, { body: addFinalizerPatch, headers: mergePatchHeaders })),
+      codeAndMessage(
+        await call('PATCH', `${configMapsPath}/f`, { body: addFinalizerPatch, headers: mergePatchHeaders }),
+      ),
       /^422 .*no new finalizers can be added if the object is being deleted, found new finalizers \[\]string\{"e.com\/y"\}/,
     );
-    await call('PATCH', `${configMapsPath}/f`, { body: { metadata: { finalizers: null } }, headers: mergePatchHeaders });
+    await call('PATCH', `${configMapsPath}/f`, {
+      body: { metadata: { finalizers: null } },
+      headers: mergePatchHeaders,
+    });
     t.equal((await call('GET', `${configMapsPath}/f`)).code, 404);
     await create(configMapsPath, { metadata: { name: 'o' } });
-    const orphanResponse = await call('DELETE', `${configMapsPath}/o`, { query: { propagationPolicy: 'Orphan' } });
+    const orphanResponse = await call('DELETE', `${configMapsPath}/o`, {
+      query: { propagationPolicy: 'Orphan' },
+    });
     t.strictSame(orphanResponse.at('metadata.finalizers'), ['orphan']);
     await create(configMapsPath, { metadata: { name: 'older' } });
-    const legacyOptionResponse = await call('DELETE', `${configMapsPath}/older`, { body: { orphanDependents: true } });
-    t.strictSame(legacyOptionResponse.at('metadata.finalizers'), ['orphan'], 'the form that older clients send');
+    const legacyOptionResponse = await call('DELETE', `${configMapsPath}/older`, {
+      body: { orphanDependents: true },
+    });
+    t.strictSame(
+      legacyOptionResponse.at('metadata.finalizers'),
+      ['orphan'],
+      'the form that older clients send',
+    );
     t.match(
       codeAndMessage(await call('DELETE', `${configMapsPath}/o`, { query: { propagationPolicy: 'Maybe' } })),
       /propagationPolicy: Unsupported value: "Maybe"/,
@@ -158,13 +209,22 @@ t.test('writing', async (t) => {
     );
     const terminatingPod = await call('DELETE', `${podsPath}/bound`);
     t.equal(terminatingPod.at('metadata.deletionGracePeriodSeconds'), 30);
-    const shorterGraceResponse = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '5' } });
+    const shorterGraceResponse = await call('DELETE', `${podsPath}/bound`, {
+      query: { gracePeriodSeconds: '5' },
+    });
     t.equal(shorterGraceResponse.at('metadata.deletionGracePeriodSeconds'), 5);
-    const longerGraceResponse = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '50' } });
-    t.equal(longerGraceResponse.at('metadata.deletionGracePeriodSeconds'), 5, 'the grace period cannot be extended');
+    const longerGraceResponse = await call('DELETE', `${podsPath}/bound`, {
+      query: { gracePeriodSeconds: '50' },
+    });
+    t.equal(
+      longerGraceResponse.at('metadata.deletionGracePeriodSeconds'),
+      5,
+      'the grace period cannot be extended',
+    );
     t.equal((await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '0' } })).code, 200);
     t.equal((await call('GET', `${podsPath}/bound`)).code, 404);
-    for (const color of ['red', 'blue']) await create(configMapsPath, { metadata: { name: color, labels: { color } } });
+    for (const color of ['red', 'blue'])
+      await create(configMapsPath, { metadata: { name: color, labels: { color } } });
     await call('DELETE', configMapsPath, { query: { labelSelector: 'color=red' } });
     t.equal((await call('GET', `${configMapsPath}/red`)).code, 404);
     t.equal((await call('GET', `${configMapsPath}/blue`)).code, 200);
@@ -224,7 +284,10 @@ t.test('writing', async (t) => {
     });
     const createRunningPod = async (name: string) => {
       await create(podsPath, makePod(name, {}, { app: 'a' }));
-      await create(`${podsPath}/${name}/binding`, { metadata: { name }, target: { kind: 'Node', name: 'n' } });
+      await create(`${podsPath}/${name}/binding`, {
+        metadata: { name },
+        target: { kind: 'Node', name: 'n' },
+      });
       const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
       await call('PATCH', `${podsPath}/${name}/status`, { body: { status }, headers: mergePatchHeaders });
     };
@@ -253,9 +316,12 @@ t.test('writing', async (t) => {
       desiredHealthy: 1,
       expectedPods: 2,
     };
-    await call('PATCH', `${budgetsPath}/b/status`, { body: { status: budgetStatus }, headers: mergePatchHeaders });
+    await call('PATCH', `${budgetsPath}/b/status`, {
+      body: { status: budgetStatus },
+      headers: mergePatchHeaders,
+    });
     const responses = [];
-    await eventually("the eviction is allowed", async () => {
+    await eventually('the eviction is allowed', async () => {
       const response = await evict('one');
       responses.push(response);
       return response.code === 201;
@@ -290,12 +356,20 @@ t.test('writing', async (t) => {
     t.match(addResponse.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
     const removePatch = [{ op: 'remove', path: '/spec/ephemeralContainers' }];
     t.match(
-      codeAndMessage(await call('PATCH', `${podsPath}/live/ephemeralcontainers`, { body: removePatch, headers: jsonPatchHeaders })),
+      codeAndMessage(
+        await call('PATCH', `${podsPath}/live/ephemeralcontainers`, {
+          body: removePatch,
+          headers: jsonPatchHeaders,
+        }),
+      ),
       /^422 .*spec.ephemeralContainers: Forbidden: existing ephemeral containers "debug" may not be removed/,
     );
     t.match(
       codeAndMessage(
-        await call('PATCH', `${podsPath}/live`, { body: { spec: { hostname: 'x' } }, headers: mergePatchHeaders }),
+        await call('PATCH', `${podsPath}/live`, {
+          body: { spec: { hostname: 'x' } },
+          headers: mergePatchHeaders,
+        }),
       ),
       /^422 .*pod updates may not change fields other than/,
     );

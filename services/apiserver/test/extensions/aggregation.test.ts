@@ -22,7 +22,9 @@ function asArray(value: unknown): readonly unknown[] {
 }
 
 async function availabilityOf({ call }: TestServer, apiServiceName = wardleApiName): Promise<string> {
-  const conditions = asArray((await call('GET', `${apiServicesPath}/${apiServiceName}`)).at('status.conditions'));
+  const conditions = asArray(
+    (await call('GET', `${apiServicesPath}/${apiServiceName}`)).at('status.conditions'),
+  );
   const [availableCondition] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
   return `${pick(availableCondition, 'status')} ${pick(availableCondition, 'reason')}`;
 }
@@ -87,7 +89,7 @@ t.test('an extension apiserver', async (t) => {
     await eventually('no endpoints', async () => (await availabilityOf(server)) === 'False MissingEndpoints');
     await call('PUT', `${slicesPath}/wardle`, { body: makeEndpointSlice(extension.port) });
     await eventually(
-      "the discovery check fails",
+      'the discovery check fails',
       async () => (await availabilityOf(server)) === 'False FailedDiscoveryCheck',
     );
     extension.discoveryCode = 200;
@@ -119,8 +121,16 @@ t.test('an extension apiserver', async (t) => {
       [201, 'Flunder', 'yes'],
     );
     const proxiedRequest = extension.requests.at(-1);
-    t.match(proxiedRequest, { method: 'POST', url: `${flundersPath}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
-    t.equal(proxiedRequest?.proxyCommonName, 'apiserver-0', 'the certificate is that of the published front proxy');
+    t.match(proxiedRequest, {
+      method: 'POST',
+      url: `${flundersPath}?fieldManager=a%20b`,
+      body: '{"kind":"Flunder"}',
+    });
+    t.equal(
+      proxiedRequest?.proxyCommonName,
+      'apiserver-0',
+      'the certificate is that of the published front proxy',
+    );
     const headerValues = (key: string) =>
       proxiedRequest?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
     t.strictSame(headerValues('x-remote-user'), ['jané']);
@@ -270,14 +280,20 @@ t.test('an extension apiserver', async (t) => {
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
     });
     t.equal((await call('GET', authConfigPath, { user })).code, 403);
-    await createObject(server, `${rbacPath}/clusterrolebindings`, makeBinding('ClusterRole', 'system:auth-delegator'));
+    await createObject(
+      server,
+      `${rbacPath}/clusterrolebindings`,
+      makeBinding('ClusterRole', 'system:auth-delegator'),
+    );
     const readerBinding = makeBinding('Role', 'extension-apiserver-authentication-reader');
     await createObject(server, `${rbacPath}/namespaces/kube-system/rolebindings`, readerBinding);
     await eventually(
       'access is granted',
       async () => (await call('GET', authConfigPath, { user })).code === 200,
     );
-    await createObject(server, '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'caller' } });
+    await createObject(server, '/api/v1/namespaces/default/serviceaccounts', {
+      metadata: { name: 'caller' },
+    });
     const token = await call('POST', '/api/v1/namespaces/default/serviceaccounts/caller/token', { body: {} });
     const tokenReview = await call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
       user,
@@ -303,7 +319,10 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   );
   t.equal((await call('GET', `${apiServicesPath}/v1.`)).at('spec.groupPriorityMinimum'), 18_000);
   t.equal((await call('DELETE', `${apiServicesPath}/v1.apps`)).code, 200);
-  await eventually("the deleted APIService is recreated", async () => (await availabilityOf(server, 'v1.apps')) === 'True Local');
+  await eventually(
+    'the deleted APIService is recreated',
+    async () => (await availabilityOf(server, 'v1.apps')) === 'True Local',
+  );
 
   const plural = 'lamps';
   const schema = { openAPIV3Schema: { type: 'object' } };
@@ -317,11 +336,14 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
     },
   });
   await eventually(
-    "the CRD has an APIService",
+    'the CRD has an APIService',
     async () => (await availabilityOf(server, 'v1.example.com')) === 'True Local',
   );
   await call('DELETE', `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.example.com`);
-  await eventually('removed', async () => (await call('GET', `${apiServicesPath}/v1.example.com`)).code === 404);
+  await eventually(
+    'removed',
+    async () => (await call('GET', `${apiServicesPath}/v1.example.com`)).code === 404,
+  );
 
   const metricsMetadata = { name: 'v1beta1.metrics.k8s.io' };
   const nodeMetricsPath = '/apis/metrics.k8s.io/v1beta1/nodes';
@@ -337,7 +359,10 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
       service: { name: 'metrics-server', namespace: 'kube-system' },
     },
   });
-  await eventually('proxied to metrics-server', async () => (await call('GET', nodeMetricsPath)).code === 503);
+  await eventually(
+    'proxied to metrics-server',
+    async () => (await call('GET', nodeMetricsPath)).code === 503,
+  );
   await call('DELETE', `${apiServicesPath}/${metricsMetadata.name}`);
   await eventually('the built-in API is back', async () => (await call('GET', nodeMetricsPath)).code === 200);
 });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually, startReadyServer } from '../harness.js';
-import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, stringSchema } from './cron-tabs.js';
+import { cronTabNames, cronTabsPath, makeCrd, makeCronTab, stringSchema } from './cron-tabs.js';
 
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
@@ -12,7 +12,8 @@ t.test('changing a CRD that has stored objects', async (t) => {
   const { call } = server;
   const patch = (name: string, body: object) =>
     call('PATCH', `${cronTabsPath}/${name}`, { headers: mergePatchHeaders, body });
-  const create = (name: string, spec: object) => call('POST', cronTabsPath, { body: makeCronTab(name, spec) });
+  const create = (name: string, spec: object) =>
+    call('POST', cronTabsPath, { body: makeCronTab(name, spec) });
   const applyAs = (fieldManager: string, path: string, body: object) =>
     call('PATCH', path, { headers: applyHeaders, query: { fieldManager }, body });
   let changeCount = 0;
@@ -60,7 +61,11 @@ t.test('changing a CRD that has stored objects', async (t) => {
       storage: name === 'v1',
       schema: { openAPIV3Schema: { type: 'object', properties } },
     });
-    const body = makeCrd(names, [makeVersion('v1', { a: stringSchema }), makeVersion('v2', { a: stringSchema, b: stringSchema })], 'a.io');
+    const body = makeCrd(
+      names,
+      [makeVersion('v1', { a: stringSchema }), makeVersion('v2', { a: stringSchema, b: stringSchema })],
+      'a.io',
+    );
     await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
     const legacyObjectsPath = '/apis/a.io/v2/namespaces/default/olds';
     await eventually('served', async () => (await call('GET', legacyObjectsPath)).code === 200);
@@ -97,7 +102,9 @@ t.test('changing a CRD that has stored objects', async (t) => {
 
   await t.test('in CEL, set equality ignores order and set concatenation drops duplicates', async (t) => {
     const rules = [{ rule: 'self == oldSelf' }, { rule: 'size(self + self) == size(self)' }];
-    await applyCrd({ tags: { ...stringListSchema, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules } });
+    await applyCrd({
+      tags: { ...stringListSchema, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules },
+    });
     await create('order', { tags: ['a', 'b'] });
     t.equal((await patch('order', { spec: { tags: ['b', 'a'] } })).code, 200);
     t.equal((await patch('order', { spec: { tags: ['b', 'c'] } })).code, 422);
@@ -121,7 +128,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
       'served',
       async () => (await call('GET', cronTabsPath.replace('crontabs', 'others'))).code === 200,
     );
-    await call('PATCH', definitionPath, { headers: mergePatchHeaders, body: { spec: { names: { singular: 'other' } } } });
+    await call('PATCH', definitionPath, {
+      headers: mergePatchHeaders,
+      body: { spec: { names: { singular: 'other' } } },
+    });
     await eventually('refused', async () =>
       (await call('GET', definitionPath)).text.includes('SingularConflict'),
     );
@@ -129,7 +139,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
   });
 
   await t.test('formats, defaults and embedded objects are checked', async (t) => {
-    t.match((await applyCrd({ a: { ...stringSchema, format: 'colour' } })).headers.warning, 'unrecognized format');
+    t.match(
+      (await applyCrd({ a: { ...stringSchema, format: 'colour' } })).headers.warning,
+      'unrecognized format',
+    );
     const rejection = await applyCrd({
       a: { ...stringSchema, default: 'a', 'x-kubernetes-validations': [{ rule: "self != 'a'" }] },
     });

@@ -35,7 +35,11 @@ const makeVersion = (name: string, storage: boolean, properties: object) => ({
   },
 });
 const makeVersions = (storageVersion: 'v1' | 'v1beta1') => [
-  makeVersion('v1', storageVersion === 'v1', { host: stringSchema, port: { ...stringSchema, default: '80' }, note: stringSchema }),
+  makeVersion('v1', storageVersion === 'v1', {
+    host: stringSchema,
+    port: { ...stringSchema, default: '80' },
+    note: stringSchema,
+  }),
   makeVersion('v1beta1', storageVersion === 'v1beta1', { hostPort: stringSchema, note: stringSchema }),
 ];
 
@@ -109,7 +113,10 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
   });
   t.match(createResponse.at('metadata.resourceVersion'), /^\d+$/);
   t.strictSame(createResponse.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
-  t.strictSame(await readStoredSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
+  t.strictSame(await readStoredSpec(server, 'a'), {
+    apiVersion: `${group}/v1`,
+    spec: { host: 'x', port: '1' },
+  });
   t.strictSame(
     requests.map(({ desiredAPIVersion, objects }) => [desiredAPIVersion, objects.length]),
     [
@@ -141,7 +148,10 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
     'one review for all objects',
   );
 
-  const patchResponse = await call('PATCH', `${v1beta1Path}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: mergePatchHeaders });
+  const patchResponse = await call('PATCH', `${v1beta1Path}/b`, {
+    body: { spec: { hostPort: 'z:2' } },
+    headers: mergePatchHeaders,
+  });
   t.strictSame(patchResponse.at('spec'), { hostPort: 'z:2' }, codeAndMessage(patchResponse));
   t.strictSame((await call('GET', `${v1Path}/b`)).at('spec'), { host: 'z', port: '2' });
   const page = await call('GET', v1beta1Path, { query: { limit: '1', resourceVersion: '' } });
@@ -173,14 +183,19 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
       query: { fieldManager: 'author' },
     });
   t.equal((await apply()).code, 201);
-  await call('PATCH', `${v1beta1Path}/a/scale`, { body: { spec: { replicas: 4 } }, headers: mergePatchHeaders });
+  await call('PATCH', `${v1beta1Path}/a/scale`, {
+    body: { spec: { replicas: 4 } },
+    headers: mergePatchHeaders,
+  });
   t.notMatch((await call('GET', `${v1Path}/a`)).text, 'f:size');
   t.match(codeAndMessage(await apply()), /^409 .*\.spec\.count/);
 });
 
 t.test('watches deliver converted objects in order', async (t) => {
   const { server, call } = await startWithWebhook(t);
-  await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { host: 'a', port: '0' } } });
+  await call('POST', v1Path, {
+    body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { host: 'a', port: '0' } },
+  });
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
   const abortController = new AbortController();
   const stream = await transport.stream({
@@ -229,12 +244,18 @@ t.test(
     await hook.close();
     const expectedError =
       /^500 conversion webhook for stable.example.com\/v1beta1, Kind=CronTab failed: Post "https:\/\/localhost:\d+\/convert\?timeout=30s": /;
-    t.match(codeAndMessage(await call('POST', v1beta1Path, { body: makeBetaCronTab('b', 'x:1') })), expectedError);
+    t.match(
+      codeAndMessage(await call('POST', v1beta1Path, { body: makeBetaCronTab('b', 'x:1') })),
+      expectedError,
+    );
     t.match(
       codeAndMessage(await call('GET', `${v1beta1Path}/a`)),
       /^500 conversion webhook for stable.example.com\/v1, Kind/,
     );
-    t.equal((await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'c' }, spec: {} } })).code, 201);
+    t.equal(
+      (await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'c' }, spec: {} } })).code,
+      201,
+    );
     t.equal(await watchEnded, 1, 'the watch ends, because it cannot deliver the new object');
     t.match(
       codeAndMessage(await call('GET', v1beta1Path)),
@@ -243,7 +264,11 @@ t.test(
     t.equal((await call('GET', v1Path)).code, 200);
     await hook.open();
     const recoveredList = await call('GET', v1beta1Path);
-    t.strictSame([recoveredList.code, recoveredList.at('items.1.spec.hostPort')], [200, ':80'], codeAndMessage(recoveredList));
+    t.strictSame(
+      [recoveredList.code, recoveredList.at('items.1.spec.hostPort')],
+      [200, ':80'],
+      codeAndMessage(recoveredList),
+    );
   },
 );
 
@@ -252,8 +277,16 @@ t.test('without its conversion webhook, an object can be changed in its stored v
   await call('POST', v1beta1Path, { body: makeBetaCronTab('a', 'x:1'), query: { fieldManager: 'old' } });
   await hook.close();
   const query = { fieldManager: 'new' };
-  const patchResponse = await call('PATCH', `${v1Path}/a`, { body: { spec: { port: '2' } }, headers: mergePatchHeaders, query });
-  t.strictSame([patchResponse.code, patchResponse.at('spec.port')], [200, '2'], codeAndMessage(patchResponse));
+  const patchResponse = await call('PATCH', `${v1Path}/a`, {
+    body: { spec: { port: '2' } },
+    headers: mergePatchHeaders,
+    query,
+  });
+  t.strictSame(
+    [patchResponse.code, patchResponse.at('spec.port')],
+    [200, '2'],
+    codeAndMessage(patchResponse),
+  );
   const managedFields = patchResponse.at('metadata.managedFields') as { manager: string }[];
   t.strictSame(managedFields.map(({ manager }) => manager).sort(), ['new', 'old']);
 });
@@ -263,13 +296,23 @@ t.test('a conversion failure does not affect lists in other namespaces', async (
   await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { host: 'x' } } });
   await hook.close();
   const body = { spec: { versions: makeVersions('v1beta1') } };
-  t.equal((await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: mergePatchHeaders })).code, 200);
+  t.equal(
+    (await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: mergePatchHeaders })).code,
+    200,
+  );
   await eventually('the conversion fails', async () => (await call('GET', v1beta1Path)).code === 500);
   const otherNamespaceList = await call('GET', v1beta1Path.replace('/default/', '/kube-public/'));
-  t.strictSame([otherNamespaceList.code, otherNamespaceList.at('items')], [200, []], codeAndMessage(otherNamespaceList));
+  t.strictSame(
+    [otherNamespaceList.code, otherNamespaceList.at('items')],
+    [200, []],
+    codeAndMessage(otherNamespaceList),
+  );
   t.equal((await call('GET', `/apis/${group}/v1beta1/crontabs`)).code, 500);
   await hook.open();
-  await eventually('the list works', async () => (await call('GET', v1beta1Path)).at('items.0.spec') !== undefined);
+  await eventually(
+    'the list works',
+    async () => (await call('GET', v1beta1Path)).at('items.0.spec') !== undefined,
+  );
 });
 
 t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
@@ -287,7 +330,9 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   const metadata = { labels: { is: 'new' }, annotations: { a: 'b' }, finalizers: ['x/y'], generation: 9 };
   editConvertedObjects((object) => ({ ...object, metadata: { ...object.metadata, ...metadata } }));
   const convertedObject = await getAsBeta();
-  t.match(convertedObject.json, { metadata: { labels: { is: 'new' }, annotations: { a: 'b' }, generation: 1 } });
+  t.match(convertedObject.json, {
+    metadata: { labels: { is: 'new' }, annotations: { a: 'b' }, generation: 1 },
+  });
   t.equal(convertedObject.at('metadata.finalizers'), undefined);
 
   const errorPrefix = '500 conversion webhook for stable.example.com/v1, Kind=CronTab';
@@ -323,12 +368,17 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
     t.equal(codeAndMessage(await getAsBeta()), `${errorPrefix} ${message}`);
   }
   webhookBehavior.code = 404;
-  t.equal(codeAndMessage(await getAsBeta()), `${errorPrefix} failed: the server could not find the requested resource`);
+  t.equal(
+    codeAndMessage(await getAsBeta()),
+    `${errorPrefix} failed: the server could not find the requested resource`,
+  );
 });
 
 t.test('objects stay readable after the storage version has changed', async (t) => {
   const { server, call } = await startWithWebhook(t);
-  await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
+  await call('POST', v1Path, {
+    body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } },
+  });
   const patchResponse = await call('PATCH', `${crdsPath}/crontabs.${group}`, {
     body: { spec: { versions: makeVersions('v1beta1') } },
     headers: mergePatchHeaders,
@@ -336,7 +386,9 @@ t.test('objects stay readable after the storage version has changed', async (t) 
   t.strictSame(patchResponse.at('status.storedVersions'), ['v1', 'v1beta1'], codeAndMessage(patchResponse));
   await eventually('new objects are stored as v1beta1', async () => {
     await call('DELETE', `${v1Path}/b`);
-    await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
+    await call('POST', v1Path, {
+      body: { ...v1TypeMeta, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } },
+    });
     return pick(await readStoredSpec(server, 'b'), 'apiVersion') === `${group}/v1beta1`;
   });
   const listSpecs = async (path: string) => {
@@ -348,16 +400,27 @@ t.test('objects stay readable after the storage version has changed', async (t) 
     { host: 'x', port: '1' },
     { host: 'y', port: '2' },
   ]);
-  t.strictSame(await readStoredSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
+  t.strictSame(await readStoredSpec(server, 'a'), {
+    apiVersion: `${group}/v1`,
+    spec: { host: 'x', port: '1' },
+  });
   await call('PATCH', `${v1Path}/a`, { body: { spec: { port: '3' } }, headers: mergePatchHeaders });
-  t.strictSame(await readStoredSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:3' } });
+  t.strictSame(await readStoredSpec(server, 'a'), {
+    apiVersion: `${group}/v1beta1`,
+    spec: { hostPort: 'x:3' },
+  });
 });
 
 t.test('fields keep their owners in each version', async (t) => {
   const { call } = await startWithWebhook(t);
   const apply = (version: string, manager: string, spec: object, extraMetadata: object = {}, force = false) =>
     call('PATCH', `/apis/${group}/${version}/namespaces/default/crontabs/a`, {
-      body: { apiVersion: `${group}/${version}`, kind: 'CronTab', metadata: { name: 'a', ...extraMetadata }, spec },
+      body: {
+        apiVersion: `${group}/${version}`,
+        kind: 'CronTab',
+        metadata: { name: 'a', ...extraMetadata },
+        spec,
+      },
       query: { fieldManager: manager, ...(force ? { force: 'true' } : {}) },
       headers: { 'content-type': 'application/apply-patch+yaml' },
     });
@@ -381,19 +444,39 @@ t.test('fields keep their owners in each version', async (t) => {
   const conflict = 'Apply failed with 1 conflict: conflict with "old": .spec.hostPort';
   t.equal(codeAndMessage(await apply('v1', 'new', { host: 'y', port: '1' })), `409 ${conflict}`);
   const repeatedApply = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.equal(repeatedApply.at('metadata.resourceVersion'), sharedApply.at('metadata.resourceVersion'), codeAndMessage(repeatedApply));
+  t.equal(
+    repeatedApply.at('metadata.resourceVersion'),
+    sharedApply.at('metadata.resourceVersion'),
+    codeAndMessage(repeatedApply),
+  );
 
   const versionChangeApply = await apply('v1', 'old', { host: 'x' });
-  t.strictSame(fieldsByManager(versionChangeApply), { new: 'v1 f:host f:port', old: 'v1 f:host' }, codeAndMessage(versionChangeApply));
-  t.strictSame(versionChangeApply.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
+  t.strictSame(
+    fieldsByManager(versionChangeApply),
+    { new: 'v1 f:host f:port', old: 'v1 f:host' },
+    codeAndMessage(versionChangeApply),
+  );
+  t.strictSame(
+    versionChangeApply.at('spec'),
+    { host: 'x', port: '1' },
+    'the note is gone, the port still has an owner',
+  );
 
   await apply('v1beta1', 'old', { hostPort: 'x:1' });
   const forcedApply = await apply('v1', 'new', { host: 'y', port: '1' }, { labels: { a: 'b' } }, true);
   t.strictSame(fieldsByManager(forcedApply), { new: 'v1 f:host f:port' }, codeAndMessage(forcedApply));
   await apply('v1beta1', 'old', { hostPort: 'y:1' });
   const query = { fieldManager: 'editor' };
-  const editResponse = await call('PATCH', `${v1Path}/a`, { body: { spec: { port: '2' } }, headers: mergePatchHeaders, query });
-  t.strictSame(fieldsByManager(editResponse), { new: 'v1 f:host', editor: 'v1 f:port' }, codeAndMessage(editResponse));
+  const editResponse = await call('PATCH', `${v1Path}/a`, {
+    body: { spec: { port: '2' } },
+    headers: mergePatchHeaders,
+    query,
+  });
+  t.strictSame(
+    fieldsByManager(editResponse),
+    { new: 'v1 f:host', editor: 'v1 f:port' },
+    codeAndMessage(editResponse),
+  );
 });
 
 t.test('a CRD with an invalid caBundle is not served until it is corrected', async (t) => {
@@ -404,8 +487,13 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
   const names = { plural: 'crontabs', kind: 'CronTab' };
   const spec = { group: otherGroup, scope: 'Namespaced', names, versions: makeVersions('v1'), conversion };
   const path = `${crdsPath}/crontabs.${otherGroup}`;
-  t.equal((await call('POST', crdsPath, { body: { metadata: { name: `crontabs.${otherGroup}` }, spec } })).code, 201);
-  await eventually("the CRD has an Established condition", async () => (await call('GET', path)).text.includes('"Established"'));
+  t.equal(
+    (await call('POST', crdsPath, { body: { metadata: { name: `crontabs.${otherGroup}` }, spec } })).code,
+    201,
+  );
+  await eventually('the CRD has an Established condition', async () =>
+    (await call('GET', path)).text.includes('"Established"'),
+  );
   t.match((await call('GET', path)).at('status.conditions'), [
     { type: 'NamesAccepted', status: 'True' },
     {
@@ -427,18 +515,25 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
   const { server, call } = await startWithWebhook(t);
   const patch = (path: string, body: object) => call('PATCH', path, { headers: mergePatchHeaders, body });
   const crdPath = `${crdsPath}/crontabs.${group}`;
-  for (const name of ['a', 'forgotten']) await call('POST', v1beta1Path, { body: makeBetaCronTab(name, 'x:1') });
+  for (const name of ['a', 'forgotten'])
+    await call('POST', v1beta1Path, { body: makeBetaCronTab(name, 'x:1') });
   const sendEmptyPatch = async () => (await patch(`${v1beta1Path}/a`, {})).at('metadata.resourceVersion');
   const initialVersion = await sendEmptyPatch();
   t.equal(await sendEmptyPatch(), initialVersion, 'an object in the storage version is not written');
   await patch(crdPath, { spec: { versions: makeVersions('v1beta1') } });
   await eventually('written', async () => (await sendEmptyPatch()) !== initialVersion);
-  t.strictSame(await readStoredSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:1' } });
+  t.strictSame(await readStoredSpec(server, 'a'), {
+    apiVersion: `${group}/v1beta1`,
+    spec: { hostPort: 'x:1' },
+  });
 
   await patch(`${crdPath}/status`, { status: { storedVersions: ['v1beta1'] } });
   await patch(crdPath, { spec: { versions: makeVersions('v1beta1').slice(1), conversion: null } });
   await eventually('removed', async () => (await call('GET', `${v1Path}/a`)).code === 404);
-  t.match((await call('GET', `${v1beta1Path}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
+  t.match((await call('GET', `${v1beta1Path}/a`)).json, {
+    metadata: { generation: 1 },
+    spec: { hostPort: 'x:1' },
+  });
   for (const path of [`${v1beta1Path}/forgotten`, v1beta1Path])
     t.match(
       codeAndMessage(await call('GET', path)),

@@ -26,7 +26,11 @@ export const cronTabSchema = {
           type: 'array',
           'x-kubernetes-list-type': 'map',
           'x-kubernetes-list-map-keys': ['name'],
-          items: { type: 'object', required: ['name'], properties: { name: stringSchema, port: integerSchema } },
+          items: {
+            type: 'object',
+            required: ['name'],
+            properties: { name: stringSchema, port: integerSchema },
+          },
         },
         routes: {
           type: 'array',
@@ -77,7 +81,11 @@ export const cronTabNames: CrdNames = {
   categories: ['all'],
 };
 
-export function makeCrd(names: CrdNames, versions: readonly object[] = [cronTabVersion], group = 'stable.example.com') {
+export function makeCrd(
+  names: CrdNames,
+  versions: readonly object[] = [cronTabVersion],
+  group = 'stable.example.com',
+) {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',

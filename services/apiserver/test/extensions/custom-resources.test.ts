@@ -1,7 +1,15 @@
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { type ApiResult, admin, eventually, pick, startReadyServer, type TestServer } from '../harness.js';
-import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, cronTabSchema, stringSchema, cronTabVersion } from './cron-tabs.js';
+import {
+  cronTabNames,
+  cronTabSchema,
+  cronTabsPath,
+  cronTabVersion,
+  makeCrd,
+  makeCronTab,
+  stringSchema,
+} from './cron-tabs.js';
 
 const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
@@ -42,7 +50,11 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
   });
   t.match(createResponse, { code: 201, json: { metadata: { generation: 1 } } });
   t.equal(createResponse.headers.warning, '299 - "unknown field \\"spec.unknown\\""');
-  t.strictSame(createResponse.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
+  t.strictSame(createResponse.at('spec'), {
+    cronSpec: '* * * * */5',
+    extra: { any: { thing: [1] } },
+    replicas: 1,
+  });
   t.strictSame((await firstServer.call('GET', `${cronTabsPath}/a`)).json, createResponse.json);
 
   const strictQuery = { fieldValidation: 'Strict' };
@@ -80,7 +92,10 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
     const aggregatedDiscovery = await server.call('GET', '/apis', {
       headers: { accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList' },
     });
-    t.match(aggregatedDiscovery.text, '"responseKind":{"group":"stable.example.com","version":"v1","kind":"CronTab"}');
+    t.match(
+      aggregatedDiscovery.text,
+      '"responseKind":{"group":"stable.example.com","version":"v1","kind":"CronTab"}',
+    );
     t.match((await server.call('GET', '/openapi/v3')).text, '"apis/stable.example.com/v1"');
     const document = await server.call('GET', '/openapi/v3/apis/stable.example.com/v1');
     t.match(document.text, '"com.example.stable.v1.CronTab":');
@@ -123,13 +138,19 @@ t.test("errors match Kubernetes' messages, with their paths", async (t) => {
       `422 CronTab.stable.example.com "x" is invalid: ${message}`,
     );
   t.equal(
-    (await server.call('POST', cronTabsPath, { body: makeCronTab('x', { cronSpec: '* * * * *', image: 'i' }) }))
-      .code,
+    (
+      await server.call('POST', cronTabsPath, {
+        body: makeCronTab('x', { cronSpec: '* * * * *', image: 'i' }),
+      })
+    ).code,
     201,
   );
   t.equal(
     codeAndMessage(
-      await server.call('PATCH', `${cronTabsPath}/x`, { body: { spec: { image: 'j' } }, headers: mergePatchHeaders }),
+      await server.call('PATCH', `${cronTabsPath}/x`, {
+        body: { spec: { image: 'j' } },
+        headers: mergePatchHeaders,
+      }),
     ),
     '422 CronTab.stable.example.com "x" is invalid: spec: Invalid value: "object": image is immutable',
   );
@@ -149,7 +170,9 @@ t.test('custom resources support /status, /scale and metadata.generation', async
     '422 crontabs.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
   );
   const metadata = { name: 'x', resourceVersion: createResponse.at('metadata.resourceVersion') };
-  const statusUpdate = await server.call('PUT', `${path}/status`, { body: { ...withoutResourceVersion, metadata } });
+  const statusUpdate = await server.call('PUT', `${path}/status`, {
+    body: { ...withoutResourceVersion, metadata },
+  });
   t.match(statusUpdate.json, { status, spec: { cronSpec: '* * * * *' }, metadata: { generation: 1 } });
   t.match((await server.call('GET', `${path}/scale`)).json, {
     kind: 'Scale',
@@ -164,7 +187,12 @@ t.test('custom resources support /status, /scale and metadata.generation', async
   t.match(scaleResponse.json, { spec: { replicas: 4 } });
   t.match((await server.call('GET', path)).json, { spec: { replicas: 4 }, metadata: { generation: 2 } });
   t.equal(
-    (await server.call('PATCH', `${path}/scale`, { body: { spec: { replicas: 40 } }, headers: mergePatchHeaders })).code,
+    (
+      await server.call('PATCH', `${path}/scale`, {
+        body: { spec: { replicas: 40 } },
+        headers: mergePatchHeaders,
+      })
+    ).code,
     422,
   );
   const labelResponse = await server.call('PATCH', path, {
@@ -179,7 +207,11 @@ t.test('patches, server-side apply and lists', async (t) => {
   await createCrd(server, makeCrd(cronTabNames));
   const path = `${cronTabsPath}/x`;
   const applyAs = (fieldManager: string, spec: object, force = 'false') =>
-    server.call('PATCH', path, { body: makeCronTab('x', spec), headers: applyHeaders, query: { fieldManager, force } });
+    server.call('PATCH', path, {
+      body: makeCronTab('x', spec),
+      headers: applyHeaders,
+      query: { fieldManager, force },
+    });
   t.equal(
     (await applyAs('one', { cronSpec: '* * * * *', color: 'red', ports: [{ name: 'a', port: 1 }] })).code,
     201,
@@ -211,9 +243,12 @@ t.test('patches, server-side apply and lists', async (t) => {
   const strategicPatchHeaders = { 'content-type': 'application/strategic-merge-patch+json' };
   t.equal((await server.call('PATCH', path, { body: {}, headers: strategicPatchHeaders })).code, 415);
 
-  await otherServer.call('POST', cronTabsPath, { body: makeCronTab('y', { cronSpec: '1 * * * *', color: 'blue' }) });
-  const filteredList = (await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.color=blue' } }))
-    .json;
+  await otherServer.call('POST', cronTabsPath, {
+    body: makeCronTab('y', { cronSpec: '1 * * * *', color: 'blue' }),
+  });
+  const filteredList = (
+    await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.color=blue' } })
+  ).json;
   t.match(filteredList, { kind: 'CronTabList', items: [{ metadata: { name: 'y' } }] });
   t.equal((await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.image=x' } })).code, 400);
   const tableResponse = await server.call('GET', cronTabsPath, { headers: tableHeaders });
@@ -274,7 +309,10 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
     ...overrides,
   });
   const names = { plural: 'crontabs', kind: 'CronTab' };
-  await createCrd(server, makeCrd(names, [makeVersion('v1', { storage: true }, { a: stringSchema, b: stringSchema })]));
+  await createCrd(
+    server,
+    makeCrd(names, [makeVersion('v1', { storage: true }, { a: stringSchema, b: stringSchema })]),
+  );
   await server.call('POST', cronTabsPath, { body: makeCronTab('x', { a: 'a', b: 'b' }) });
   const path = `${crdsPath}/crontabs.stable.example.com`;
   const versions = [
@@ -282,9 +320,12 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
     makeVersion('v2', { storage: true }, { a: stringSchema }),
     makeVersion('v1beta1', { deprecated: true }, { a: stringSchema }),
   ];
-  t.equal((await server.call('PATCH', path, { body: { spec: { versions } }, headers: mergePatchHeaders })).code, 200);
+  t.equal(
+    (await server.call('PATCH', path, { body: { spec: { versions } }, headers: mergePatchHeaders })).code,
+    200,
+  );
   await eventually(
-    "the new version is served",
+    'the new version is served',
     async () => (await otherServer.call('GET', '/apis/stable.example.com/v2')).code === 200,
   );
   t.match((await otherServer.call('GET', `${cronTabsPath}/x`)).json, {
@@ -309,7 +350,9 @@ t.test('names that are in use are refused', async (t) => {
   const conflictingCrd = makeCrd({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
   t.equal((await server.call('POST', crdsPath, { body: conflictingCrd })).code, 201);
   const path = `${crdsPath}/others.stable.example.com`;
-  await eventually("the CRD has a NamesAccepted condition", async () => (await server.call('GET', path)).text.includes('NamesAccepted'));
+  await eventually('the CRD has a NamesAccepted condition', async () =>
+    (await server.call('GET', path)).text.includes('NamesAccepted'),
+  );
   t.match((await server.call('GET', path)).at('status.conditions'), [
     {
       type: 'NamesAccepted',
@@ -359,14 +402,19 @@ t.test('objects are deleted before their CRD', async (t) => {
     metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
     status: { conditions: [{}, {}, { type: 'Terminating', status: 'True' }] },
   });
-  await eventually("the object without a finalizer is deleted", async () => (await server.call('GET', `${cronTabsPath}/x`)).code === 404);
+  await eventually(
+    'the object without a finalizer is deleted',
+    async () => (await server.call('GET', `${cronTabsPath}/x`)).code === 404,
+  );
   t.equal(
     (await server.call('GET', path)).code,
     200,
     'the CRD remains while one of its objects has a finalizer',
   );
   t.equal(
-    codeAndMessage(await server.call('POST', cronTabsPath, { body: makeCronTab('new', { cronSpec: '* * * * *' }) })),
+    codeAndMessage(
+      await server.call('POST', cronTabsPath, { body: makeCronTab('new', { cronSpec: '* * * * *' }) }),
+    ),
     '403 crontabs.stable.example.com "new" is forbidden: create not allowed while custom resource definition is terminating',
   );
   await server.call('PATCH', `${cronTabsPath}/held`, {
@@ -430,7 +478,8 @@ t.test('a CRD that is deleted while its status is being written disappears', asy
   const crd = makeCrd({ plural: 'crontabs', kind: 'CronTab' });
   const path = `${crdsPath}/${crd.metadata.name}`;
   server.store.afterTxn = async ({ success: [firstOperation] }) => {
-    if (firstOperation?.type !== 'put' || !Buffer.from(firstOperation.value).includes('InitialNamesAccepted')) return;
+    if (firstOperation?.type !== 'put' || !Buffer.from(firstOperation.value).includes('InitialNamesAccepted'))
+      return;
     server.store.afterTxn = () => undefined;
     await server.call('DELETE', path);
     // This list returns only after the cache has seen the deletion.

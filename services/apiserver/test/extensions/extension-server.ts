@@ -97,7 +97,10 @@ export async function startExtension(
       return;
     }
     const isFlunderRequest = path.includes('/flunders');
-    response.writeHead(isFlunderRequest ? 201 : code, { 'content-type': 'application/json', 'x-flunder': 'yes' });
+    response.writeHead(isFlunderRequest ? 201 : code, {
+      'content-type': 'application/json',
+      'x-flunder': 'yes',
+    });
     response.end(JSON.stringify(isFlunderRequest ? { kind: 'Flunder' } : (document ?? {})));
   };
   const server = createServer(

@@ -14,7 +14,8 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   const protobufMediaType = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
   const getJsonDocument = async () =>
     (await call('GET', '/openapi/v2', { headers: { accept: 'application/json' } })).json;
-  const getProtobufDocument = async () => call('GET', '/openapi/v2', { headers: { accept: protobufMediaType } });
+  const getProtobufDocument = async () =>
+    call('GET', '/openapi/v2', { headers: { accept: protobufMediaType } });
   const documentBefore = await getProtobufDocument();
   const schema = {
     type: 'object',
@@ -48,7 +49,10 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     const allDefinitions = pick(await getJsonDocument(), 'definitions');
     return propertiesOf(allDefinitions)[schemaKey];
   };
-  await eventually('the definition is published', async () => (await fetchDefinition(schemaName)) !== undefined);
+  await eventually(
+    'the definition is published',
+    async () => (await fetchDefinition(schemaName)) !== undefined,
+  );
   t.match(await fetchDefinition(schemaName), {
     type: 'object',
     'x-kubernetes-group-version-kind': [{ group: 'stable.example.com', version: 'v1', kind: 'CronTab' }],
@@ -105,13 +109,20 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   );
 
   const documentAfter = await getProtobufDocument();
-  t.ok(Buffer.from(documentAfter.bytes).subarray(0, documentBefore.bytes.length).equals(Buffer.from(documentBefore.bytes)));
+  t.ok(
+    Buffer.from(documentAfter.bytes)
+      .subarray(0, documentBefore.bytes.length)
+      .equals(Buffer.from(documentBefore.bytes)),
+  );
   t.ok(Buffer.from(documentAfter.bytes).subarray(documentBefore.bytes.length).includes(schemaName));
   t.not(documentAfter.headers.etag, documentBefore.headers.etag);
   t.equal((await getProtobufDocument()).headers.etag, documentAfter.headers.etag, 'the ETag is stable');
 
   await call('DELETE', `${crdsPath}/${name}`);
-  await eventually('the definition is removed', async () => (await fetchDefinition(schemaName)) === undefined);
+  await eventually(
+    'the definition is removed',
+    async () => (await fetchDefinition(schemaName)) === undefined,
+  );
   t.equal((await getProtobufDocument()).headers.etag, documentBefore.headers.etag);
 });
 

@@ -155,20 +155,25 @@ t.test('custom objects with random content cause no unexpected server error', as
         };
         const path = `${collectionPath}/o${index}`;
         const createResponse = await server.call('POST', collectionPath, { body });
-        const patchResponse = await server.call('PATCH', path, { body: { spec: values[0] }, headers: mergePatchHeaders });
+        const patchResponse = await server.call('PATCH', path, {
+          body: { spec: values[0] },
+          headers: mergePatchHeaders,
+        });
         const applyResponse = await server.call('PATCH', path, {
           body,
           headers: applyHeaders,
           query: { fieldManager: 'fuzz', force: 'true' },
         });
-        for (const response of [createResponse, patchResponse]) if (response.code >= 500) throw new Error(response.text);
+        for (const response of [createResponse, patchResponse])
+          if (response.code >= 500) throw new Error(response.text);
         // Kubernetes also returns 500 for an apply that does not fit the schema.
         if (applyResponse.code >= 500 && !applyResponse.text.includes('failed to create typed patch object'))
           throw new Error(applyResponse.text);
         const getResponse = await server.call('GET', path);
         if (getResponse.code === 404) continue;
         const putResponse = await server.call('PUT', path, { body: getResponse.json });
-        if (putResponse.code !== 200) throw new Error(`${JSON.stringify(getResponse.json)} ${putResponse.text}`);
+        if (putResponse.code !== 200)
+          throw new Error(`${JSON.stringify(getResponse.json)} ${putResponse.text}`);
       }
       await server.call('DELETE', `${crdsPath}/${plural}.fuzz.example.com`);
     }),

@@ -27,7 +27,9 @@ function randomObjects(kind: KindInfo): KubeObject[] {
     name: arbitraryText,
     generation: fc.maxSafeInteger(),
     labels: fc.dictionary(arbitraryText, arbitraryText, { maxKeys: 2 }),
-    managedFields: arbitraryText.map((key) => [{ manager: 'm'.repeat(key.length), fieldsV1: { [key]: { '.': {} } } }]),
+    managedFields: arbitraryText.map((key) => [
+      { manager: 'm'.repeat(key.length), fieldsV1: { [key]: { '.': {} } } },
+    ]),
   });
   const samples = fc.sample(fc.tuple(fc.gen(), metadata), { seed: 1, numRuns: kind === podKind ? 150 : 10 });
   return samples.map(([draw, metadata]) => ({
@@ -62,7 +64,10 @@ t.test('transcoding JSON gives the same message or error as encoding the object'
     undefined,
   );
   const errorCount = outcomes.filter(({ expectedHex }) => expectedHex.startsWith('error')).length;
-  t.ok(errorCount > 0 && errorCount < outcomes.length / 4, `${errorCount} of ${outcomes.length} objects are mistyped`);
+  t.ok(
+    errorCount > 0 && errorCount < outcomes.length / 4,
+    `${errorCount} of ${outcomes.length} objects are mistyped`,
+  );
 });
 
 /** Visits all fields, and returns the maps of quantities. */

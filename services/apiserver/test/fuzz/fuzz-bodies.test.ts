@@ -72,12 +72,16 @@ function applyMutations(
   for (const { what: operation, at, length, by: insertedBytes, bit } of mutations) {
     const offset = buffer.length === 0 ? 0 : at % buffer.length;
     const selectedBytes = buffer.subarray(offset, offset + length);
-    if (operation === 'flip' && buffer.length > 0) buffer.writeUInt8((buffer[offset] ?? 0) ^ (1 << bit), offset);
+    if (operation === 'flip' && buffer.length > 0)
+      buffer.writeUInt8((buffer[offset] ?? 0) ^ (1 << bit), offset);
     if (operation === 'zero') buffer.fill(0, offset, Math.min(offset + length, buffer.length));
     if (operation === 'end') buffer = Buffer.from(buffer.subarray(0, offset));
-    if (operation === 'cut') buffer = Buffer.concat([buffer.subarray(0, offset), buffer.subarray(offset + length)]);
-    if (operation === 'double') buffer = Buffer.concat([buffer.subarray(0, offset), selectedBytes, buffer.subarray(offset)]);
-    if (operation === 'insert') buffer = Buffer.concat([buffer.subarray(0, offset), insertedBytes, buffer.subarray(offset)]);
+    if (operation === 'cut')
+      buffer = Buffer.concat([buffer.subarray(0, offset), buffer.subarray(offset + length)]);
+    if (operation === 'double')
+      buffer = Buffer.concat([buffer.subarray(0, offset), selectedBytes, buffer.subarray(offset)]);
+    if (operation === 'insert')
+      buffer = Buffer.concat([buffer.subarray(0, offset), insertedBytes, buffer.subarray(offset)]);
   }
   return new Uint8Array(buffer);
 }
@@ -141,7 +145,7 @@ t.test('random bodies of each content type cause no unexpected server error', as
 const expensiveBodies: readonly (readonly [name: string, type: string, body: string])[] = [
   ['deep JSON lists', 'application/json', `{"a":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
   ['deep JSON objects', 'application/json', `${'{"a":'.repeat(100_000)}1${'}'.repeat(100_000)}`],
-  ["unterminated deep JSON", 'application/json', '['.repeat(1_000_000)],
+  ['unterminated deep JSON', 'application/json', '['.repeat(1_000_000)],
   ['deep YAML flow lists', 'application/yaml', `a: ${'['.repeat(50_000)}`],
   [
     'deep YAML',
@@ -165,7 +169,7 @@ const expensiveBodies: readonly (readonly [name: string, type: string, body: str
     `{"metadata":{"labels":{${Array.from({ length: 50_000 }, (_, at) => `"k${at}":"v"`).join(',')}}}}`,
   ],
   [
-    "a key repeated 100,000 times",
+    'a key repeated 100,000 times',
     'application/json',
     `{"metadata":{"labels":{${'"k":"v",'.repeat(100_000)}"k":"v"}}}`,
   ],
@@ -242,7 +246,9 @@ function postOverHttps(
 }
 
 t.test('bodies that are too long, too short or missing', async (t) => {
-  const fullBody = Buffer.from(JSON.stringify({ metadata: { name: 'cut' }, data: { a: 'x'.repeat(10_000) } }));
+  const fullBody = Buffer.from(
+    JSON.stringify({ metadata: { name: 'cut' }, data: { a: 'x'.repeat(10_000) } }),
+  );
   for (const cutAt of [0, 1, 17, 5_000, fullBody.length - 1])
     t.equal(await postOverHttps(fullBody, { 'content-length': String(fullBody.length) }, cutAt), 'cut');
   t.equal(
@@ -254,7 +260,10 @@ t.test('bodies that are too long, too short or missing', async (t) => {
   );
   t.match(await postOverHttps(Buffer.alloc(40 * 2 ** 20, 0x20), {}), /^(413|cut)$/);
   t.equal(await postOverHttps(Buffer.from('{"metadata":{"name":"cut"}'), {}), 400);
-  const { text } = await sendAndCheck(server, { method: 'GET', path: '/api/v1/namespaces/default/configmaps' });
+  const { text } = await sendAndCheck(server, {
+    method: 'GET',
+    path: '/api/v1/namespaces/default/configmaps',
+  });
   t.notMatch(text, /"name":"(cut|big)"/, 'the refused bodies are not stored');
   t.equal(await postOverHttps(Buffer.from('{"metadata":{"name":"fine"}}'), {}), 201, 'a valid body works');
 });

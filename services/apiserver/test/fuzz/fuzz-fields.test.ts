@@ -38,7 +38,8 @@ function lostFields(sentValue: unknown, returnedValue: unknown, path: string): s
   if (sentValue === null || sentValue === undefined) return [];
   if (Array.isArray(sentValue)) {
     if (sentValue.length === 0 && (returnedValue ?? undefined) === undefined) return [];
-    if (!Array.isArray(returnedValue) || returnedValue.length !== sentValue.length) return [`${path}: ${JSON.stringify(returnedValue)}`];
+    if (!Array.isArray(returnedValue) || returnedValue.length !== sentValue.length)
+      return [`${path}: ${JSON.stringify(returnedValue)}`];
     return sentValue.flatMap((item, index) => lostFields(item, returnedValue[index], `${path}[${index}]`));
   }
   if (isObject(sentValue)) {
@@ -48,7 +49,9 @@ function lostFields(sentValue: unknown, returnedValue: unknown, path: string): s
       lostFields(value, returnedValue[key], path === '' ? key : `${path}.${key}`),
     );
   }
-  return Object.is(sentValue, returnedValue) ? [] : [`${path}: ${JSON.stringify(sentValue)} became ${JSON.stringify(returnedValue)}`];
+  return Object.is(sentValue, returnedValue)
+    ? []
+    : [`${path}: ${JSON.stringify(sentValue)} became ${JSON.stringify(returnedValue)}`];
 }
 
 function makeBody(kind: (typeof kinds)[number], fields: Record<string, unknown>, name = 'sample') {
@@ -92,7 +95,8 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       };
       let [got, putResponse] = await readAndWriteBack();
       // The server writes the status of some new objects, such as CustomResourceDefinitions.
-      for (let attempt = 0; putResponse.code === 409 && attempt < 10; attempt += 1) [got, putResponse] = await readAndWriteBack();
+      for (let attempt = 0; putResponse.code === 409 && attempt < 10; attempt += 1)
+        [got, putResponse] = await readAndWriteBack();
       const secondGet = await sendAndCheck(server, { method: 'GET', path: samplePath });
       await sendAndCheck(server, { method: 'DELETE', path: samplePath, body: { gracePeriodSeconds: 0 } });
       // Defaults replace zero values.

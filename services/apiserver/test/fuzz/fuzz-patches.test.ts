@@ -155,7 +155,8 @@ for (const { kind, path, body } of targets) {
         async (randomPatch, parameters, subresource) => {
           // An apply without apiVersion and kind is rejected before its fields are read.
           const typeMeta = { apiVersion: groupVersionOf(kind), kind: kind.kind };
-          const patchBody = type.includes('apply') && isObject(randomPatch) ? { ...typeMeta, ...randomPatch } : randomPatch;
+          const patchBody =
+            type.includes('apply') && isObject(randomPatch) ? { ...typeMeta, ...randomPatch } : randomPatch;
           await ensureObjectExists();
           if (subresource === '') await patchAndVerify(samplePath, type, patchBody, parameters);
           else

@@ -1,4 +1,5 @@
-// Fuzzes paths, query parameters and headers. `sendAndCheck` throws on an unexpected 5xx or excessive CPU time.
+// Fuzzes paths, query parameters and headers. `sendAndCheck` throws on an unexpected 5xx or excessive CPU
+// time.
 
 import fc from 'fast-check';
 import t from 'tap';
@@ -11,7 +12,10 @@ const server = await startReadyServer();
 t.teardown(() => server.stop());
 for (let index = 0; index < 12; index += 1)
   await server.call('POST', '/api/v1/namespaces/default/configmaps', {
-    body: { metadata: { name: `c${index}`, labels: { n: String(index), a: 'b' } }, data: { k: 'v'.repeat(index) } },
+    body: {
+      metadata: { name: `c${index}`, labels: { n: String(index), a: 'b' } },
+      data: { k: 'v'.repeat(index) },
+    },
   });
 const firstPage = await server.call('GET', '/api/v1/configmaps', { query: { limit: '3' } });
 const validContinueToken = String(firstPage.at('metadata.continue'));
@@ -57,7 +61,11 @@ const labelSelector = fc.oneof(
           .tuple(selectorKey, fc.constantFrom('=', '==', '!=', '>', '<', '=!', '!'), selectorValue)
           .map((parts) => parts.join('')),
         fc
-          .tuple(selectorKey, fc.constantFrom(' in ', ' notin ', ' IN '), fc.array(selectorValue, { maxLength: 3 }))
+          .tuple(
+            selectorKey,
+            fc.constantFrom(' in ', ' notin ', ' IN '),
+            fc.array(selectorValue, { maxLength: 3 }),
+          )
           .map(([name, op, values]) => `${name}${op}(${values.join(',')})`),
         fc.tuple(fc.constantFrom('', '!', '!!', ' '), selectorKey).map((parts) => parts.join('')),
       ),
@@ -72,7 +80,9 @@ const labelSelector = fc.oneof(
 const fieldSelector = fc.oneof(
   fc
     .array(
-      fc.tuple(selectorKey, fc.constantFrom('=', '==', '!=', ''), selectorValue).map((parts) => parts.join('')),
+      fc
+        .tuple(selectorKey, fc.constantFrom('=', '==', '!=', ''), selectorValue)
+        .map((parts) => parts.join('')),
       { maxLength: 3 },
     )
     .map((parts) => parts.join(',')),
@@ -82,7 +92,10 @@ const continueToken = fc.oneof(
   fc.constant(validContinueToken),
   fc
     .tuple(fc.nat({ max: validContinueToken.length }), fc.constantFrom('', 'A', '=', '%'))
-    .map(([index, replacement]) => validContinueToken.slice(0, index) + replacement + validContinueToken.slice(index + 1)),
+    .map(
+      ([index, replacement]) =>
+        validContinueToken.slice(0, index) + replacement + validContinueToken.slice(index + 1),
+    ),
   fc
     .record({ v: parameterValue, rv: fc.oneof(fc.integer(), parameterValue), start: parameterValue })
     .map((parts) => Buffer.from(JSON.stringify(parts)).toString('base64url')),
@@ -144,7 +157,10 @@ const headers = fc.record(
       parameterValue,
     ),
     'user-agent': parameterValue,
-    'impersonate-user': fc.oneof(fc.constantFrom('jane', 'system:serviceaccount:default:default'), parameterValue),
+    'impersonate-user': fc.oneof(
+      fc.constantFrom('jane', 'system:serviceaccount:default:default'),
+      parameterValue,
+    ),
     'impersonate-group': parameterValue,
     'impersonate-uid': parameterValue,
     'impersonate-extra-a': parameterValue,
@@ -219,7 +235,12 @@ const method = fc.constantFrom('GET', 'GET', 'GET', 'GET', 'POST', 'PUT', 'PATCH
 
 t.test('reads with random parameters and headers cause no unexpected server error', async (t) => {
   const property = fc.asyncProperty(path, query, headers, async (requestPath, parameters, requestHeaders) => {
-    await sendAndCheck(server, { method: 'GET', path: requestPath, query: parameters, headers: requestHeaders });
+    await sendAndCheck(server, {
+      method: 'GET',
+      path: requestPath,
+      query: parameters,
+      headers: requestHeaders,
+    });
   });
   await checkProperty(t, 'a read', property, runCount);
 });
@@ -233,7 +254,12 @@ t.test('watches with random parameters cause no unexpected server error', async 
   );
   const property = fc.asyncProperty(watchPath, query, accept, async (requestPath, parameters, mediaType) => {
     const watchQuery = { timeoutSeconds: '1', ...parameters, watch: 'true' };
-    await sendAndCheck(server, { method: 'GET', path: requestPath, query: watchQuery, headers: { accept: mediaType } });
+    await sendAndCheck(server, {
+      method: 'GET',
+      path: requestPath,
+      query: watchQuery,
+      headers: { accept: mediaType },
+    });
   });
   await checkProperty(t, 'a watch', property, runCount / 2);
 });
@@ -271,7 +297,10 @@ t.test('deletions with any options delete only the named objects', async (t) => 
         apiVersion: fc.constantFrom('v1', 'x/y'),
         gracePeriodSeconds: fc.oneof(fc.integer(), parameterValue),
         propagationPolicy: parameterValue,
-        preconditions: fc.oneof(fc.record({ uid: parameterValue, resourceVersion: parameterValue }, { requiredKeys: [] }), parameterValue),
+        preconditions: fc.oneof(
+          fc.record({ uid: parameterValue, resourceVersion: parameterValue }, { requiredKeys: [] }),
+          parameterValue,
+        ),
         dryRun: fc.oneof(fc.constant(['All']), parameterValue),
         orphanDependents: fc.oneof(fc.boolean(), parameterValue),
       },

@@ -88,7 +88,11 @@ export async function checkProperty<T extends unknown[]>(
   runCount: number,
 ): Promise<void> {
   const seedOption = fixedSeed === undefined ? {} : { seed: Number(fixedSeed) };
-  const result = await fc.check(property, { numRuns: runCount * runsMultiplier, ...seedOption, endOnFailure: false });
+  const result = await fc.check(property, {
+    numRuns: runCount * runsMultiplier,
+    ...seedOption,
+    endOnFailure: false,
+  });
   const error = result.errorInstance instanceof Error ? result.errorInstance.stack : result.errorInstance;
   const failureDetails = result.failed
     ? `KUBELAB_FUZZ_SEED=${result.seed} path ${result.counterexamplePath}: ${error}\nby ${fc.stringify(result.counterexample)}`

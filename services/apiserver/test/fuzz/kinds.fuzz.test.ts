@@ -21,9 +21,12 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
     acceptedCount += 1;
     const samplePath = `${path}/fuzz`;
     const putResponse = await call('PUT', samplePath, { body: createResponse.json });
-    if (putResponse.code !== 200) throw new Error(`sending the response back is refused: ${putResponse.text}`);
+    if (putResponse.code !== 200)
+      throw new Error(`sending the response back is refused: ${putResponse.text}`);
     if (putResponse.at('metadata.resourceVersion') !== createResponse.at('metadata.resourceVersion'))
-      throw new Error(`sending the response back changes it: ${createResponse.text} became ${putResponse.text}`);
+      throw new Error(
+        `sending the response back changes it: ${createResponse.text} became ${putResponse.text}`,
+      );
     const statusResponse = await call('PATCH', `${samplePath}/status`, {
       body: { status: body.status ?? {} },
       headers: { 'content-type': 'application/merge-patch+json' },
@@ -38,7 +41,9 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
   };
 
   for (const kind of [...kinds, ...viewKinds].filter((candidate) => candidate.kind !== 'Namespace')) {
-    const property = fc.asyncProperty(fc.gen(), (draw) => checkLifecycle(kind, randomObject(draw, kind.schema, 0)));
+    const property = fc.asyncProperty(fc.gen(), (draw) =>
+      checkLifecycle(kind, randomObject(draw, kind.schema, 0)),
+    );
     const { failed, counterexample, errorInstance, seed } = await fc.check(property, {
       numRuns: runsPerKind,
       endOnFailure: true,

@@ -25,7 +25,10 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
     readKeys.push(Buffer.from(request.key).toString());
     return originalRange(request, options);
   };
-  const patched = await server.call('PATCH', `${configMapsPath}/known`, { body: { data: { b: '2' } }, headers: mergePatchHeaders });
+  const patched = await server.call('PATCH', `${configMapsPath}/known`, {
+    body: { data: { b: '2' } },
+    headers: mergePatchHeaders,
+  });
   t.strictSame(patched.at('data'), { a: '1', b: '2' });
   t.strictSame(
     readKeys.filter((key) => key.includes('known')),
@@ -52,7 +55,9 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
   t.strictSame((await patchData(staleServer, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
   const putWithVersion = (resourceVersion: unknown) => {
     const metadata = { name: 'shared', resourceVersion };
-    return staleServer.call('PUT', `${configMapsPath}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
+    return staleServer.call('PUT', `${configMapsPath}/shared`, {
+      body: { apiVersion: 'v1', kind: 'ConfigMap', metadata },
+    });
   };
   t.equal(
     (await putWithVersion(firstVersion)).code,
@@ -60,7 +65,9 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     'a PUT conflicts even if its resourceVersion matches the stale cache',
   );
   t.equal((await putWithVersion(secondVersion)).code, 409);
-  const latestVersion = (await otherServer.call('GET', `${configMapsPath}/shared`)).at('metadata.resourceVersion');
+  const latestVersion = (await otherServer.call('GET', `${configMapsPath}/shared`)).at(
+    'metadata.resourceVersion',
+  );
   t.equal(
     (await putWithVersion(latestVersion)).code,
     200,
@@ -81,14 +88,20 @@ t.test('a retried apply owns only the fields that it sent', async (t) => {
   await staleServer.call('GET', servicesPath);
   staleServer.store.watchDelayMs = 4_000;
   const labels = { changed: 'yes' };
-  await otherServer.call('PATCH', `${servicesPath}/web`, { body: { metadata: { labels } }, headers: mergePatchHeaders });
+  await otherServer.call('PATCH', `${servicesPath}/web`, {
+    body: { metadata: { labels } },
+    headers: mergePatchHeaders,
+  });
   const applyResponse = await staleServer.call('PATCH', `${servicesPath}/web`, {
     body: { apiVersion: 'v1', kind: 'Service', spec: { ports: [{ name: 'b', port: 81 }] } },
     headers: { 'content-type': 'application/apply-patch+yaml' },
     query: { fieldManager: 'applier' },
   });
   t.equal(applyResponse.code, 200);
-  const managedFields = applyResponse.at('metadata.managedFields') as { manager: string; fieldsV1: unknown }[];
+  const managedFields = applyResponse.at('metadata.managedFields') as {
+    manager: string;
+    fieldsV1: unknown;
+  }[];
   const applierEntry = managedFields.find(({ manager }) => manager === 'applier');
   const ownedPortFields = { '.': {}, 'f:name': {}, 'f:port': {} };
   t.strictSame(applierEntry?.fieldsV1, {

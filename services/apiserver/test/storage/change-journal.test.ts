@@ -32,7 +32,10 @@ t.test('each write is reported with its time, its author and the revision that i
   const startedAtMs = telemetry.tracer.nowMs();
   const body = { metadata: { name: 'colours' }, data: { sky: 'blue' } };
   await call('POST', `${namespacePath}/configmaps`, { body, query: { dryRun: 'All' } });
-  const createResponse = await call('POST', `${namespacePath}/configmaps`, { body, query: { fieldManager: 'painter' } });
+  const createResponse = await call('POST', `${namespacePath}/configmaps`, {
+    body,
+    query: { fieldManager: 'painter' },
+  });
   await call('POST', `${namespacePath}/configmaps`, { body });
   await mergePatch(`${namespacePath}/configmaps/colours`, { data: { sky: 'grey' } });
   await call('DELETE', `${namespacePath}/configmaps/colours`, { user: { ...admin, name: 'ada' } });
@@ -62,7 +65,9 @@ t.test('Secret values and other credentials are redacted in the journal', async 
   const lastAppliedKey = 'kubectl.kubernetes.io/last-applied-configuration';
   const stringData = { password: 'hunter2', user: 'hunter3' };
   const annotations = { [lastAppliedKey]: JSON.stringify({ stringData }), checksum: 'hunter4' };
-  await call('POST', `${namespacePath}/secrets`, { body: { metadata: { name: 'login', annotations }, stringData } });
+  await call('POST', `${namespacePath}/secrets`, {
+    body: { metadata: { name: 'login', annotations }, stringData },
+  });
   await mergePatch(`${namespacePath}/secrets/login`, { stringData: { password: 'hunter5' } });
   await call('DELETE', `${namespacePath}/secrets/login`);
   const env = [
@@ -118,7 +123,9 @@ t.test('a record is marked as a rollout only if the pod template is new', async 
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } };
   await call('POST', deploymentsPath, { body: { metadata: { name: 'shop' }, spec } });
   await mergePatch(`${deploymentsPath}/shop/scale`, { spec: { replicas: 3 } });
-  await mergePatch(`${deploymentsPath}/shop`, { spec: { template: { metadata: { annotations: { a: 'b' } } } } });
+  await mergePatch(`${deploymentsPath}/shop`, {
+    spec: { template: { metadata: { annotations: { a: 'b' } } } },
+  });
   await call('DELETE', `${deploymentsPath}/shop`);
   t.strictSame(
     recordsOf('shop').map(({ subresource, isRollout }) => [subresource, isRollout === true]),
@@ -180,7 +187,9 @@ t.test('probe output of a pod with Secrets is redacted in the journal, but not i
     },
   ];
   for (const { name, volumes, kept: recordedMessage } of cases) {
-    await call('POST', `${namespacePath}/pods`, { body: { metadata: { name }, spec: { ...podSpec, volumes } } });
+    await call('POST', `${namespacePath}/pods`, {
+      body: { metadata: { name }, spec: { ...podSpec, volumes } },
+    });
     await call('GET', `${namespacePath}/pods`);
     const involvedObject = { kind: 'Pod', namespace: 'default', name, uid: recordsOf(name)[0]?.uid };
     const body = { metadata: { name }, involvedObject, type: 'Warning', reason: 'Unhealthy', message };

@@ -1,7 +1,7 @@
 // `WriteTraceSampler` decides which write requests get a recorded trace.
 
 import t from 'tap';
-import { WriteTraceSampler, type RequestHead } from '../../src/request/change-traces.js';
+import { type RequestHead, WriteTraceSampler } from '../../src/request/change-traces.js';
 import { admin } from '../harness.js';
 
 const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
@@ -21,7 +21,10 @@ t.test('user writes are traced; reads, dry runs, Leases, Events and system compo
   t.ok(isTraced({}));
   t.ok(isTraced({ method: 'DELETE', user: makeUser('jane', 'system:authenticated') }));
   t.ok(isTraced({ user: makeUser('system:serviceaccount:default:operator') }), 'an operator is a client');
-  t.ok(isTraced({ user: makeUser('dashboard-0'), headers: { 'impersonate-user': 'jane' } }), 'via the dashboard');
+  t.ok(
+    isTraced({ user: makeUser('dashboard-0'), headers: { 'impersonate-user': 'jane' } }),
+    'via the dashboard',
+  );
   t.notOk(isTraced({ method: 'GET' }));
   t.notOk(isTraced({ query: { dryRun: ['All'] } }));
   t.notOk(isTraced({ user: undefined }));

@@ -34,7 +34,10 @@ t.test('earlier versions and Events are packed, and clients read them as before'
   const fetchFirstItem = async (resource: string, query: Record<string, string>) =>
     (await call('GET', `${namespacePath}/${resource}`, { query })).at('items.0');
   const resourceVersion = String(pod.at('metadata.resourceVersion'));
-  t.strictSame(await fetchFirstItem('pods', { resourceVersion, resourceVersionMatch: 'Exact' }), asListItem(pod));
+  t.strictSame(
+    await fetchFirstItem('pods', { resourceVersion, resourceVersionMatch: 'Exact' }),
+    asListItem(pod),
+  );
   t.strictSame(await fetchFirstItem('events', { fieldSelector: 'involvedObject.name=a' }), asListItem(event));
   const stream = await createInProcessTransport(world, apiserver.handler, admin).stream({
     method: 'GET',

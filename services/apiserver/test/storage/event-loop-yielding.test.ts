@@ -7,8 +7,8 @@ import { listReply } from '../../src/endpoints/list-body.js';
 import { negotiateForm } from '../../src/endpoints/negotiate.js';
 import { collectBody } from '../../src/request/body-streams.js';
 import { bytesOf } from '../../src/storage/keys.js';
-import { TimeSlice } from '../../src/storage/time-slice.js';
 import { decodeAll } from '../../src/storage/stored-object.js';
+import { TimeSlice } from '../../src/storage/time-slice.js';
 
 const podCount = 1_000;
 const storedPods = Array.from({ length: podCount }, (_, index) => ({

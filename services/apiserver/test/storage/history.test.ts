@@ -39,7 +39,11 @@ t.test('compaction frees the cached events of large objects, but not of rarely w
   await eventually('old events are dropped', async () =>
     (await firstWatchEvent(configMapsPath)).includes('"code":410'),
   );
-  t.match(await firstWatchEvent(secretsPath), /"type":"ADDED".*"name":"quiet"/, 'a quiet kind keeps its events');
+  t.match(
+    await firstWatchEvent(secretsPath),
+    /"type":"ADDED".*"name":"quiet"/,
+    'a quiet kind keeps its events',
+  );
   t.equal((await call('GET', secretsPath)).at('items.0.metadata.name'), 'quiet');
 });
 
@@ -54,7 +58,11 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
     });
   const compactedRevisions: number[] = [];
   let nowMs = 0;
-  const storage = { store, writtenBytes: 0, forgetHistory: (revision: number) => compactedRevisions.push(revision) };
+  const storage = {
+    store,
+    writtenBytes: 0,
+    forgetHistory: (revision: number) => compactedRevisions.push(revision),
+  };
   const clock = { monotonicMs: () => nowMs, nowMs: () => nowMs };
   const compactor = new Compactor({ clock }, storage, 300_000);
   const advanceMinutes = async (minutes: number) => {

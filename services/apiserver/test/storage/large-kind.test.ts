@@ -7,7 +7,12 @@ import { type RangeRequest, StoreError } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import t from 'tap';
-import { commonNameAttribute, organizationAttribute, createCsr, encodeTlv } from '../auth/certificate-requests.js';
+import {
+  commonNameAttribute,
+  createCsr,
+  encodeTlv,
+  organizationAttribute,
+} from '../auth/certificate-requests.js';
 import { startReadyServer } from '../harness.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
@@ -16,7 +21,8 @@ t.test("the watch cache loads a kind whose objects exceed the store's response s
   const firstServer = await startReadyServer();
   t.teardown(() => firstServer.stop());
   const configMapNames = ['a', 'b', 'c', 'd', 'e'];
-  for (const name of configMapNames) await firstServer.call('POST', configMapsPath, { body: { metadata: { name } } });
+  for (const name of configMapNames)
+    await firstServer.call('POST', configMapsPath, { body: { metadata: { name } } });
   const { store } = firstServer;
   const originalRange = store.range.bind(store);
   store.range = async (request: RangeRequest, options) => {

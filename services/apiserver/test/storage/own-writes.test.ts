@@ -1,5 +1,5 @@
-// `PendingWrites` remembers the JSON that this apiserver wrote, so that the watch cache need not decode the value
-// when its etcd event arrives.
+// `PendingWrites` remembers the JSON that this apiserver wrote, so that the watch cache need not decode the
+// value when its etcd event arrives.
 
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';

@@ -41,13 +41,22 @@ t.test('a list at a past revision has the objects of that time, without reading 
   };
   for (const { revision, items } of snapshots) {
     const exactQuery = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-    t.strictSame(summarizeItems(await server.call('GET', configMapsPath, { query: exactQuery })), items, `at ${revision}`);
+    t.strictSame(
+      summarizeItems(await server.call('GET', configMapsPath, { query: exactQuery })),
+      items,
+      `at ${revision}`,
+    );
     const firstPage = await server.call('GET', configMapsPath, { query: { ...exactQuery, limit: '1' } });
     const continueToken = firstPage.at('metadata.continue');
     const remainingPage =
-      continueToken === undefined ? [] : await server.call('GET', configMapsPath, { query: { continue: `${continueToken}` } });
+      continueToken === undefined
+        ? []
+        : await server.call('GET', configMapsPath, { query: { continue: `${continueToken}` } });
     t.strictSame(
-      [...summarizeItems(firstPage), ...(Array.isArray(remainingPage) ? remainingPage : summarizeItems(remainingPage))],
+      [
+        ...summarizeItems(firstPage),
+        ...(Array.isArray(remainingPage) ? remainingPage : summarizeItems(remainingPage)),
+      ],
       items,
       `pages at ${revision}`,
     );

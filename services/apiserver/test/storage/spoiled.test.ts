@@ -9,7 +9,11 @@ import { openTestStore } from '../test-store.js';
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const putRawValue = (store: Store, key: string, value: string) =>
-  store.txn({ compare: [], success: [{ type: 'put', key: toBytes(key), value: toBytes(value) }], failure: [] });
+  store.txn({
+    compare: [],
+    success: [{ type: 'put', key: toBytes(key), value: toBytes(value) }],
+    failure: [],
+  });
 const keyOf = (name: string) => `/registry/core/configmaps/default/${name}`;
 
 t.test('a list skips corrupt stored values with a warning, and returns the valid objects', async (t) => {
@@ -24,7 +28,10 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   await putRawValue(store, keyOf('two'), 'spoiled');
   const fetchListWarning = async () => (await call('GET', configMapsPath)).headers.warning ?? '';
   await eventually('the warning appears', async () => (await fetchListWarning()).includes('default/two'));
-  t.match(await fetchListWarning(), `299 - "left out, since the store holds no object there: ${keyOf('before')}, `);
+  t.match(
+    await fetchListWarning(),
+    `299 - "left out, since the store holds no object there: ${keyOf('before')}, `,
+  );
   const listNames = async () => {
     const items = (await call('GET', configMapsPath)).at('items');
     return Array.isArray(items) ? items.map((item) => pick(item, 'metadata.name')) : [];
@@ -42,7 +49,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
     keyOf('two'),
     '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"two","namespace":"default"}}',
   );
-  await eventually("the repaired object is listed", async () => (await listNames()).join() === 'one,two');
+  await eventually('the repaired object is listed', async () => (await listNames()).join() === 'one,two');
   t.notMatch(await fetchListWarning(), 'default/two');
 });
 

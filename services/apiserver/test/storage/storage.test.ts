@@ -32,7 +32,9 @@ class CountingStore extends FaultyStore {
    * Loses the response to the next transaction, which may be executed or not, and
    * calls `beforeError` before the error.
    */
-  loseNextResponse: { readonly isExecuted: boolean; readonly beforeError: () => Promise<unknown> } | undefined;
+  loseNextResponse:
+    | { readonly isExecuted: boolean; readonly beforeError: () => Promise<unknown> }
+    | undefined;
 
   override async txn(request: TxnRequest): Promise<TxnResponse> {
     const { loseNextResponse } = this;
@@ -195,7 +197,10 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
   t.strictSame(allObjects, slicedObjects);
   t.equal(sortedObjects.all(), allObjects, 'all() returns the same array until an object changes');
   const middleName = names[Math.floor(names.length / 2)] ?? '';
-  t.equal(sortedObjects.slice('/p/', `/p/${middleName}`)[0]?.key, `/p/${names[names.indexOf(middleName) + 1]}`);
+  t.equal(
+    sortedObjects.slice('/p/', `/p/${middleName}`)[0]?.key,
+    `/p/${names[names.indexOf(middleName) + 1]}`,
+  );
   t.strictSame(sortedObjects.slice('/q/'), []);
 });
 
@@ -214,12 +219,21 @@ t.test('a write whose response is lost is applied exactly once, even with concur
   const startRevision = await storage.currentRevision();
   store.loseNextResponse = { isExecuted: true, beforeError: () => writeTwice('a') };
   const createdObject = await storage.create(configMapKind, makeConfigMap('a'), writeOptions);
-  t.equal(createdObject.metadata.resourceVersion, String(startRevision + 1), 'the lost write created the object');
+  t.equal(
+    createdObject.metadata.resourceVersion,
+    String(startRevision + 1),
+    'the lost write created the object',
+  );
 
   const originalObject = await storage.get(configMapKind, 'default', 'a');
   if (originalObject === undefined) throw new Error('the object is missing');
   store.loseNextResponse = { isExecuted: true, beforeError: () => writeTwice('a') };
-  const replacedObject = await storage.replace(configMapKind, originalObject, { ...originalObject, data: { key: 'value' } }, writeOptions);
+  const replacedObject = await storage.replace(
+    configMapKind,
+    originalObject,
+    { ...originalObject, data: { key: 'value' } },
+    writeOptions,
+  );
   t.equal(replacedObject.metadata.resourceVersion, String(startRevision + 4));
 
   const latestObject = await storage.get(configMapKind, 'default', 'a');
@@ -230,7 +244,14 @@ t.test('a write whose response is lost is applied exactly once, even with concur
   );
 
   store.loseNextResponse = { isExecuted: false, beforeError: () => writeTwice('b') };
-  await t.rejects(storage.create(configMapKind, makeConfigMap('b'), writeOptions), RacedError, 'another writer won');
+  await t.rejects(
+    storage.create(configMapKind, makeConfigMap('b'), writeOptions),
+    RacedError,
+    'another writer won',
+  );
   store.loseNextResponse = { isExecuted: false, beforeError: async () => undefined };
-  t.ok(await storage.create(configMapKind, makeConfigMap('c'), writeOptions), 'an unapplied write is retried');
+  t.ok(
+    await storage.create(configMapKind, makeConfigMap('c'), writeOptions),
+    'an unapplied write is retried',
+  );
 });

@@ -64,7 +64,8 @@ t.test('flags of the store', async (t) => {
       [{ store: 'etcd', servers: ['http://a:1', 'https://a:1'] }, /all http/],
       [{ certFile: 'x' }, /go together/],
     ];
-    for (const [flags, message] of invalidCases) await t.rejects(readConfig(flags), { name: 'FlagError', message });
+    for (const [flags, message] of invalidCases)
+      await t.rejects(readConfig(flags), { name: 'FlagError', message });
     await t.rejects(readConfig({ caFile: '/absent' }), { code: 'notFound' });
   });
 });
@@ -94,7 +95,10 @@ t.test('an apiserver uses an etcd with certificates of another CA', async (t) =>
     store,
   });
   await eventually('ready', () => apiserver.ready());
-  const etcdClient = connectEtcd({ world }, { endpoints: etcd.endpoints, tls: await loadTls(world, clientFiles) });
+  const etcdClient = connectEtcd(
+    { world },
+    { endpoints: etcd.endpoints, tls: await loadTls(world, clientFiles) },
+  );
   const { kvs } = await etcdClient.range({ key: Buffer.from('/registry/core/namespaces/kube-system') });
   t.match(Buffer.from(kvs[0]?.value ?? []).toString(), /"kind":"Namespace"/);
   await etcdClient.close();

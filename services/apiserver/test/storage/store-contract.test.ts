@@ -106,11 +106,19 @@ class RequestGenerator {
   }
 
   compare(): Compare {
-    const commonFields = { ...this.range(), result: this.pick(['equal', 'notEqual', 'greater', 'less'] as const) };
+    const commonFields = {
+      ...this.range(),
+      result: this.pick(['equal', 'notEqual', 'greater', 'less'] as const),
+    };
     const target = this.pick(['version', 'createRevision', 'modRevision', 'lease', 'value'] as const);
-    if (target === 'value') return { ...commonFields, target, bytes: toBytes(this.pick(['1', '2', '33', ''])) };
+    if (target === 'value')
+      return { ...commonFields, target, bytes: toBytes(this.pick(['1', '2', '33', ''])) };
     if (target === 'lease') return { ...commonFields, target, lease: this.pick([0n, leaseId]) };
-    return { ...commonFields, target, number: target === 'version' ? this.#random.int(4) : this.nearbyRevision() };
+    return {
+      ...commonFields,
+      target,
+      number: target === 'version' ? this.#random.int(4) : this.nearbyRevision(),
+    };
   }
 
   txn(depth = 0): TxnRequest {
@@ -208,7 +216,9 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       const lastRevision = (await memoryStore.status()).header.revision;
       const range = { key: toBytes(prefix), rangeEnd: prefixEnd(toBytes(prefix)) };
       const request = { ...range, startRevision: initialRevision + 1, prevKv: true, filters };
-      const [memoryResult, etcdResult] = await runOnBoth((store) => collectEvents(store, request, lastRevision));
+      const [memoryResult, etcdResult] = await runOnBoth((store) =>
+        collectEvents(store, request, lastRevision),
+      );
       t.equal(memoryResult, etcdResult, `seed ${seed}: events ${filters}`);
     }
     const through = (await memoryStore.status()).header.revision;
@@ -218,7 +228,11 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
     }
     const listLeaseKeys = async (store: Store) =>
       (await store.leaseTimeToLive(leaseId, { keys: true })).keys.map(String).sort();
-    t.strictSame(await listLeaseKeys(memoryStore), await listLeaseKeys(etcdStore), `seed ${seed}: keys of the lease`);
+    t.strictSame(
+      await listLeaseKeys(memoryStore),
+      await listLeaseKeys(etcdStore),
+      `seed ${seed}: keys of the lease`,
+    );
   }
   const revokeAndList = async (store: Store) => {
     await store.leaseRevoke(leaseId);

@@ -18,10 +18,15 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     t.equal(response.code, 201, String(response.at('message')));
     return response;
   };
-  const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: mergePatchHeaders });
+  const patch = (path: string, body: object) =>
+    server.call('PATCH', path, { body, headers: mergePatchHeaders });
 
   t.test('requests and host ports are defaulted in pods, but not in pod templates', async (t) => {
-    const limitedContainer = { ...container, ports: [{ containerPort: 80 }], resources: { limits: { cpu: '1' } } };
+    const limitedContainer = {
+      ...container,
+      ports: [{ containerPort: 80 }],
+      resources: { limits: { cpu: '1' } },
+    };
     const spec = { hostNetwork: true, containers: [limitedContainer] };
     const pod = await create(`${namespacePath}/pods`, { metadata: { name: 'limited' }, spec });
     t.match(pod.at('spec.containers'), [
@@ -39,9 +44,14 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   });
 
   t.test('an empty list does not change an immutable field', async (t) => {
-    const patchResponse = await patch(`${deploymentsPath}/web`, { spec: { selector: { matchExpressions: [] } } });
+    const patchResponse = await patch(`${deploymentsPath}/web`, {
+      spec: { selector: { matchExpressions: [] } },
+    });
     t.strictSame([patchResponse.code, patchResponse.at('metadata.generation')], [200, 1]);
-    t.equal((await patch(`${namespacePath}/pods/limited`, { spec: { hostAliases: [], nodeSelector: {} } })).code, 200);
+    t.equal(
+      (await patch(`${namespacePath}/pods/limited`, { spec: { hostAliases: [], nodeSelector: {} } })).code,
+      200,
+    );
   });
 
   t.test("a pod's generation counts changes of its spec, but not its binding", async (t) => {
@@ -53,7 +63,10 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
       spec: { terminationGracePeriodSeconds: 1 },
       status: { qosClass: 'BestEffort' },
     });
-    await create(`${namespacePath}/pods/counted/binding`, { metadata: { name: 'counted' }, target: { name: 'n' } });
+    await create(`${namespacePath}/pods/counted/binding`, {
+      metadata: { name: 'counted' },
+      target: { name: 'n' },
+    });
     const changedPod = await patch(`${namespacePath}/pods/counted`, { spec: { activeDeadlineSeconds: 5 } });
     t.equal(changedPod.at('metadata.generation'), 2);
   });
@@ -126,7 +139,9 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   });
 
   t.test('a negative grace period is treated as one second', async (t) => {
-    const deleted = await server.call('DELETE', `${namespacePath}/pods/counted`, { body: { gracePeriodSeconds: -1 } });
+    const deleted = await server.call('DELETE', `${namespacePath}/pods/counted`, {
+      body: { gracePeriodSeconds: -1 },
+    });
     t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 1);
   });
 
@@ -143,7 +158,8 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   const server = await startReadyServer();
   t.teardown(() => server.stop());
   const post = (path: string, body: object, query = {}) => server.call('POST', path, { body, query });
-  const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: mergePatchHeaders });
+  const patch = (path: string, body: object) =>
+    server.call('PATCH', path, { body, headers: mergePatchHeaders });
   const headers = { 'content-type': 'application/apply-patch+yaml' };
   const apply = (path: string, fieldManager: string, body: object) =>
     server.call('PATCH', path, { body, headers, query: { fieldManager } });
@@ -169,7 +185,8 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.equal((await post(configMapsPath, { metadata })).code, 500);
     t.equal((await post(configMapsPath, { metadata: { name: 'zero', resourceVersion: '0' } })).code, 201);
     t.equal(
-      (await apply(`${configMapsPath}/versioned`, 'm', { apiVersion: 'v1', kind: 'ConfigMap', metadata })).code,
+      (await apply(`${configMapsPath}/versioned`, 'm', { apiVersion: 'v1', kind: 'ConfigMap', metadata }))
+        .code,
       201,
     );
   });
@@ -208,7 +225,9 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const controlledDeployment = deploymentOwnedBy({ ...owner, controller: true });
     const ownerFields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
     await post(deploymentsPath, { ...makeDeployment('owned'), ...controlledDeployment });
-    await setManagedFields(path, 'Apply', { 'f:metadata': ownerFields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
+    await setManagedFields(path, 'Apply', {
+      'f:metadata': ownerFields({ '.': {}, 'f:name': {}, 'f:uid': {} }),
+    });
     const applyResponse = await apply(path, 'old', deploymentOwnedBy(owner));
     t.strictSame(applyResponse.at('metadata.ownerReferences'), [owner]);
     t.strictSame(applyResponse.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': ownerFields({}) });
@@ -219,14 +238,19 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   t.test("annotation changes increment a Deployment's generation, except through /status", async (t) => {
     await post(deploymentsPath, makeDeployment('noted'));
     const annotate = async (path: string, a: string) =>
-      (await patch(`${deploymentsPath}/${path}`, { metadata: { annotations: { a } } })).at('metadata.generation');
+      (await patch(`${deploymentsPath}/${path}`, { metadata: { annotations: { a } } })).at(
+        'metadata.generation',
+      );
     t.strictSame([await annotate('noted', '1'), await annotate('noted/status', '2')], [2, 2]);
   });
 
   t.test('a name is generated after mutating admission', async (t) => {
     const metadata = { generateName: 'g-' };
     const spec = { containers: [container], serviceAccountName: 'missing' };
-    t.match((await post(`${namespacePath}/pods`, { metadata, spec })).at('message'), 'pods "g-" is forbidden');
+    t.match(
+      (await post(`${namespacePath}/pods`, { metadata, spec })).at('message'),
+      'pods "g-" is forbidden',
+    );
     const createResponse = await post('/api/v1/namespaces', { metadata });
     t.strictSame(createResponse.at('metadata.labels'), {
       'kubernetes.io/metadata.name': createResponse.at('metadata.name'),
@@ -238,14 +262,18 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       containers: [{ ...container, resources: { limits: { memory, cpu } } }],
     });
     await post(`${namespacePath}/pods`, { metadata: { name: 'sized' }, spec: specWithLimits('2Gi', '1') });
-    const resized = await patch(`${namespacePath}/pods/sized/resize`, { spec: specWithLimits('1Gi', '0.0001') });
+    const resized = await patch(`${namespacePath}/pods/sized/resize`, {
+      spec: specWithLimits('1Gi', '0.0001'),
+    });
     t.strictSame(resized.at('spec.containers.0.resources.limits'), { memory: '1Gi', cpu: '1m' });
   });
 
   t.test('a quota counts the resources of the whole pod, which must cover its containers', async (t) => {
     const hard = { 'requests.cpu': '1' };
     await post(`${namespacePath}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard } });
-    await patch(`${namespacePath}/resourcequotas/q/status`, { status: { hard, used: { 'requests.cpu': '0' } } });
+    await patch(`${namespacePath}/resourcequotas/q/status`, {
+      status: { hard, used: { 'requests.cpu': '0' } },
+    });
     await server.call('GET', `${namespacePath}/resourcequotas`); // A list waits for the cache that admission reads.
     const createPod = (resources: object, containerResources = {}) =>
       post(`${namespacePath}/pods`, {
@@ -269,8 +297,17 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
 
   t.test('an Event cannot be an owner, and time zones are case-sensitive', async (t) => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Event', name: 'e', uid: 'u' }];
-    t.match((await post(`${namespacePath}/secrets`, { metadata: { name: 'o', ownerReferences } })).text, 'disallowed');
-    const codesByZone = { 'AMERICA/new_york': 422, 'US/pacific': 422, PST: 422, 'US/Pacific': 201, 'Etc/UTC': 201 };
+    t.match(
+      (await post(`${namespacePath}/secrets`, { metadata: { name: 'o', ownerReferences } })).text,
+      'disallowed',
+    );
+    const codesByZone = {
+      'AMERICA/new_york': 422,
+      'US/pacific': 422,
+      PST: 422,
+      'US/Pacific': 201,
+      'Etc/UTC': 201,
+    };
     for (const [timeZone, code] of Object.entries(codesByZone)) {
       const spec = { schedule: '@daily', timeZone, jobTemplate: { spec: { template } } };
       t.equal(
@@ -300,7 +337,10 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       [{ completedIndexes: '0-3', failedIndexes: '2' }, /overlap at index: 2/],
       [{ uncountedTerminatedPods: { succeeded: ['a'], failed: ['a'] } }, /Duplicate value/],
       [{ startTime: earlierTime, failed: 1, active: 1 }, /^accepted$/],
-      [{ startTime: laterTime, failed: 0 }, /cannot decrease the failed counter.*startTime cannot be removed/],
+      [
+        { startTime: laterTime, failed: 0 },
+        /cannot decrease the failed counter.*startTime cannot be removed/,
+      ],
       [completeStatus, /active>0 is invalid/],
       [{ ...completeStatus, active: 0 }, /^accepted$/],
       [{ completionTime: earlierTime }, /immutable/],
@@ -324,9 +364,14 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   t.test('Pod Security warns at the enforced level, unless the `warn` label sets another', async (t) => {
     const prefix = 'pod-security.kubernetes.io';
     const deployAndGetWarning = async (name: string, overrides = {}) => {
-      const levels = { [`${prefix}/enforce`]: 'restricted', [`${prefix}/enforce-version`]: 'v1.25', ...overrides };
+      const levels = {
+        [`${prefix}/enforce`]: 'restricted',
+        [`${prefix}/enforce-version`]: 'v1.25',
+        ...overrides,
+      };
       await post('/api/v1/namespaces', { metadata: { name, labels: levels } });
-      return (await post(`/apis/apps/v1/namespaces/${name}/deployments`, makeDeployment('d'))).headers.warning;
+      return (await post(`/apis/apps/v1/namespaces/${name}/deployments`, makeDeployment('d'))).headers
+        .warning;
     };
     t.match(await deployAndGetWarning('strict'), /would violate PodSecurity .*restricted:v1.25/);
     t.equal(await deployAndGetWarning('quiet', { [`${prefix}/warn`]: 'baseline' }), undefined);

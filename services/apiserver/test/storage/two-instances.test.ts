@@ -38,11 +38,16 @@ t.test('two apiservers that share a store', async (t) => {
         t.equal(getResponse.code, 200);
         t.ok(itemsOf(fullList).some((item) => pick(item, 'metadata.name') === name));
         t.equal(itemsOf(filteredList).length, 1);
-        t.ok(Number(firstPage.at('metadata.resourceVersion')) >= Number(createResponse.at('metadata.resourceVersion')));
+        t.ok(
+          Number(firstPage.at('metadata.resourceVersion')) >=
+            Number(createResponse.at('metadata.resourceVersion')),
+        );
         await serverFor(index).call('DELETE', `${configMapsPath}/${name}`);
         t.equal((await otherServerFor(index).call('GET', `${configMapsPath}/${name}`)).code, 404);
         t.notOk(
-          itemsOf(await otherServerFor(index).call('GET', configMapsPath)).some((item) => pick(item, 'metadata.name') === name),
+          itemsOf(await otherServerFor(index).call('GET', configMapsPath)).some(
+            (item) => pick(item, 'metadata.name') === name,
+          ),
         );
       }
     },
@@ -80,7 +85,10 @@ t.test('two apiservers that share a store', async (t) => {
     );
     t.strictSame(new Set(responses.map(({ code }) => code)), new Set([201]));
     t.equal(new Set(responses.map((response) => response.at('spec.clusterIP'))).size, responses.length);
-    t.equal(new Set(responses.map((response) => response.at('spec.ports.0.nodePort'))).size, responses.length);
+    t.equal(
+      new Set(responses.map((response) => response.at('spec.ports.0.nodePort'))).size,
+      responses.length,
+    );
     const allocatedPorts = new Set(responses.map((response) => response.at('spec.ports.0.nodePort')));
     const nodePort = Array.from({ length: 41 }, (_, index) => 31_700 + index).find(
       (port) => !allocatedPorts.has(port),
@@ -88,19 +96,30 @@ t.test('two apiservers that share a store', async (t) => {
     const fixedPortSpec = { ...spec, ports: [{ port: 80, nodePort }] };
     const raceResponses = await Promise.all(
       Array.from({ length: 10 }, (_, index) =>
-        serverFor(index).call('POST', servicesPath, { body: { metadata: { name: `r${index}` }, spec: fixedPortSpec } }),
+        serverFor(index).call('POST', servicesPath, {
+          body: { metadata: { name: `r${index}` }, spec: fixedPortSpec },
+        }),
       ),
     );
     t.equal(raceResponses.filter(({ code }) => code === 201).length, 1);
     t.ok(raceResponses.every(({ code }) => code === 201 || code === 422));
-    t.match(raceResponses.find(({ code }) => code === 422)?.at('message'), /provided port is already allocated/);
+    t.match(
+      raceResponses.find(({ code }) => code === 422)?.at('message'),
+      /provided port is already allocated/,
+    );
   });
 
   t.test('a write that loses a race is retried only if its client still waits', async (t) => {
     await firstServer.call('POST', configMapsPath, { body: { metadata: { name: 'contended' } } });
     const patch = (value: string, signal: AbortSignal): Promise<ApiResult> =>
-      firstServer.call('PATCH', `${configMapsPath}/contended`, { body: { data: { value } }, headers: mergePatchHeaders, signal });
-    const abandonedPatches = Array.from({ length: 8 }, (_, index) => patch(`old-${index}`, AbortSignal.abort()));
+      firstServer.call('PATCH', `${configMapsPath}/contended`, {
+        body: { data: { value } },
+        headers: mergePatchHeaders,
+        signal,
+      });
+    const abandonedPatches = Array.from({ length: 8 }, (_, index) =>
+      patch(`old-${index}`, AbortSignal.abort()),
+    );
     t.equal((await patch('new', new AbortController().signal)).code, 200);
     t.ok((await Promise.all(abandonedPatches)).filter(({ code }) => code === 504).length >= 7);
     t.equal((await secondServer.call('GET', `${configMapsPath}/contended`)).at('data.value'), 'new');

@@ -17,7 +17,11 @@ t.test('only consecutive requests of a connection share a signal', async (t) => 
   firstRequest.close();
   t.not(startRequest({}, true).signal, firstRequest.signal);
   t.equal(startRequest(connection, true).signal, firstRequest.signal);
-  t.not(startRequest(connection, true).signal, firstRequest.signal, 'a pipelined request gets a separate signal');
+  t.not(
+    startRequest(connection, true).signal,
+    firstRequest.signal,
+    'a pipelined request gets a separate signal',
+  );
 });
 
 t.test('an abort listener is called if and only if its response closes before it is complete', async (t) => {

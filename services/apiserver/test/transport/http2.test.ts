@@ -35,12 +35,19 @@ async function fetchFrameTypes(socket: Socket, path: string, etag: string): Prom
     Buffer.concat([Buffer.from([0, 0, body.length, type, flags, 0, 0, 0, stream]), body]);
   const encodeString = (value: string) => Buffer.concat([Buffer.from([value.length]), Buffer.from(value)]);
   // GET, https, path, host, and If-None-Match, by their numbers in the static table (RFC 7541, appendix A).
-  const pseudoHeaders = [Buffer.from([0x82, 0x87, 0x04]), encodeString(path), Buffer.from([0x01]), encodeString('server')];
+  const pseudoHeaders = [
+    Buffer.from([0x82, 0x87, 0x04]),
+    encodeString(path),
+    Buffer.from([0x01]),
+    encodeString('server'),
+  ];
   const headers = [...pseudoHeaders, Buffer.from([0x0f, 0x1a]), encodeString(etag)];
   const chunks: Buffer[] = [];
   socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
-  socket.write(Buffer.concat([encodeFrame(4, 0, 0, Buffer.alloc(0)), encodeFrame(1, 5, 1, Buffer.concat(headers))]));
+  socket.write(
+    Buffer.concat([encodeFrame(4, 0, 0, Buffer.alloc(0)), encodeFrame(1, 5, 1, Buffer.concat(headers))]),
+  );
   await new Promise((resolve) => setTimeout(resolve, 500));
   socket.destroy();
   const receivedBytes = Buffer.concat(chunks);
@@ -66,7 +73,9 @@ t.test('HTTP/2', async (t) => {
     );
 
   t.test('100 concurrent requests succeed', async (t) => {
-    const responses = await Promise.all(Array.from({ length: 100 }, (_, index) => createConfigMap(`many-${index}`)));
+    const responses = await Promise.all(
+      Array.from({ length: 100 }, (_, index) => createConfigMap(`many-${index}`)),
+    );
     t.strictSame(new Set(responses.map(({ head }) => head[':status'])), new Set([201]));
     const { head, bytes } = await sendRequest(client, { ':path': configMapsPath });
     t.match(head, { ':status': 200, 'content-type': 'application/json', 'content-length': bytes.length });
@@ -98,7 +107,10 @@ t.test('HTTP/2', async (t) => {
     const unknownPathRequest = { ':method': 'POST', ':path': '/nothing' };
     t.equal((await sendRequest(client, unknownPathRequest, 'x'.repeat(500_000))).head[':status'], 404);
     await createConfigMap('large', { text: 'x'.repeat(500_000) });
-    const gzipResponse = await sendRequest(client, { ':path': `${configMapsPath}/large`, 'accept-encoding': 'gzip' });
+    const gzipResponse = await sendRequest(client, {
+      ':path': `${configMapsPath}/large`,
+      'accept-encoding': 'gzip',
+    });
     t.equal(gzipResponse.head['content-encoding'], 'gzip');
     t.match(JSON.parse(gunzipSync(gzipResponse.bytes).toString()), { metadata: { name: 'large' } });
   });
@@ -150,8 +162,14 @@ t.test('HTTP/2', async (t) => {
     const selfReview = await reviewSelf(client, {});
     t.equal(selfReview.status.userInfo.username, 'kubernetes-admin');
     const groups = ['cn=admins,ou=groups', 'others'];
-    const impersonatedReview = await reviewSelf(client, { 'impersonate-user': 'jane', 'impersonate-group': groups });
-    t.match(impersonatedReview.status.userInfo, { username: 'jane', groups: [...groups, 'system:authenticated'] });
+    const impersonatedReview = await reviewSelf(client, {
+      'impersonate-user': 'jane',
+      'impersonate-group': groups,
+    });
+    t.match(impersonatedReview.status.userInfo, {
+      username: 'jane',
+      groups: [...groups, 'system:authenticated'],
+    });
     const anonymousSession = connect(url, { ca: server.caPem });
     t.teardown(() => anonymousSession.destroy());
     t.equal((await sendRequest(anonymousSession, { ':path': configMapsPath })).head[':status'], 403);
@@ -169,7 +187,12 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   const configMapsPath = '/api/v1/namespaces/default/configmaps';
   const jsonHeaders = { 'content-type': 'application/json' };
   const watch = client.request({ ':path': `${configMapsPath}?watch=1` });
-  const http2Create = client.request({ ':method': 'POST', ':path': configMapsPath, ...jsonHeaders, expect: '100-continue' });
+  const http2Create = client.request({
+    ':method': 'POST',
+    ':path': configMapsPath,
+    ...jsonHeaders,
+    expect: '100-continue',
+  });
   const agent = new Agent({ keepAlive: true });
   const http1Request = (path: string, options: RequestOptions) =>
     request(`${url}${path}`, { ...tls, agent, ...options });
@@ -227,7 +250,8 @@ t.test('a stopping server closes watches and followed logs, but does not truncat
     return request;
   });
   streams.abortAll();
-  for (const [index, [name, , , isAborted]] of cases.entries()) t.equal(requests[index]?.signal.aborted, isAborted, name);
+  for (const [index, [name, , , isAborted]] of cases.entries())
+    t.equal(requests[index]?.signal.aborted, isAborted, name);
 });
 
 t.test('a client that sends its body too slowly gets 504', async (t) => {
@@ -247,5 +271,8 @@ t.test('a client that sends its body too slowly gets 504', async (t) => {
   });
   await simulation.run({ untilMs: 300_000 });
   await rejectionCheck;
-  t.doesNotThrow(() => memory.newReservation().add(99_000), 'a body that arrives after the timeout takes no memory');
+  t.doesNotThrow(
+    () => memory.newReservation().add(99_000),
+    'a body that arrives after the timeout takes no memory',
+  );
 });

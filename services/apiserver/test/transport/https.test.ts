@@ -118,7 +118,12 @@ t.test('HTTPS', async (t) => {
       const headers = { 'content-type': type, 'content-length': String(bytes) };
       // Without permission, the request is rejected before the client sends its body.
       const body = expected === 403 ? undefined : Buffer.alloc(bytes, 'a: b\n');
-      const response = await sendRequest(server, path, { keyPair: clientCertificate, method: 'POST', headers, body });
+      const response = await sendRequest(server, path, {
+        keyPair: clientCertificate,
+        method: 'POST',
+        headers,
+        body,
+      });
       t.equal(response.code, expected, `${path} ${type} ${bytes}`);
     }
   });
@@ -131,7 +136,10 @@ t.test('HTTPS', async (t) => {
     const startUpload = (clientCertificate: KeyPair | undefined) =>
       new Promise<() => void>((resolve) => {
         const { port } = server.apiserver.secureAddress;
-        const tls = clientCertificate === undefined ? {} : { cert: clientCertificate.certPem, key: clientCertificate.keyPem };
+        const tls =
+          clientCertificate === undefined
+            ? {}
+            : { cert: clientCertificate.certPem, key: clientCertificate.keyPem };
         const headers = { 'content-length': bodyBytes };
         const uploadRequest = request({
           host: '127.0.0.1',
@@ -151,7 +159,12 @@ t.test('HTTPS', async (t) => {
       });
     const postBodyOfSize = (bytes: number) => {
       const headers = { 'content-type': 'application/json' };
-      return sendRequest(server, podsPath, { keyPair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
+      return sendRequest(server, podsPath, {
+        keyPair,
+        method: 'POST',
+        headers,
+        body: Buffer.alloc(bytes, ' '),
+      });
     };
     const uploadSlots = Array.from({ length: bodyMemoryMax / bodyBytes + 1 });
     const anonymousUploads = await Promise.all(uploadSlots.map(() => startUpload(undefined)));
@@ -232,14 +245,21 @@ t.test('HTTPS', async (t) => {
         body: '{"metadata":{"name":"told"}}',
         headers: { 'content-type': 'application/json' },
       });
-      t.match(createResponse.headers.traceparent, /-01$/, "a client's write is traced even without a traceparent");
+      t.match(
+        createResponse.headers.traceparent,
+        /-01$/,
+        "a client's write is traced even without a traceparent",
+      );
       t.match((await sendRequest(server, '/version?pretty=true', { keyPair })).text, /^\{\n {2}"/);
       const data = { big: 'x'.repeat(200_000) };
       await server.call('POST', '/api/v1/namespaces/default/configmaps', {
         body: { metadata: { name: 'big' }, data },
       });
       const path = '/api/v1/namespaces/default/configmaps/big';
-      const gzipResponse = await sendRequest(server, path, { keyPair, headers: { 'accept-encoding': 'gzip' } });
+      const gzipResponse = await sendRequest(server, path, {
+        keyPair,
+        headers: { 'accept-encoding': 'gzip' },
+      });
       t.equal(gzipResponse.headers['content-encoding'], 'gzip');
       const plainResponse = await sendRequest(server, path, { keyPair });
       t.equal(pick(JSON.parse(plainResponse.text), 'data.big'), data.big);

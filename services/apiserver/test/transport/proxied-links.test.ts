@@ -27,7 +27,10 @@ t.test('absolute links to the proxied server get the proxy prefix', async (t) =>
 });
 
 t.test('the prefix cannot close the attribute that contains a link', async (t) => {
-  const contextWithQuotes = { ...linkContext, prefix: "/api/v1/namespaces/default/pods/web:'onclick='x/proxy" };
+  const contextWithQuotes = {
+    ...linkContext,
+    prefix: "/api/v1/namespaces/default/pods/web:'onclick='x/proxy",
+  };
   const rewriter = new HtmlLinkRewriter((link) => rewriteProxiedLink(link, contextWithQuotes));
   const expected = "<a href='/api/v1/namespaces/default/pods/web:%27onclick=%27x/proxy/next'>";
   t.equal(rewriter.push("<a href='/next'>"), expected);
@@ -49,7 +52,8 @@ t.test('only link attributes are rewritten, regardless of chunk boundaries', asy
   for (const chunkSize of [1, 2, 3, 7, 50, html.length]) {
     const rewriter = new HtmlLinkRewriter(rewrite);
     let text = '';
-    for (let offset = 0; offset < html.length; offset += chunkSize) text += rewriter.push(html.slice(offset, offset + chunkSize));
+    for (let offset = 0; offset < html.length; offset += chunkSize)
+      text += rewriter.push(html.slice(offset, offset + chunkSize));
     t.equal(text + rewriter.end(), expected, `pieces of ${chunkSize}`);
   }
 });

@@ -30,7 +30,8 @@ async function startPodServer(): Promise<{ server: Server; port: number }> {
       const { method, url = '', headers } = incomingRequest;
       if (url.startsWith('/page')) response.setHeader('content-type', 'text/html; charset=utf-8');
       if (url.startsWith('/page.gz')) response.setHeader('content-encoding', 'gzip');
-      if (url.startsWith('/page')) return void response.end(url === '/page.gz' ? gzipSync(htmlPage) : htmlPage);
+      if (url.startsWith('/page'))
+        return void response.end(url === '/page.gz' ? gzipSync(htmlPage) : htmlPage);
       if (url === '/moved') return void response.writeHead(302, { location: '/there' }).end();
       response.setHeader('set-cookie', ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
       response.setHeader('access-control-allow-origin', '*');
@@ -147,9 +148,13 @@ t.test('proxy and log subresources', async (t) => {
     daemonEndpoints: { kubeletEndpoint: { Port: kubelet.address.port } },
   };
   await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'node-1' }, status } });
-  const containers = [{ name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: podServer.port }] }];
+  const containers = [
+    { name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: podServer.port }] },
+  ];
   await server.call('POST', podsPath, { body: { metadata: { name: 'box' }, spec: { containers } } });
-  await server.call('POST', `${podsPath}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
+  await server.call('POST', `${podsPath}/box/binding`, {
+    body: { target: { kind: 'Node', name: 'node-1' } },
+  });
   const identity = server.identities.admin;
   const { port } = server.apiserver.secureAddress;
   const tls = { ca: server.caPem, cert: identity?.certPem ?? '', key: identity?.keyPem ?? '' };
@@ -174,7 +179,10 @@ t.test('proxy and log subresources', async (t) => {
   );
 
   // The pod proxy connects through the kubelet. The node proxy connects directly to a port of the node.
-  for (const prefix of [`${podsPath}/box:${podServer.port}/proxy`, `/api/v1/nodes/node-1:${podServer.port}/proxy`]) {
+  for (const prefix of [
+    `${podsPath}/box:${podServer.port}/proxy`,
+    `/api/v1/nodes/node-1:${podServer.port}/proxy`,
+  ]) {
     t.test(prefix, async (t) => {
       const search = '?a=%20+&b&c=%2F&a=2';
       for (const [method, body] of [
@@ -221,7 +229,8 @@ t.test('proxy and log subresources', async (t) => {
   }
 
   t.test('the pod proxy rejects an unknown port name', async (t) => {
-    for (const name of ['box', 'box:web']) t.equal((await sendRequest(`${podsPath}/${name}/proxy/`)).code, 200);
+    for (const name of ['box', 'box:web'])
+      t.equal((await sendRequest(`${podsPath}/${name}/proxy/`)).code, 200);
     const { code, text } = await sendRequest(`${podsPath}/box:metrics/proxy/`);
     t.equal(code, 503);
     t.equal(JSON.parse(text).message, 'error trying to reach service: pod "box" has no port named "metrics"');
@@ -234,13 +243,19 @@ t.test('proxy and log subresources', async (t) => {
     const client = connectHttp2(`https://127.0.0.1:${port}`, tls);
     for (let round = 0; round < 10; round += 1) {
       t.equal((await sendRequest(`${podsPath}/box:${podServer.port}/proxy/a`, 'HEAD')).code, 200);
-      const stream = client.request({ ':method': 'HEAD', ':path': `${podsPath}/box:${podServer.port}/proxy/a` });
+      const stream = client.request({
+        ':method': 'HEAD',
+        ':path': `${podsPath}/box:${podServer.port}/proxy/a`,
+      });
       const [head] = await once(stream, 'response');
       t.equal(head[':status'], 200);
     }
     client.destroy();
     await new Promise((resolve) => setTimeout(resolve, 300));
-    t.ok(countSockets() < socketsBefore + 5, `${socketsBefore} connections before, ${countSockets()} afterwards`);
+    t.ok(
+      countSockets() < socketsBefore + 5,
+      `${socketsBefore} connections before, ${countSockets()} afterwards`,
+    );
   });
 
   t.test('the proxy of a Service reaches only pods of its own namespace', async (t) => {
@@ -255,13 +270,23 @@ t.test('proxy and log subresources', async (t) => {
     });
     const path = '/api/v1/namespaces/default/services/proxy/proxy';
     await server.call('POST', slicesPath, { body: makeEndpointSlice() });
-    const invalidTargets = [undefined, { kind: 'Pod' }, { kind: 'Pod', name: '' }, { kind: 'Node', name: 'box' }];
+    const invalidTargets = [
+      undefined,
+      { kind: 'Pod' },
+      { kind: 'Pod', name: '' },
+      { kind: 'Node', name: 'box' },
+    ];
     for (const targetRef of [...invalidTargets, { kind: 'Pod', name: 'box', namespace: 'other' }]) {
-      t.equal((await server.call('PUT', `${slicesPath}/proxy`, { body: makeEndpointSlice(targetRef) })).code, 200);
+      t.equal(
+        (await server.call('PUT', `${slicesPath}/proxy`, { body: makeEndpointSlice(targetRef) })).code,
+        200,
+      );
       const { code, text } = await sendRequest(`${path}/x`);
       t.match([code, text], [503, /no endpoints available for service/]);
     }
-    await server.call('PUT', `${slicesPath}/proxy`, { body: makeEndpointSlice({ kind: 'Pod', name: 'box' }) });
+    await server.call('PUT', `${slicesPath}/proxy`, {
+      body: makeEndpointSlice({ kind: 'Pod', name: 'box' }),
+    });
     const { code, text } = await sendRequest(`${path}/x`);
     t.equal(code, 200, text);
     t.equal(JSON.parse(text).url, '/x', 'a Service named "proxy" does not confuse the path');
@@ -277,7 +302,9 @@ t.test('proxy and log subresources', async (t) => {
       t.equal(code, 1000);
       t.equal(receivedMessages[0]?.length, 0, 'the first message is empty');
       const isBase64 = protocols[0]?.startsWith('base64') === true;
-      const parts = receivedMessages.map((part) => (isBase64 ? Buffer.from(part.toString(), 'base64') : part));
+      const parts = receivedMessages.map((part) =>
+        isBase64 ? Buffer.from(part.toString(), 'base64') : part,
+      );
       t.equal(Buffer.concat(parts).toString(), text, protocols.join());
     }
   });

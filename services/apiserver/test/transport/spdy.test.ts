@@ -45,7 +45,9 @@ class FakeSpdyClient {
   };
 
   async openStream(stream: number, headers: Readonly<Record<string, string>>, fin = false): Promise<void> {
-    this.outgoingBytes.put(synStreamFrame(stream, await this.#codec.encode(new Map(Object.entries(headers))), fin));
+    this.outgoingBytes.put(
+      synStreamFrame(stream, await this.#codec.encode(new Map(Object.entries(headers))), fin),
+    );
     await this.waitForFrame((frame) => frame.type === 'synReply' && frame.stream === stream);
   }
 
@@ -84,7 +86,8 @@ t.test('frames are reassembled regardless of chunk boundaries', (t) => {
   for (const size of [1, 3, 9, 4_096, allBytes.length]) {
     const reader = new FrameReader();
     const frames: Frame[] = [];
-    for (let offset = 0; offset < allBytes.length; offset += size) frames.push(...reader.push(allBytes.subarray(offset, offset + size)));
+    for (let offset = 0; offset < allBytes.length; offset += size)
+      frames.push(...reader.push(allBytes.subarray(offset, offset + size)));
     t.strictSame(
       frames.map((frame) => frame.type),
       ['synStream', 'data', 'data', 'ping', 'data'],
@@ -147,7 +150,12 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
     closeCount += 1;
   };
   incoming.put({ head: { channel: channels.stdout }, payload: toBytes('early ') });
-  const serverDone = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
+  const serverDone = relayCommandOverSpdy(world, client.transport, {
+    type: 'command',
+    requestedStreams,
+    stream,
+    close,
+  });
   await client.openStream(1, { streamtype: 'error' }, true);
   await client.openStream(3, { streamtype: 'stdin' });
   t.equal(client.receivedText(5), '', 'nothing is sent before every stream is open');
@@ -175,7 +183,12 @@ t.test('a lost kubelet connection is reported on the error stream', async (t) =>
   const { stream, incoming } = fakeWireStream();
   const requestedStreams = { stdin: false, stdout: true, stderr: false, tty: false };
   const close = () => {};
-  const serverDone = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
+  const serverDone = relayCommandOverSpdy(world, client.transport, {
+    type: 'command',
+    requestedStreams,
+    stream,
+    close,
+  });
   await client.openStream(1, { streamtype: 'error' });
   await client.openStream(3, { streamtype: 'stdout' });
   incoming.end(new WireError('unavailable', 'the connection closed'));
@@ -246,7 +259,8 @@ t.test('SpdyClient opens streams and reads each response until the server closes
   });
   const connection = new SpdyConnection(transportOf(toServer, toClient), {
     onOpen: () => {},
-    onData: (stream, payload) => stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
+    onData: (stream, payload) =>
+      stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
     onEnd: (stream) => void stream.end(),
     onReset: () => {},
   });

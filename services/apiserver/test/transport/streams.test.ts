@@ -6,7 +6,7 @@ import { request } from 'node:https';
 import { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { connect } from 'node:tls';
-import { parseChannelHeader, channels, exitStatusOf } from '@kubelab/api';
+import { channels, exitStatusOf, parseChannelHeader } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire, WireError, type WireServer } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
@@ -99,7 +99,9 @@ async function startServerWithPod() {
   const containers = [{ name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: 80 }] }];
   for (const name of ['box', 'nowhere'])
     await server.call('POST', podsPath, { body: { metadata: { name }, spec: { containers } } });
-  await server.call('POST', `${podsPath}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
+  await server.call('POST', `${podsPath}/box/binding`, {
+    body: { target: { kind: 'Node', name: 'node-1' } },
+  });
   return { server, close: () => Promise.all([kubelet.close(0), server.stop()]) };
 }
 
@@ -108,7 +110,12 @@ const tlsOptionsFor = (server: TestServer, identityName = 'admin') => {
   return { ca: server.caPem, cert: identity?.certPem ?? '', key: identity?.keyPem ?? '' };
 };
 
-function openWebSocket(server: TestServer, path: string, protocols: string[], identityName = 'admin'): WebSocket {
+function openWebSocket(
+  server: TestServer,
+  path: string,
+  protocols: string[],
+  identityName = 'admin',
+): WebSocket {
   const { port } = server.apiserver.secureAddress;
   return new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tlsOptionsFor(server, identityName));
 }
@@ -238,7 +245,9 @@ t.test('streams', async (t) => {
       ['false', 'command terminated with non-zero exit code: exit status 1'],
       ['true', ''],
     ] as const) {
-      const ws = openWebSocket(server, `${podsPath}/box/exec?command=${command}&stdout=true`, ['channel.k8s.io']);
+      const ws = openWebSocket(server, `${podsPath}/box/exec?command=${command}&stdout=true`, [
+        'channel.k8s.io',
+      ]);
       let receivedData = '';
       ws.on('message', (part) => {
         receivedData += Buffer.isBuffer(part) ? part.toString('latin1') : '';
@@ -256,7 +265,10 @@ t.test('streams', async (t) => {
     });
     await once(ws, 'open');
     ws.send(Buffer.from('\0hello'));
-    await eventually('both ports answered', () => receivedData[0]?.length === 2 && receivedData[3]?.length === 2);
+    await eventually(
+      'both ports answered',
+      () => receivedData[0]?.length === 2 && receivedData[3]?.length === 2,
+    );
     t.match(receivedData[0]?.[1], /seen: hello/);
     // Each channel begins with its port as two little-endian bytes: 80 is "P", and 9 is a tab.
     t.strictSame(receivedData[1], ['P\0']);
@@ -264,7 +276,11 @@ t.test('streams', async (t) => {
     t.strictSame(receivedData[3], ['\t\0', 'error forwarding port 9: connection refused']);
     ws.close();
     t.equal(
-      (await readHandshakeError(openWebSocket(server, `${podsPath}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
+      (
+        await readHandshakeError(
+          openWebSocket(server, `${podsPath}/box/portforward?ports=x`, ['v4.channel.k8s.io']),
+        )
+      ).code,
       400,
     );
   });
@@ -287,12 +303,21 @@ t.test('streams', async (t) => {
       code: 404,
       text: 'container not found ("main")',
     });
-    t.match(await readHandshakeError(openWebSocket(server, execPath, ['v9.channel.k8s.io'])), { code: 400, text: /v9\.channel/ });
+    t.match(await readHandshakeError(openWebSocket(server, execPath, ['v9.channel.k8s.io'])), {
+      code: 400,
+      text: /v9\.channel/,
+    });
     t.match(await sendHttp(server, 'POST', execPath, {}), { code: 400, text: /Upgrade request required/ });
     const spdyHeaders = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v1' };
-    t.match(await sendHttp(server, 'POST', execPath, spdyHeaders), { code: 403, text: /unable to negotiate protocol/ });
+    t.match(await sendHttp(server, 'POST', execPath, spdyHeaders), {
+      code: 403,
+      text: /unable to negotiate protocol/,
+    });
     const h2cUpgrade = { connection: 'Upgrade', upgrade: 'h2c' };
-    t.match(await sendHttp(server, 'GET', `${podsPath}/box`, h2cUpgrade), { code: 200, text: /"name":"box"/ });
+    t.match(await sendHttp(server, 'GET', `${podsPath}/box`, h2cUpgrade), {
+      code: 200,
+      text: /"name":"box"/,
+    });
   });
 
   t.test('garbage on an upgraded connection does not affect other clients', async (t) => {

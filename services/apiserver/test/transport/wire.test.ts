@@ -10,7 +10,12 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { WriteTraceSampler } from '../../src/request/change-traces.js';
 import { createWireService } from '../../src/transport/wire.js';
-import { commonNameAttribute, organizationAttribute, createCsr, encodeTlv } from '../auth/certificate-requests.js';
+import {
+  commonNameAttribute,
+  createCsr,
+  encodeTlv,
+  organizationAttribute,
+} from '../auth/certificate-requests.js';
 import { pick, startReadyServer } from '../harness.js';
 
 const whoamiPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';

@@ -40,7 +40,10 @@ export async function listExercises(
     }
   }
   const sortKeyOf = ({ level, topic, name }: ExerciseSummary) => `${level}\n${topic}\n${name}`;
-  return { exercises: exercises.sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1)), invalid: errorMessages };
+  return {
+    exercises: exercises.sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1)),
+    invalid: errorMessages,
+  };
 }
 
 export async function findExercise(

@@ -45,7 +45,9 @@ export async function deleteNamespaces({ world, client }: ScenarioDependencies):
   const deadlineMs = world.clock.monotonicMs() + deletionTimeoutMs;
   for (;;) {
     const { items } = await withRetry(world, () => namespaceClient.list({ labelSelector: namespaceLabel }));
-    const remainingNamespaces = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
+    const remainingNamespaces = items
+      .map(({ metadata }) => metadata)
+      .filter(({ name }) => isExerciseNamespace(name));
     const [firstRemaining] = remainingNamespaces;
     if (firstRemaining === undefined) return;
     if (world.clock.monotonicMs() > deadlineMs)

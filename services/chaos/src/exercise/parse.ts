@@ -1,16 +1,16 @@
 import { findKind, isObject, type KubeObject, type YamlMap, type YamlNode } from '@kubelab/api';
 import { exerciseNamespace, formatDuration, isObserver, isTarget, roleOf } from '@kubelab/chaos';
 import {
-  readChoice,
   errorAt,
   fieldOf,
-  requireItems,
-  rejectUnknownFields,
-  requireString,
+  readChoice,
   readString,
+  rejectUnknownFields,
+  requireItems,
+  requireString,
 } from '../scenario/fields.js';
-import { needsVerdict } from '../scenario/requirements.js';
 import { parseRootMap, type ScenarioFiles, StepParser, stepsMax } from '../scenario/parse.js';
+import { needsVerdict } from '../scenario/requirements.js';
 import type { Condition, Step } from '../scenario/scenario.js';
 import { toPlainValue } from '../scenario/values.js';
 import { type Exercise, type Goal, isExerciseNamespace, type SetUpStep } from './exercise.js';

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/chaos';
 import { requireOperator } from '@kubelab/component';
 import { noBytes, WireError, type WireService, type WireStream } from '@kubelab/wire';
-import { waitForAbort, type Disk, type Identity } from '@kubelab/world';
+import { type Disk, type Identity, waitForAbort } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { CallerTasks } from '../scenario/caller-tasks.js';
 import { resolveActingUser } from '../scenario/permissions.js';
@@ -35,7 +35,8 @@ export function createExerciseService(dependencies: ExerciseDependencies): WireS
       user,
       signal: stream.signal,
       onStep: (step, steps) => send(stream, { is: 'step', step, steps }),
-      perform: (task) => callerTasks.request(task, stream.signal, (id) => send(stream, { is: 'task', id, task })),
+      perform: (task) =>
+        callerTasks.request(task, stream.signal, (id) => send(stream, { is: 'task', id, task })),
     });
     send(stream, { is: 'open', exercise });
   };

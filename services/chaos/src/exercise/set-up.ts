@@ -8,8 +8,8 @@ import {
   type ScenarioDependencies,
   StepFailure,
 } from '../scenario/dependencies.js';
-import { missingTargets, targetsOf } from '../scenario/requirements.js';
 import { type Permission, permissionsForStep, permissionsToEvaluate } from '../scenario/permissions.js';
+import { missingTargets, targetsOf } from '../scenario/requirements.js';
 import type { Expectation } from '../scenario/scenario.js';
 import { StepRunner } from '../scenario/steps.js';
 import { checkGoals } from './check.js';
@@ -84,7 +84,9 @@ export async function setUp(
       case 'patchNodes': {
         const nodeClient = client.for<Node>(nodeKind);
         const { items } = await nodeClient.list();
-        return Promise.all(items.map(({ metadata: { name } }) => nodeClient.patch({ name }, 'merge', step.merge)));
+        return Promise.all(
+          items.map(({ metadata: { name } }) => nodeClient.patch({ name }, 'merge', step.merge)),
+        );
       }
       default:
         return runner.run(step, caller.signal);

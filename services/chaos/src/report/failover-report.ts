@@ -3,8 +3,8 @@ import { exitStepsOf, isTakeoverStep, referenceText, takeoverText } from '@kubel
 import type { Incident } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';
-import type { OperationLog } from './operation-log.js';
 import type { LeaderHistory } from './leader-history.js';
+import type { OperationLog } from './operation-log.js';
 import type { ReadinessLog } from './readiness-log.js';
 
 /** Limit of elections in a report. Further ones appear only in the fault's incident. */
@@ -51,14 +51,23 @@ export function buildFailoverReport(
   const { fromMs, toMs, verifiedUntilMs } = span;
   const steps = incident?.steps ?? [];
   const injectedAtMs = steps.find(({ subject }) => subject === `fault/${record.id}`)?.timeMs ?? Number.NaN;
-  const stepsInSpan = steps.filter(({ timeMs }) => timeMs >= injectedAtMs && timeMs <= injectedAtMs + toMs - fromMs);
+  const stepsInSpan = steps.filter(
+    ({ timeMs }) => timeMs >= injectedAtMs && timeMs <= injectedAtMs + toMs - fromMs,
+  );
   const isCutOff = record.fault?.kind === 'partition' || record.fault?.kind === 'pause';
   const exactLeaderlessMs =
     incident &&
-    measureElectionMs({ ...incident, steps: stepsInSpan }, leaderHistory.leaderAt(fromMs), isCutOff ? injectedAtMs : undefined);
+    measureElectionMs(
+      { ...incident, steps: stepsInSpan },
+      leaderHistory.leaderAt(fromMs),
+      isCutOff ? injectedAtMs : undefined,
+    );
   const leaderlessMs =
-    (leaderHistory.leader === undefined ? undefined : exactLeaderlessMs) ?? leaderHistory.leaderlessMs(fromMs, toMs) ?? null;
-  const { text: clientLines, ...metrics } = verifiedUntilMs === undefined ? unmeasuredMetrics : clientMetrics(measurements, span);
+    (leaderHistory.leader === undefined ? undefined : exactLeaderlessMs) ??
+    leaderHistory.leaderlessMs(fromMs, toMs) ??
+    null;
+  const { text: clientLines, ...metrics } =
+    verifiedUntilMs === undefined ? unmeasuredMetrics : clientMetrics(measurements, span);
   const leaderlessText = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
   const text = [
     `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
@@ -87,7 +96,8 @@ function measureElectionMs(
 ): number | undefined {
   const leaderLostAtMs = exitStepsOf(incident, leader ?? '')[0]?.timeMs ?? cutOffAtMs;
   const [election, secondElection] = incident.steps.filter(({ kind }) => kind === 'raft.elected');
-  if (leaderLostAtMs === undefined || election === undefined || secondElection !== undefined) return undefined;
+  if (leaderLostAtMs === undefined || election === undefined || secondElection !== undefined)
+    return undefined;
   return election.timeMs > leaderLostAtMs ? Math.round(election.timeMs - leaderLostAtMs) : undefined;
 }
 
@@ -141,7 +151,10 @@ function storeMetrics(
   return { lostWrites, ambiguousWrites, longestSilenceMs, text: [silenceLine, writesLine] };
 }
 
-function watchMetrics({ watchGaps }: Measurements, { fromMs, toMs }: ReportSpan): Metrics<'watchResumeGapMs'> {
+function watchMetrics(
+  { watchGaps }: Measurements,
+  { fromMs, toMs }: ReportSpan,
+): Metrics<'watchResumeGapMs'> {
   const gap = watchGaps.longestGap(fromMs, toMs);
   if (gap === undefined) return { watchResumeGapMs: 0, text: ['the test watch was not interrupted'] };
   if (gap.toMs > toMs) return { watchResumeGapMs: null, text: [`a ${gap.watchName} is still interrupted`] };

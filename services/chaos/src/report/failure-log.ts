@@ -10,7 +10,8 @@ export class FailureLog {
 
   add(atMs: number): void {
     this.#failureTimesMs.push(atMs);
-    if (this.#failureTimesMs.length > failuresMax) this.#failureTimesMs = this.#failureTimesMs.slice(failuresMax / 10);
+    if (this.#failureTimesMs.length > failuresMax)
+      this.#failureTimesMs = this.#failureTimesMs.slice(failuresMax / 10);
   }
 
   count(fromMs: number, toMs: number): number {

@@ -17,7 +17,8 @@ export class GapLog {
   #gaps: Gap[] = [];
 
   beginGap(watchName: string, fromMs: number): void {
-    if (this.#gaps.some((gap) => gap.watchName === watchName && gap.toMs === Number.POSITIVE_INFINITY)) return;
+    if (this.#gaps.some((gap) => gap.watchName === watchName && gap.toMs === Number.POSITIVE_INFINITY))
+      return;
     this.#gaps.push({ watchName, fromMs, toMs: Number.POSITIVE_INFINITY });
     if (this.#gaps.length > gapsMax) this.#gaps.shift();
   }

@@ -31,7 +31,7 @@ export class OperationLog {
     const { revisions, registerHistory, setHistory, txnHistory } = recorder;
     const offsets = this.#readOffsets.get(recorder) ?? { responses: 0, histories: [0, 0, 0] };
     for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.responses))
-      this.#responses.push({ returnedAtMs: returnedAtMs, calledAtMs, isWrite: changed });
+      this.#responses.push({ returnedAtMs, calledAtMs, isWrite: changed });
     const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
     const ambiguousTimes = [
       ...findAmbiguousWrites(registerHistory, registerOffset, registerModel.isWrite),
@@ -59,7 +59,10 @@ export class OperationLog {
       .filter((atMs) => atMs > fromMs && atMs < toMs)
       .sort((a, b) => a - b);
     const boundaries = [fromMs, ...responseTimes, toMs];
-    return boundaries.reduce((longestMs, atMs, index) => Math.max(longestMs, atMs - (boundaries[index - 1] ?? atMs)), 0);
+    return boundaries.reduce(
+      (longestMs, atMs, index) => Math.max(longestMs, atMs - (boundaries[index - 1] ?? atMs)),
+      0,
+    );
   }
 
   /** Counts the writes in the period that got no response, and so may or may not have been applied. */
@@ -122,7 +125,8 @@ export function classifyMissingWrites({ watches, writes, revisions }: Recorder):
   );
   const watchedRevisionMax = Math.max(0, ...watchesOfAllKeys.map(({ completeRevision }) => completeRevision));
   const missingWrites = writes.filter(({ revision, key }) => !watchedEvents.has(`${revision} ${key}`));
-  const callTimesOf = (subset: typeof missingWrites) => subset.map(({ revision }) => callTimeByRevision.get(revision) ?? 0);
+  const callTimesOf = (subset: typeof missingWrites) =>
+    subset.map(({ revision }) => callTimeByRevision.get(revision) ?? 0);
   return {
     lost: callTimesOf(missingWrites.filter(({ revision }) => revision <= watchedRevisionMax)),
     unseen: callTimesOf(missingWrites.filter(({ revision }) => revision > watchedRevisionMax)),

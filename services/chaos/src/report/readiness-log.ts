@@ -43,9 +43,14 @@ export class ReadinessLog {
    * `desiredReplicas` is the number that each owner wants now: an owner that was scaled down needs only that
    * number, and a deleted owner lost nothing.
    */
-  findLosses(fromMs: number, desiredReplicas: ReadonlyMap<string, number>, toMs = Number.POSITIVE_INFINITY): ReadinessLoss[] {
+  findLosses(
+    fromMs: number,
+    desiredReplicas: ReadonlyMap<string, number>,
+    toMs = Number.POSITIVE_INFINITY,
+  ): ReadinessLoss[] {
     const initialCounts = new Map<string, number>();
-    for (const { owner, atMs, readyCount } of this.#changes) if (atMs <= fromMs) initialCounts.set(owner, readyCount);
+    for (const { owner, atMs, readyCount } of this.#changes)
+      if (atMs <= fromMs) initialCounts.set(owner, readyCount);
     return [...initialCounts].flatMap(([owner, readyBefore]) => {
       const targetCount = Math.min(readyBefore, desiredReplicas.get(owner) ?? 0);
       const laterChanges = this.#changes.filter(

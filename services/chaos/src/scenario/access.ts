@@ -27,14 +27,17 @@ export async function checkPolicies(
     client.for<Namespace>(namespaceKind).list(),
   ]);
   if (sources.length === 0 || targets.length === 0)
-    return { holds: false, observation: `no pod with ${(sources.length === 0 ? from : to).selector} is running` };
+    return {
+      holds: false,
+      observation: `no pod with ${(sources.length === 0 ? from : to).selector} is running`,
+    };
   const pods = [...sources, ...targets];
   const policyIndex = new PolicyIndex({ pods, policies: policies.items, namespaces: namespaces.items });
   const holds = sources.every((source) =>
     targets.every(
       (target) =>
-        allowed(policyIndex, { from: { pod: source }, to: { pod: target }, protocol: 'TCP', port }).allowed ===
-        allow,
+        allowed(policyIndex, { from: { pod: source }, to: { pod: target }, protocol: 'TCP', port })
+          .allowed === allow,
     ),
   );
   const otherClients =
@@ -42,9 +45,14 @@ export async function checkPolicies(
       ? await listOtherClients(client, { sources, targets }, namespaces.items)
       : [];
   for (const [text, party] of otherClients)
-    if (targets.some((pod) => allowed(policyIndex, { from: party, to: { pod }, protocol: 'TCP', port }).allowed))
+    if (
+      targets.some((pod) => allowed(policyIndex, { from: party, to: { pod }, protocol: 'TCP', port }).allowed)
+    )
       return { holds: false, observation: `${text} may connect to ${to.selector}, too` };
-  return { holds, observation: `${from.selector} ${holds === allow ? 'may' : 'may not'} connect to ${to.selector}` };
+  return {
+    holds,
+    observation: `${from.selector} ${holds === allow ? 'may' : 'may not'} connect to ${to.selector}`,
+  };
 }
 
 /**

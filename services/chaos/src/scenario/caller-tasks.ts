@@ -26,7 +26,9 @@ export class CallerTasks<Task> {
     if (signal.aborted) throw new StepFailure('interrupted');
     this.#taskCount += 1;
     const id = `t${this.#taskCount}`;
-    const result = new Promise<string | undefined>((resolve) => this.#pendingTasks.set(id, { task, resolve }));
+    const result = new Promise<string | undefined>((resolve) =>
+      this.#pendingTasks.set(id, { task, resolve }),
+    );
     const giveUp = () =>
       this.#pendingTasks.get(id)?.resolve('the client that started the scenario did not respond');
     const timer = this.#world.timers.setTimeout(giveUp, taskTimeoutMs);
@@ -49,7 +51,8 @@ export class CallerTasks<Task> {
   finish(head: unknown): void {
     const { id, error } = isRecord(head) ? head : {};
     const pendingTask = this.#pendingTasks.get(id);
-    if (pendingTask === undefined) throw new WireError('failedPrecondition', 'no step is waiting for this task');
+    if (pendingTask === undefined)
+      throw new WireError('failedPrecondition', 'no step is waiting for this task');
     pendingTask.resolve(typeof error === 'string' ? error : undefined);
   }
 }

@@ -175,7 +175,13 @@ const parsers: readonly (readonly [RegExp, ConditionParser])[] = [
         group: kind.group,
         resource: kind.resource,
       };
-      return { is: 'account', name, may: keyword !== 'may not', isExclusive: keyword === 'may only', request };
+      return {
+        is: 'account',
+        name,
+        may: keyword !== 'may not',
+        isExclusive: keyword === 'may only',
+        request,
+      };
     },
   ],
   [/^verdict (clean|violated|watching|undecided)$/, ([, state = '']) => ({ is: 'verdict', state })],

@@ -43,7 +43,9 @@ export interface ScenarioDependencies {
   readonly calls: Pick<ComponentCalls, 'componentNames' | 'call'>;
   readonly tracer: Pick<Tracer, 'recordStep' | 'nowMs'>;
   /** Issues a server certificate from a new CA, which is unrelated to the cluster CA. */
-  readonly issueCertificate: (host: string) => Promise<Readonly<Record<'caPem' | 'certPem' | 'keyPem', string>>>;
+  readonly issueCertificate: (
+    host: string,
+  ) => Promise<Readonly<Record<'caPem' | 'certPem' | 'keyPem', string>>>;
 }
 
 export class StepFailure extends Error {

@@ -25,7 +25,10 @@ export async function checkDeployment(
   const desiredReplicas = spec?.replicas ?? 1;
   const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
   if (desiredReplicas < replicasMin)
-    return { holds: false, observation: `${name} is scaled to ${desiredReplicas}, but needs at least ${replicasMin}` };
+    return {
+      holds: false,
+      observation: `${name} is scaled to ${desiredReplicas}, but needs at least ${replicasMin}`,
+    };
   if (
     image !== undefined &&
     !spec?.template.spec?.containers.some((container) => runsImage(container, image))
@@ -65,7 +68,9 @@ export async function checkVariable(
     if (envEntry !== undefined) return envEntry.value ?? readConfigMapKey(keyRef?.name, keyRef?.key);
     const sources = envFrom.filter(({ prefix = '' }) => variable.startsWith(prefix));
     const values = await Promise.all(
-      sources.map(({ configMapRef, prefix = '' }) => readConfigMapKey(configMapRef?.name, variable.slice(prefix.length))),
+      sources.map(({ configMapRef, prefix = '' }) =>
+        readConfigMapKey(configMapRef?.name, variable.slice(prefix.length)),
+      ),
     );
     return values.findLast((value) => value !== undefined);
   };
@@ -86,5 +91,8 @@ export async function checkServiceSelector(
   const labels = deployment.spec?.template.metadata?.labels ?? {};
   const selector = Object.entries(spec?.selector ?? {});
   const holds = selector.length > 0 && selector.every(([key, value]) => labels[key] === value);
-  return { holds, observation: `Service ${service} ${holds ? 'selects' : 'does not select'} new pods of ${name}` };
+  return {
+    holds,
+    observation: `Service ${service} ${holds ? 'selects' : 'does not select'} new pods of ${name}`,
+  };
 }

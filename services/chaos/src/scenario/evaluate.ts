@@ -9,9 +9,9 @@ import {
 } from '@kubelab/api';
 import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
-import { isReady, controllerUidOf } from '../verdict/convergence.js';
+import { controllerUidOf, isReady } from '../verdict/convergence.js';
 import { checkAccount, checkPolicies } from './access.js';
-import { satisfiesComparison, describeMetric } from './condition.js';
+import { describeMetric, satisfiesComparison } from './condition.js';
 import { formatCount } from './condition-clause.js';
 import { kindInfoOf, type ScenarioDependencies } from './dependencies.js';
 import { checkDeployment, checkServiceSelector, checkVariable } from './deployments.js';
@@ -117,7 +117,10 @@ function checkHits(
       observation: 'hits are counted only if the last fault is of the kind api, podPartition or podDelay',
       isFinal: true,
     };
-  return { holds: satisfiesComparison(fault.hits, comparison, value), observation: `hits of ${fault.id}: ${fault.hits}` };
+  return {
+    holds: satisfiesComparison(fault.hits, comparison, value),
+    observation: `hits of ${fault.id}: ${fault.hits}`,
+  };
 }
 
 async function checkReady({ unreadyComponents, client }: EvaluationContext): Promise<ConditionResult> {
@@ -127,7 +130,10 @@ async function checkReady({ unreadyComponents, client }: EvaluationContext): Pro
     ...unreadyComponentNames,
     ...items.filter((candidate) => !isNodeReady(candidate)).map(({ metadata }) => metadata.name),
   ];
-  return { holds: unreadyNames.length === 0, observation: unreadyNames.length === 0 ? 'all ready' : `not ready: ${unreadyNames.join(', ')}` };
+  return {
+    holds: unreadyNames.length === 0,
+    observation: unreadyNames.length === 0 ? 'all ready' : `not ready: ${unreadyNames.join(', ')}`,
+  };
 }
 
 function checkLeader(
@@ -137,7 +143,8 @@ function checkLeader(
   const currentLeader = findLeader();
   const observation = currentLeader === undefined ? 'there is no leader' : `${currentLeader} is the leader`;
   if (what === 'is absent') return { holds: currentLeader === undefined, observation };
-  const previousLeaderText = leaderBeforeFault === undefined ? '' : `; the previous leader was ${leaderBeforeFault}`;
+  const previousLeaderText =
+    leaderBeforeFault === undefined ? '' : `; the previous leader was ${leaderBeforeFault}`;
   const holds = currentLeader !== undefined && (currentLeader === leaderBeforeFault) === (what === 'stays');
   return { holds, observation: `${observation}${previousLeaderText}` };
 }
@@ -165,7 +172,10 @@ async function checkWrites(
   // At the beginning, the period is too short to conclude that no writes succeed.
   const hasFullWindow = nowMs - context.sinceMs >= writeWindowMs;
   const saw = `${hasAcknowledgedWrite ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
-  return { holds: expectsWrites ? hasAcknowledgedWrite : !hasAcknowledgedWrite && hasFullWindow, observation: saw };
+  return {
+    holds: expectsWrites ? hasAcknowledgedWrite : !hasAcknowledgedWrite && hasFullWindow,
+    observation: saw,
+  };
 }
 
 export async function checkPods(
@@ -197,7 +207,10 @@ function describePod(pod: Pod): string {
 async function checkNode(name: string, expectsReady: boolean, client: Client): Promise<ConditionResult> {
   const node = await client.for<Node>(nodeKind).get(undefined, name);
   const nodeIsReady = isNodeReady(node);
-  return { holds: nodeIsReady === expectsReady, observation: `${name} is ${nodeIsReady ? 'Ready' : 'NotReady'}` };
+  return {
+    holds: nodeIsReady === expectsReady,
+    observation: `${name} is ${nodeIsReady ? 'Ready' : 'NotReady'}`,
+  };
 }
 
 async function checkNodes({ taint }: Condition & { is: 'nodes' }, client: Client): Promise<ConditionResult> {

@@ -26,10 +26,17 @@ export function readStringList(map: YamlMap, field: string): string[] {
   });
 }
 
-export function rejectUnknownFields(map: YamlMap, allowedFields: readonly string[], mapDescription: string): void {
+export function rejectUnknownFields(
+  map: YamlMap,
+  allowedFields: readonly string[],
+  mapDescription: string,
+): void {
   for (const [name, field] of map.fields)
     if (!allowedFields.includes(name))
-      throw errorAt(field, `${mapDescription} has no field '${name}'; valid fields are ${allowedFields.join(', ')}`);
+      throw errorAt(
+        field,
+        `${mapDescription} has no field '${name}'; valid fields are ${allowedFields.join(', ')}`,
+      );
 }
 
 export function errorAt({ line }: { readonly line: number }, message: string): ScenarioError {

@@ -1,7 +1,7 @@
 import type { StepCause, Subject } from '@kubelab/telemetry';
 import type { ScenarioDependencies } from './dependencies.js';
-import type { UndoLog } from './undo-log.js';
 import type { Step } from './scenario.js';
+import type { UndoLog } from './undo-log.js';
 
 const traceKindsByRole = {
   change: 'app.changed',
@@ -36,7 +36,10 @@ export class IncidentReporter {
     const subject: Subject = isOutcome
       ? (openSymptom?.subject ?? subjectOf(step))
       : `scenario/line/${step.line}`;
-    this.#lastStepAtMs = Math.max(this.#lastStepAtMs + 1, role === 'change' ? startedAtMs : this.#tracer.nowMs());
+    this.#lastStepAtMs = Math.max(
+      this.#lastStepAtMs + 1,
+      role === 'change' ? startedAtMs : this.#tracer.nowMs(),
+    );
     if (role === 'symptom') await this.#undoLog.add({ is: 'symptom', subject });
     this.#tracer.recordStep({
       kind,

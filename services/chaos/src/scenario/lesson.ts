@@ -1,7 +1,14 @@
 /** Parses the explanatory fields of a scenario: lessons, dashboard hints and incident roles. */
 import type { YamlMap } from '@kubelab/api';
 import type { Illustration } from '@kubelab/chaos';
-import { errorAt, fieldOf, rejectUnknownFields, requireString, readString, readStringList } from './fields.js';
+import {
+  errorAt,
+  fieldOf,
+  readString,
+  readStringList,
+  rejectUnknownFields,
+  requireString,
+} from './fields.js';
 import { incidentRoles, type Step } from './scenario.js';
 
 export const illustrationFields = ['show', 'highlight', 'view'];

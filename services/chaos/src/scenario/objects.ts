@@ -9,8 +9,8 @@ import {
   StepFailure,
   withRetry,
 } from './dependencies.js';
-import type { UndoLog } from './undo-log.js';
 import type { ObjectName } from './scenario.js';
+import type { UndoLog } from './undo-log.js';
 
 /**
  * Other clients may add keys to these maps, so undoing a patch removes only the keys that the patch added.
@@ -61,7 +61,8 @@ export class ObjectWriter {
         const { metadata } = await withRetry(world, sendManifest, isRetryable);
         await this.#undoLog.add({ is: entryType, target, uid: metadata.uid });
       } catch (error) {
-        if (error instanceof ApiError && !isTransient(error)) await this.#undoLog.remove({ is: entryType, target });
+        if (error instanceof ApiError && !isTransient(error))
+          await this.#undoLog.remove({ is: entryType, target });
         throw error;
       }
     };
@@ -90,7 +91,12 @@ export class ObjectWriter {
     );
     const position = this.#undoLog.entries.length;
     if (originalObject !== undefined)
-      await this.#undoLog.add({ is: 'patch', target, inverse: invertMergePatch(mergePatch, originalObject), position });
+      await this.#undoLog.add({
+        is: 'patch',
+        target,
+        inverse: invertMergePatch(mergePatch, originalObject),
+        position,
+      });
     await patchObject(this.#dependencies, target, mergePatch);
   }
 

@@ -16,7 +16,8 @@ export function parseObservations(request: unknown): Observation[] {
 
 function parseObservation(input: unknown): Observation {
   const fields = propertiesOf(input);
-  const invalidFieldError = (name: string) => new WireError('invalidArgument', `an observation has an invalid ${name}`);
+  const invalidFieldError = (name: string) =>
+    new WireError('invalidArgument', `an observation has an invalid ${name}`);
   const readString = (name: string, pattern: RegExp) => {
     const value = fields[name];
     if (typeof value === 'string' && pattern.test(value)) return value;
@@ -36,6 +37,9 @@ function parseObservation(input: unknown): Observation {
     succeeded: readNumber('succeeded'),
     failed: readNumber('failed'),
     ...(fields.stalled !== undefined && { stalled: readNumber('stalled') }),
-    ...(readNumber('failed') > 0 && { failedFromMs: readNumber('failedFromMs'), failedToMs: readNumber('failedToMs') }),
+    ...(readNumber('failed') > 0 && {
+      failedFromMs: readNumber('failedFromMs'),
+      failedToMs: readNumber('failedToMs'),
+    }),
   };
 }

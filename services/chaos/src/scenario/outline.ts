@@ -1,6 +1,6 @@
 /** Describes the steps of a lab in plain sentences, for learners who do not know the scenario syntax. */
 import { describeFault, type Fault, formatDuration, type StepOutline } from '@kubelab/chaos';
-import { describeCondition, formatCount, describeObject } from './condition-clause.js';
+import { describeCondition, describeObject, formatCount } from './condition-clause.js';
 import type { Step, StoreAction } from './scenario.js';
 
 const storeActionPhrases: Readonly<Record<StoreAction['action'], string>> = {

@@ -6,15 +6,23 @@ import {
   type KubeObject,
   parseJsonPath,
   parseManifests,
+  parseYamlNodes,
   type YamlMap,
   type YamlNode,
-  parseYamlNodes,
 } from '@kubelab/api';
 import { describeFault, FaultError, formatDuration, parseDuration } from '@kubelab/chaos';
 import { UserFileError } from '@kubelab/world';
-import { syntaxHintFor, isValidRegExp, parseCondition } from './condition.js';
-import { readChoice, errorAt, fieldOf, requireItems, rejectUnknownFields, readString, readStringList } from './fields.js';
-import { parseIncident, parseLesson, illustrationFields, parseIllustration } from './lesson.js';
+import { isValidRegExp, parseCondition, syntaxHintFor } from './condition.js';
+import {
+  errorAt,
+  fieldOf,
+  readChoice,
+  readString,
+  readStringList,
+  rejectUnknownFields,
+  requireItems,
+} from './fields.js';
+import { illustrationFields, parseIllustration, parseIncident, parseLesson } from './lesson.js';
 import { needsVerdict } from './requirements.js';
 import {
   type Condition,
@@ -143,7 +151,10 @@ function isFileName(value: unknown): value is `${string}.${string}` {
 export function parseRootMap(text: string): YamlMap {
   const [root, secondDocument] = parseDocuments(text);
   if (secondDocument !== undefined)
-    throw new ScenarioError(secondDocument.line, 'a scenario must be one YAML document, but a second begins here');
+    throw new ScenarioError(
+      secondDocument.line,
+      'a scenario must be one YAML document, but a second begins here',
+    );
   if (root?.is !== 'map')
     throw new ScenarioError(
       root?.line ?? 1,
@@ -182,9 +193,13 @@ export class StepParser {
     const [kind] = actionKinds;
     if (kind === undefined) {
       const fieldNames = [...node.fields.keys()].join(', ');
-      throw errorAt(node, `a step is one of ${stepKinds.join(', ')}; this step has ${fieldNames || 'nothing'}`);
+      throw errorAt(
+        node,
+        `a step is one of ${stepKinds.join(', ')}; this step has ${fieldNames || 'nothing'}`,
+      );
     }
-    if (actionKinds.length > 1) throw errorAt(node, `a step must have only one action, not ${actionKinds.join(' and ')}`);
+    if (actionKinds.length > 1)
+      throw errorAt(node, `a step must have only one action, not ${actionKinds.join(' and ')}`);
     rejectUnknownFields(
       node,
       [kind, ...(extraFields[kind] ?? []), 'lesson', ...incidentRoles],
@@ -277,7 +292,12 @@ export class StepParser {
     rejectUnknownFields(valueNode, ['configMap', 'namespace', 'kibibytes', 'times', 'untilFull'], 'rewrite');
     const readAmount = (field: keyof typeof rewriteLimits) => {
       const fieldValue = value[field];
-      if (typeof fieldValue === 'number' && Number.isInteger(fieldValue) && fieldValue >= 1 && fieldValue <= rewriteLimits[field])
+      if (
+        typeof fieldValue === 'number' &&
+        Number.isInteger(fieldValue) &&
+        fieldValue >= 1 &&
+        fieldValue <= rewriteLimits[field]
+      )
         return fieldValue;
       throw errorAt(valueNode, `${field} must be a whole number from 1 to ${rewriteLimits[field]}`);
     };
@@ -434,7 +454,11 @@ export class StepParser {
       );
     const { group, version, kind } = kindInfo;
     const effectiveNamespace = typeof namespace === 'string' ? namespace : this.#namespace;
-    return { kind: { group, version, kind }, namespace: kindInfo.namespaced ? effectiveNamespace : undefined, name };
+    return {
+      kind: { group, version, kind },
+      namespace: kindInfo.namespaced ? effectiveNamespace : undefined,
+      name,
+    };
   }
 
   #toArray(value: unknown): readonly unknown[] {
@@ -449,7 +473,10 @@ function parseStoreStep(value: string, valueNode: YamlNode) {
   const freeMebibytes = /^leave (\d{1,4}) MiB$/.exec(value)?.[1];
   if (freeMebibytes === undefined)
     throw errorAt(valueNode, "store needs compact, defragment, disarm, or a quota such as 'leave 4 MiB'");
-  return { ...commonFields, request: { action: 'limit' as const, roomBytes: Number(freeMebibytes) * 2 ** 20 } };
+  return {
+    ...commonFields,
+    request: { action: 'limit' as const, roomBytes: Number(freeMebibytes) * 2 ** 20 },
+  };
 }
 
 /** Sets the default namespace, like kubectl without -n. */

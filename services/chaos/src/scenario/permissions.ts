@@ -64,7 +64,9 @@ export async function requirePermissions(
   listNeededPermissions: () => readonly Permission[],
 ): Promise<void> {
   try {
-    for (const permission of new Map(listNeededPermissions().map((entry) => [JSON.stringify(entry), entry])).values()) {
+    for (const permission of new Map(
+      listNeededPermissions().map((entry) => [JSON.stringify(entry), entry]),
+    ).values()) {
       if (permission.name === temporaryGrantName)
         throw new WireError('invalidArgument', `the name ${temporaryGrantName} is reserved`);
       // An administrator can also start a scenario while the API is down.

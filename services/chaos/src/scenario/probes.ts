@@ -18,7 +18,10 @@ export async function checkService(
   dependencies: ProbeDependencies,
 ): Promise<ConditionResult> {
   const failure = await probeService(dependencies, { namespace, name });
-  return { holds: (failure === undefined) === answers, observation: failure ?? `${name} responds through each node` };
+  return {
+    holds: (failure === undefined) === answers,
+    observation: failure ?? `${name} responds through each node`,
+  };
 }
 
 /** Evaluates the Ingress rules itself, because a cluster in a browser tab has no Ingress controller. */
@@ -40,7 +43,10 @@ export async function checkIngress(
           { namespace, name: backend.name },
           backend.port?.name || backend.port?.number,
         );
-  return { holds: failure === undefined, observation: failure ?? `${host} is routed to a Service that responds` };
+  return {
+    holds: failure === undefined,
+    observation: failure ?? `${host} is routed to a Service that responds`,
+  };
 }
 
 /** Sends a GET through each Ready node in parallel, by default to the first port. Returns the first error. */
@@ -57,7 +63,8 @@ async function probeService(
   const { items } = await client.for<Node>(nodeKind).list();
   const requests = items.filter(isNodeReady).flatMap(({ metadata: { name }, status }) => {
     const host = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
-    if (nodePort !== undefined) return host === undefined ? [] : [httpGet({ host, port: nodePort, path: '/' })];
+    if (nodePort !== undefined)
+      return host === undefined ? [] : [httpGet({ host, port: nodePort, path: '/' })];
     // In docker compose, only nodes reach a cluster IP.
     if (!calls.componentNames.includes(name)) return [];
     return [
@@ -104,5 +111,9 @@ async function callKubelet(
 }
 
 export function isNodeReady({ status }: Node): boolean {
-  return status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True') === true;
+  return (
+    status?.conditions?.some(
+      ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
+    ) === true
+  );
 }

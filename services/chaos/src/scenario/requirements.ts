@@ -13,7 +13,8 @@ export function componentsMissingFor({ steps }: Scenario, instanceNames: readonl
 
 export function missingTargets(targets: readonly string[], instanceNames: readonly string[]): string[] {
   const requiredComponents = targets.map((target) => roleOf(target)?.kind ?? target);
-  const isInCluster = (target: string) => instanceNames.some((name) => name === target || kindOf(name) === target);
+  const isInCluster = (target: string) =>
+    instanceNames.some((name) => name === target || kindOf(name) === target);
   return [...new Set(requiredComponents)].filter((target) => target !== '*' && !isInCluster(target));
 }
 

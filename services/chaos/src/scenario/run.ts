@@ -1,12 +1,12 @@
-import { type ScenarioEvent, type TemporaryGrant, describeViolation } from '@kubelab/chaos';
+import { describeViolation, type ScenarioEvent, type TemporaryGrant } from '@kubelab/chaos';
 import { waitForAbort } from '@kubelab/world';
 import { CallerTasks } from './caller-tasks.js';
 import { isStepError, type ScenarioDependencies } from './dependencies.js';
 import { IncidentReporter } from './incident.js';
-import { UndoLog } from './undo-log.js';
 import type { Scenario } from './scenario.js';
 import { pollIntervalMs, StepRunner } from './steps.js';
 import { undoChanges } from './undo.js';
+import { UndoLog } from './undo-log.js';
 
 /** LiveVerdict.report() takes at most this long. */
 const reportTimeoutMs = 35_000;
@@ -68,7 +68,13 @@ export class ScenarioRun {
     let passedCount = 0;
     let failedCount = 0;
     const emitStep = (step: number, state: 'running' | 'passed' | 'failed', text: string, extraFields = {}) =>
-      this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedAtMs), step, state, text, ...extraFields });
+      this.#emit({
+        atMs: Math.round(world.clock.monotonicMs() - startedAtMs),
+        step,
+        state,
+        text,
+        ...extraFields,
+      });
     const runner = new StepRunner(this.#dependencies, title, this.#undoLog, (grant) =>
       this.#requestGrant(grant, signal, (id) =>
         emitStep(passedCount + 1, 'running', steps[passedCount]?.text ?? '', { loan: id }),

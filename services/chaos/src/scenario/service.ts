@@ -6,14 +6,14 @@ import type { Identity, Timer, World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ScenarioDependencies } from './dependencies.js';
 import { Labs } from './labs.js';
-import { UndoLog } from './undo-log.js';
-import { componentsMissingFor } from './requirements.js';
 import { parseScenario } from './parse.js';
 import { permissionsForStep, requirePermissions, resolveActingUser } from './permissions.js';
 import { parseRequestFiles, rethrowAsInvalidArgument } from './request.js';
+import { componentsMissingFor } from './requirements.js';
 import { lateGrantMs, ScenarioRun } from './run.js';
 import type { Scenario } from './scenario.js';
 import { describeUndoEntry, undoChanges } from './undo.js';
+import { UndoLog } from './undo-log.js';
 
 interface ServiceDependencies {
   readonly world: World;
@@ -61,16 +61,19 @@ export class ScenarioService {
       unary: {
         [liveMethods.labs]: async () =>
           toResponse({ labs: await this.#labs.list().catch(rethrowAsInvalidArgument) }),
-        [liveMethods.loan]: ({ head }) => toResponse(this.#currentRun?.grantRequests.pendingTask(idOf(head)) ?? {}),
+        [liveMethods.loan]: ({ head }) =>
+          toResponse(this.#currentRun?.grantRequests.pendingTask(idOf(head)) ?? {}),
         [liveMethods.proceed]: ({ head }) => {
-          if (this.#currentRun !== undefined && idOf(head) !== undefined) this.#currentRun.grantRequests.finish(head);
+          if (this.#currentRun !== undefined && idOf(head) !== undefined)
+            this.#currentRun.grantRequests.finish(head);
           else if (this.#currentRun?.proceed() !== true)
             throw new WireError('failedPrecondition', 'no scenario is waiting for you to continue');
           return toResponse({});
         },
       },
       stream: {
-        [liveMethods.run]: (stream, { head }, { peer }) => this.#runScenario(stream, head, resolveActingUser(peer, head)),
+        [liveMethods.run]: (stream, { head }, { peer }) =>
+          this.#runScenario(stream, head, resolveActingUser(peer, head)),
       },
     };
   }
@@ -90,7 +93,10 @@ export class ScenarioService {
       if (reason !== undefined) throw new WireError('failedPrecondition', reason);
       const emit = (event: ScenarioEvent) => void stream.send({ head: event, payload: noBytes });
       const stepwise = isRecord(head) && head.step === true;
-      this.#currentRun = new ScenarioRun(dependencies, scenario, emit, { stepwise, leftovers: this.#undoLog });
+      this.#currentRun = new ScenarioRun(dependencies, scenario, emit, {
+        stepwise,
+        leftovers: this.#undoLog,
+      });
       await this.#currentRun.run(stream.signal).finally(() => {
         this.#currentRun = undefined;
         this.#scheduleUndo();

@@ -1,11 +1,11 @@
 import { Certificates } from './certificates.js';
 import { type ScenarioDependencies, StepFailure, withRetry } from './dependencies.js';
 import { type EvaluationContext, evaluate } from './evaluate.js';
-import { UndoLog } from './undo-log.js';
 import { ObjectWriter, patchObject, type RequestGrant, readObject } from './objects.js';
 import { setOutOfService } from './out-of-service.js';
 import type { Expectation, Step } from './scenario.js';
 import { maintainStore, rewriteConfigMap } from './store.js';
+import { UndoLog } from './undo-log.js';
 
 /** The interval at which conditions are evaluated. */
 export const pollIntervalMs = 100;
@@ -109,18 +109,23 @@ export class StepRunner {
 
   async #setOutOfService(node: string, isOutOfService: boolean): Promise<void> {
     if (isOutOfService) await this.#undoLog.add({ is: 'taint', node });
-    await withRetry(this.#dependencies.world, () => setOutOfService(this.#dependencies.client, node, isOutOfService));
+    await withRetry(this.#dependencies.world, () =>
+      setOutOfService(this.#dependencies.client, node, isOutOfService),
+    );
     if (!isOutOfService) await this.#undoLog.remove({ is: 'taint', node });
   }
 
   async #heal(faultName: string | undefined): Promise<string> {
-    const faultIdsToHeal = [...this.#faultNamesById].filter(([, name]) => faultName === undefined || name === faultName).map(([id]) => id);
+    const faultIdsToHeal = [...this.#faultNamesById]
+      .filter(([, name]) => faultName === undefined || name === faultName)
+      .map(([id]) => id);
     const healedIds: string[] = [];
     for (const id of faultIdsToHeal) {
       const response = await this.#dependencies.engine.heal(id);
       healedIds.push(...response.healed);
       const [healFailure] = response.notHealed;
-      if (healFailure !== undefined) throw new StepFailure(`${healFailure.id} is not healed: ${healFailure.why}`);
+      if (healFailure !== undefined)
+        throw new StepFailure(`${healFailure.id} is not healed: ${healFailure.why}`);
     }
     return healedIds.join(', ');
   }

@@ -71,6 +71,9 @@ export class UndoLog {
   }
 
   async #save(): Promise<void> {
-    await this.#file?.disk.writeFileAtomic(this.#file.path, encodeDocument(formatVersion, { leftovers: this.entries }));
+    await this.#file?.disk.writeFileAtomic(
+      this.#file.path,
+      encodeDocument(formatVersion, { leftovers: this.entries }),
+    );
   }
 }

@@ -8,11 +8,11 @@ import {
   StepFailure,
   withRetry,
 } from './dependencies.js';
-import type { UndoEntry, UndoLog } from './undo-log.js';
 import { deleteObject, ignoreNotFound, isDenied, patchObject, readObject } from './objects.js';
 import { setOutOfService } from './out-of-service.js';
 import type { ObjectName } from './scenario.js';
 import { restoreQuota } from './store.js';
+import type { UndoEntry, UndoLog } from './undo-log.js';
 
 /**
  * Faults, a full etcd and objects such as webhooks can block the other cleanup requests, so they are undone
@@ -40,7 +40,8 @@ export async function undoChanges(dependencies: ScenarioDependencies, undoLog: U
   const failures: string[] = [];
   // Among the `lentObject` entries, cluster-scoped objects come first.
   const undoRankOf = (entry: UndoEntry) =>
-    undoOrder.indexOf(entry.is) - (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
+    undoOrder.indexOf(entry.is) -
+    (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
   for (const entry of undoLog.entries.reverse().sort((a, b) => undoRankOf(a) - undoRankOf(b))) {
     // Keep the grant while any `lentObject` remains, because deleting that object requires the grant.
     if (entry.is === 'loan' && undoLog.entries.some(({ is }) => is === 'lentObject')) continue;
@@ -120,7 +121,8 @@ export async function healFaults(
   const faults = engine.list().filter((fault) => fault.origin === 'scenario' && fault.reason === reason);
   const responses = await Promise.all(faults.map(({ id }) => engine.heal(id)));
   const [unhealedFault] = responses.flatMap(({ notHealed }) => notHealed);
-  if (unhealedFault !== undefined) throw new StepFailure(`${unhealedFault.id} is not healed: ${unhealedFault.why}`);
+  if (unhealedFault !== undefined)
+    throw new StepFailure(`${unhealedFault.id} is not healed: ${unhealedFault.why}`);
 }
 
 async function deleteWithGrant(
@@ -132,7 +134,9 @@ async function deleteWithGrant(
     await deleteObject(dependencies, target, uid);
     if (kindsThatNeedFinalizers.includes(target.kind.kind)) return;
     // Remove any finalizers, because they would keep a deleted role binding or webhook in effect.
-    const remainingObject = await withRetry(dependencies.world, () => readObject(dependencies.client, target));
+    const remainingObject = await withRetry(dependencies.world, () =>
+      readObject(dependencies.client, target),
+    );
     if (remainingObject !== undefined && (uid === undefined || remainingObject.metadata.uid === uid))
       await patchObject(dependencies, target, { metadata: { finalizers: null } }).catch(ignoreNotFound);
   } catch (error) {

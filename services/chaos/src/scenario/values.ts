@@ -19,8 +19,11 @@ export function toKubeObject(node: YamlNode): unknown {
   if (!isKubeObject(object)) return object;
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();
   const schemaName = findKind({ group, version, kind: object.kind })?.schema;
-  return convertNode(node, schemaName === undefined ? undefined : { is: 'object', name: schemaName }, ({ word, value }, type) =>
-    type?.is === 'scalar' && nonStringTypes.includes(type.scalar) ? value : (word ?? value),
+  return convertNode(
+    node,
+    schemaName === undefined ? undefined : { is: 'object', name: schemaName },
+    ({ word, value }, type) =>
+      type?.is === 'scalar' && nonStringTypes.includes(type.scalar) ? value : (word ?? value),
   );
 }
 

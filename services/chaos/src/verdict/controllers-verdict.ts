@@ -23,7 +23,7 @@ import { type Client, Informer } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { ReadinessLog } from '../report/readiness-log.js';
-import { checkedKindCount, isReady, controllerUidOf, describeUnconverged } from './convergence.js';
+import { checkedKindCount, controllerUidOf, describeUnconverged, isReady } from './convergence.js';
 
 /** The interval of checks while objects change. */
 const checkIntervalMs = 250;
@@ -116,7 +116,9 @@ export class ControllersVerdict {
     const readyNodes = nodeNames
       .flatMap((name) => this.#informers.nodes.get(name) ?? [])
       .filter(({ status }) =>
-        status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True'),
+        status?.conditions?.some(
+          ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
+        ),
       );
     const schedulableNodes = readyNodes.filter(({ spec }) => spec?.unschedulable !== true);
     return (schedulableNodes.length > 0 ? schedulableNodes : readyNodes).flatMap(

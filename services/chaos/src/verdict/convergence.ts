@@ -49,7 +49,8 @@ function checkDeployment(deployment: Deployment): string[] {
   if (spec?.paused === true) return [];
   const desiredReplicas = spec?.replicas ?? 1;
   const { updatedReplicas = 0, availableReplicas = 0, replicas = 0 } = status ?? {};
-  if (!isGenerationObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
+  if (!isGenerationObserved(metadata, status))
+    return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
   if (isDeploymentSettled(deployment)) return [];
   const counts = `${availableReplicas} of ${desiredReplicas} available, ${updatedReplicas} updated, ${replicas} total`;
   return [`Deployment ${nameOf(metadata)}: ${counts}${formatStallReason(status?.conditions)}`];
@@ -58,7 +59,9 @@ function checkDeployment(deployment: Deployment): string[] {
 function formatStallReason(
   conditions: readonly { type: string; status: string; reason?: string }[] | undefined,
 ): string {
-  const stalledCondition = conditions?.find(({ type, status }) => type === 'Progressing' && status === 'False');
+  const stalledCondition = conditions?.find(
+    ({ type, status }) => type === 'Progressing' && status === 'False',
+  );
   return stalledCondition?.reason === undefined ? '' : ` (${stalledCondition.reason})`;
 }
 
@@ -68,8 +71,10 @@ function checkReplicaSet(
 ): string[] {
   const desiredReplicas = spec?.replicas ?? 1;
   const pods = podsByOwner.get(metadata.uid ?? '')?.length ?? 0;
-  if (!isGenerationObserved(metadata, status)) return [`ReplicaSet ${nameOf(metadata)} is not reconciled yet`];
-  if (pods !== desiredReplicas) return [`ReplicaSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
+  if (!isGenerationObserved(metadata, status))
+    return [`ReplicaSet ${nameOf(metadata)} is not reconciled yet`];
+  if (pods !== desiredReplicas)
+    return [`ReplicaSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
   if ((status?.replicas ?? 0) !== pods)
     return [
       `the status of ReplicaSet ${nameOf(metadata)} reports ${status?.replicas ?? 0} pods, not ${pods}`,
@@ -86,10 +91,13 @@ function checkStatefulSet(
 ): string[] {
   const desiredReplicas = spec?.replicas ?? 1;
   const pods = podsByOwner.get(metadata.uid ?? '')?.length ?? 0;
-  if (!isGenerationObserved(metadata, status)) return [`StatefulSet ${nameOf(metadata)} is not reconciled yet`];
-  if (pods !== desiredReplicas) return [`StatefulSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
+  if (!isGenerationObserved(metadata, status))
+    return [`StatefulSet ${nameOf(metadata)} is not reconciled yet`];
+  if (pods !== desiredReplicas)
+    return [`StatefulSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
   const ready = status?.readyReplicas ?? 0;
-  if (ready !== desiredReplicas) return [`StatefulSet ${nameOf(metadata)}: ${ready} of ${desiredReplicas} ready`];
+  if (ready !== desiredReplicas)
+    return [`StatefulSet ${nameOf(metadata)}: ${ready} of ${desiredReplicas} ready`];
   const strategy = spec?.updateStrategy;
   const isPartialRollout = strategy?.type === 'OnDelete' || (strategy?.rollingUpdate?.partition ?? 0) > 0;
   const { currentRevision, updateRevision } = status ?? {};
@@ -139,7 +147,11 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
           addressesOf(selectedPods, family),
         ),
       ),
-      ...describeMismatch(`Endpoints of ${nameOf(metadata)}`, endpointsAddresses, addressesOf(selectedPods, primaryFamily)),
+      ...describeMismatch(
+        `Endpoints of ${nameOf(metadata)}`,
+        endpointsAddresses,
+        addressesOf(selectedPods, primaryFamily),
+      ),
     ];
   });
 }
@@ -158,11 +170,18 @@ function addressesOf(pods: readonly Pod[], family: string): string[] {
     .filter((ip) => ipFamilyOf(ip) === family);
 }
 
-function describeMismatch(subject: string, actualAddresses: readonly string[], expectedAddresses: readonly string[]): string[] {
-  const formatAddresses = (addresses: readonly string[]) => [...new Set(addresses)].sort().join(', ') || 'nothing';
+function describeMismatch(
+  subject: string,
+  actualAddresses: readonly string[],
+  expectedAddresses: readonly string[],
+): string[] {
+  const formatAddresses = (addresses: readonly string[]) =>
+    [...new Set(addresses)].sort().join(', ') || 'nothing';
   return formatAddresses(actualAddresses) === formatAddresses(expectedAddresses)
     ? []
-    : [`${subject} list ${formatAddresses(actualAddresses)}, but the ready pods have ${formatAddresses(expectedAddresses)}`];
+    : [
+        `${subject} list ${formatAddresses(actualAddresses)}, but the ready pods have ${formatAddresses(expectedAddresses)}`,
+      ];
 }
 
 function isActive({ metadata, status }: Pod): boolean {
@@ -171,7 +190,11 @@ function isActive({ metadata, status }: Pod): boolean {
 }
 
 export function isReady({ status }: Pod): boolean {
-  return status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True') === true;
+  return (
+    status?.conditions?.some(
+      ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
+    ) === true
+  );
 }
 
 function isServing(pod: Pod): boolean {
@@ -180,7 +203,10 @@ function isServing(pod: Pod): boolean {
 
 type Metadata = KubeObject['metadata'];
 
-function isGenerationObserved(metadata: Metadata, status: { observedGeneration?: number } | undefined): boolean {
+function isGenerationObserved(
+  metadata: Metadata,
+  status: { observedGeneration?: number } | undefined,
+): boolean {
   return (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
 }
 

@@ -18,7 +18,10 @@ export function probeHttp(
       response.on('error', (error) => resolve(`${url}: ${error.message}`));
     });
     // `timeout` only detects an idle socket. This timer also limits a response that arrives slowly.
-    const timer = setTimeout(() => httpRequest.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
+    const timer = setTimeout(
+      () => httpRequest.destroy(new Error(`no response within ${timeoutMs} ms`)),
+      timeoutMs,
+    );
     httpRequest.on('timeout', () => httpRequest.destroy(new Error(`no response within ${timeoutMs} ms`)));
     httpRequest.on('error', (error) => resolve(`${url}: ${error.message}`));
     httpRequest.on('close', () => clearTimeout(timer));

@@ -8,15 +8,15 @@ import {
 } from '@kubelab/chaos';
 import { type ApiTransport, Client, connectApiserver } from '@kubelab/client';
 import { connectStore } from '@kubelab/store';
-import { currentValueOf, mapLiveValue, type MaybeLive, type WireContext } from '@kubelab/wire';
+import { currentValueOf, type MaybeLive, mapLiveValue, type WireContext } from '@kubelab/wire';
 import type { Address, Timer, TlsMaterial } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
 import { buildFailoverReport, type Measurements } from '../report/failover-report.js';
 import { FailureLog } from '../report/failure-log.js';
 import { fetchFaultIncident } from '../report/fault-incident.js';
 import { GapLog } from '../report/gap-log.js';
-import { OperationLog } from '../report/operation-log.js';
 import { LeaderHistory } from '../report/leader-history.js';
+import { OperationLog } from '../report/operation-log.js';
 import { RaftPoller } from '../report/raft-poller.js';
 import { ReadinessLog } from '../report/readiness-log.js';
 import { ControllersVerdict } from './controllers-verdict.js';
@@ -122,7 +122,8 @@ export class LiveVerdict {
       operationsPerSecond: this.#dependencies.operationsPerSecond,
       log: operations,
       members: this.#members,
-      connect: (member) => connectStore(context, { addresses: member ? [member] : this.#memberAddresses, tls }),
+      connect: (member) =>
+        connectStore(context, { addresses: member ? [member] : this.#memberAddresses, tls }),
     });
     const transport = connectApiserver(context, { addresses: this.#dependencies.apiservers, tls });
     const client = new Client(transport);
@@ -236,7 +237,9 @@ export class LiveVerdict {
     };
     // Wait at least half a second after the healing, because the effects of a fault may appear late.
     const hasSettled = () => clock.monotonicMs() > healedAtMs + pollIntervalMs * 5;
-    const toMs = await waitUntil(() => hasSettled() && this.#hasRecovered(fromMs, healedAtMs, getDesiredPods()));
+    const toMs = await waitUntil(
+      () => hasSettled() && this.#hasRecovered(fromMs, healedAtMs, getDesiredPods()),
+    );
     const span = { fromMs, toMs, healedAtMs, desiredReplicas: getDesiredPods() };
     // A stopped verdict does not check any more operations.
     if (checkers !== undefined)
@@ -246,7 +249,12 @@ export class LiveVerdict {
     const address = currentValueOf(components)['history-0'];
     const incident =
       address && !this.#closed ? await fetchFaultIncident(context, { address, tls }, record.id) : undefined;
-    return buildFailoverReport(record, measurements, { ...span, verifiedUntilMs: checkers?.store.judgedToMs }, incident);
+    return buildFailoverReport(
+      record,
+      measurements,
+      { ...span, verifiedUntilMs: checkers?.store.judgedToMs },
+      incident,
+    );
   }
 
   async close(): Promise<void> {
@@ -277,7 +285,9 @@ export class LiveVerdict {
               property: finding.property,
               message: finding.message,
               story: finding.story,
-              ...(finding.renderHtml === undefined ? {} : { html: finding.renderHtml(['Found by the live verdict']) }),
+              ...(finding.renderHtml === undefined
+                ? {}
+                : { html: finding.renderHtml(['Found by the live verdict']) }),
             },
           };
     const { watches, events, gaps, duplicates, backwards, example } = watch.status();
@@ -330,7 +340,8 @@ export class LiveVerdict {
   #schedulePoll(): void {
     if (this.#pollTimer !== undefined || this.#closed) return;
     const { clock, timers } = this.#dependencies.context.world;
-    const isNearFault = this.#activeFaultIds.size > 0 || clock.monotonicMs() - this.#faultChangedAtMs < fastPollingWindowMs;
+    const isNearFault =
+      this.#activeFaultIds.size > 0 || clock.monotonicMs() - this.#faultChangedAtMs < fastPollingWindowMs;
     if (!isNearFault && this.#checkers === undefined && this.#pendingReports === 0) return;
     const sample = async () => {
       try {
@@ -340,7 +351,10 @@ export class LiveVerdict {
         this.#schedulePoll();
       }
     };
-    this.#pollTimer = timers.setTimeout(() => void sample(), isNearFault ? raftPollMs.duringFault : raftPollMs.normal);
+    this.#pollTimer = timers.setTimeout(
+      () => void sample(),
+      isNearFault ? raftPollMs.duringFault : raftPollMs.normal,
+    );
   }
 
   async #sampleRaftState(): Promise<void> {
@@ -360,9 +374,14 @@ function etcdMembersOf(components: AddressesByName): AddressesByName {
 /** Names each address after its component, or else `HOST:PORT`. */
 function indexByComponent(addresses: readonly Address[], components: AddressesByName): AddressesByName {
   const formatAddress = ({ host, port }: Address) => `${host}:${port}`;
-  const namesByAddress = new Map(Object.entries(components).map(([name, address]) => [formatAddress(address), name]));
+  const namesByAddress = new Map(
+    Object.entries(components).map(([name, address]) => [formatAddress(address), name]),
+  );
   return Object.fromEntries(
-    addresses.map((address) => [namesByAddress.get(formatAddress(address)) ?? formatAddress(address), address]),
+    addresses.map((address) => [
+      namesByAddress.get(formatAddress(address)) ?? formatAddress(address),
+      address,
+    ]),
   );
 }
 

@@ -26,7 +26,11 @@ export class OutageDetector {
     this.#consecutiveFailures = 0;
   }
 
-  recordFailure(request: { readonly atMs: number; readonly nowMs: number; readonly readyEndpoints: number }): void {
+  recordFailure(request: {
+    readonly atMs: number;
+    readonly nowMs: number;
+    readonly readyEndpoints: number;
+  }): void {
     // Failures are expected while the Service has no ready endpoints, so they reset the measurement.
     if (request.readyEndpoints === 0) {
       this.recordSuccess();

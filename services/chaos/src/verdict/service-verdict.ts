@@ -175,7 +175,9 @@ export class ServiceVerdict {
     if (!this.#hasEverSucceeded) return;
     this.#requestCount += 1;
     if (failure === undefined) return this.#outage.recordSuccess();
-    const readyEndpoints = this.#dependencies.countReadyEndpoints(`${this.#dependencies.namespace}/${appName}`);
+    const readyEndpoints = this.#dependencies.countReadyEndpoints(
+      `${this.#dependencies.namespace}/${appName}`,
+    );
     this.#outage.recordFailure({ atMs, nowMs: world.clock.monotonicMs(), readyEndpoints });
     this.#failedCount += 1;
     this.#lastFailure = failure;

@@ -1,6 +1,6 @@
 import {
-  type Finding,
   checkHistory,
+  type Finding,
   Recorder,
   type RevisionEntry,
   runClient,
@@ -12,7 +12,7 @@ import { prefixEnd, type Store, StoreError } from '@kubelab/store';
 import { currentValueOf, ResourceMap } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
-import { type OperationLog, classifyMissingWrites } from '../report/operation-log.js';
+import { classifyMissingWrites, type OperationLog } from '../report/operation-log.js';
 
 const encoder = new TextEncoder();
 /**
@@ -81,8 +81,8 @@ interface Window {
  * earlier window. To detect it by the order of revisions, the latest response is carried over to the next
  * window.
  *
- * Limits: a window lasts `windowMs`, at most `closingWindowsMax` windows wait to be checked, and each contains the
- * operations of a moderate load.
+ * Limits: a window lasts `windowMs`, at most `closingWindowsMax` windows wait to be checked, and each
+ * contains the operations of a moderate load.
  */
 export class StoreVerdict {
   readonly #dependencies: StoreVerdictDependencies;
@@ -157,8 +157,11 @@ export class StoreVerdict {
   status(): StoreStatus {
     const uncheckedWindows = this.#uncheckedWindows();
     return {
-      operations: this.#operationCount + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.completedCount, 0),
-      unknown: this.#unknownCount + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.unknownCount, 0),
+      operations:
+        this.#operationCount +
+        uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.completedCount, 0),
+      unknown:
+        this.#unknownCount + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.unknownCount, 0),
       checkedTo: Math.round(this.#checkedToMs),
       linearizable: this.#finding !== undefined ? false : this.#checkedWindowCount > 0 ? true : null,
       undecided: this.#undecidedKeys,
@@ -200,7 +203,14 @@ export class StoreVerdict {
     // The apiservers may compact the store at any time, so any revision may be compacted.
     recorder.compactedTo = Number.POSITIVE_INFINITY;
     const watchController = new AbortController();
-    const dependencies = { world, recorder, prefix, watchedPrefix: prefix, startRevision, stopSignal: watchController.signal };
+    const dependencies = {
+      world,
+      recorder,
+      prefix,
+      watchedPrefix: prefix,
+      startRevision,
+      stopSignal: watchController.signal,
+    };
     const watchers = this.#watchStores.map((store, index) =>
       runWatcher({
         ...dependencies,
@@ -215,8 +225,16 @@ export class StoreVerdict {
   /** Opens the next window. The previous one is closed after its last client has left it. */
   #rotateWindow(): void {
     const previousWindow = this.#currentWindow;
-    if (previousWindow === undefined || this.#stopController.signal.aborted || this.#closingCount >= closingWindowsMax) return;
-    const highestRevision = previousWindow.recorder.revisions.reduce((highest, { revision }) => Math.max(highest, revision), 0);
+    if (
+      previousWindow === undefined ||
+      this.#stopController.signal.aborted ||
+      this.#closingCount >= closingWindowsMax
+    )
+      return;
+    const highestRevision = previousWindow.recorder.revisions.reduce(
+      (highest, { revision }) => Math.max(highest, revision),
+      0,
+    );
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
     const startRevision = Math.max(highestRevision, this.#latestResponse?.revision ?? 0, 1);
     this.#currentWindow = this.#openWindow(previousWindow.number + 1, startRevision);
@@ -240,7 +258,11 @@ export class StoreVerdict {
 
   async #runClient(name: string, store: Store, shouldStop: () => boolean): Promise<void> {
     const { world, clients, members } = this.#dependencies;
-    for (let window = this.#currentWindow; window !== undefined && !shouldStop(); window = this.#currentWindow) {
+    for (
+      let window = this.#currentWindow;
+      window !== undefined && !shouldStop();
+      window = this.#currentWindow
+    ) {
       // The longest random pause between a client's operations: twice the mean pause that gives the target
       // rate.
       const thinkMsMax =

@@ -179,10 +179,15 @@ export class WatchLedger {
   #checkAndDiscard(lagVersions = checkLagVersions): void {
     const completedVersions = [...this.#positions.values()].map(({ completeTo }) => completeTo);
     const cutoffVersion = Math.min(Number.MAX_SAFE_INTEGER, ...completedVersions) - lagVersions;
-    if (completedVersions.length === 0 || (lagVersions > 0 && cutoffVersion < this.#checkedToVersion + checkIntervalVersions)) return;
+    if (
+      completedVersions.length === 0 ||
+      (lagVersions > 0 && cutoffVersion < this.#checkedToVersion + checkIntervalVersions)
+    )
+      return;
     for (const [version, storedEvent] of this.#eventsByVersion) {
       if (version > cutoffVersion) continue;
-      for (const [watchName, position] of this.#positions) this.#checkDelivered(watchName, position, storedEvent);
+      for (const [watchName, position] of this.#positions)
+        this.#checkDelivered(watchName, position, storedEvent);
       this.#eventsByVersion.delete(version);
     }
     this.#checkedToVersion = Math.max(this.#checkedToVersion, cutoffVersion);
@@ -205,7 +210,9 @@ export class WatchLedger {
    * can be checked only from here on.
    */
   #dropOldest(): void {
-    const oldestVersions = [...this.#eventsByVersion.keys()].sort((a, b) => a - b).slice(0, storedEventsMax / 10);
+    const oldestVersions = [...this.#eventsByVersion.keys()]
+      .sort((a, b) => a - b)
+      .slice(0, storedEventsMax / 10);
     for (const version of oldestVersions) this.#eventsByVersion.delete(version);
     const cutoffVersion = oldestVersions.at(-1) ?? 0;
     this.#checkedToVersion = Math.max(this.#checkedToVersion, cutoffVersion);

@@ -70,7 +70,9 @@ export class WatchVerdict {
     const client = new Client(transport);
     this.#tasks.add(this.#runWriter());
     this.#tasks.add(this.#runWatch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
-    this.#apiserverWatches = new ResourceMap(apiservers, (name, address) => this.#watchApiserver(name, address));
+    this.#apiserverWatches = new ResourceMap(apiservers, (name, address) =>
+      this.#watchApiserver(name, address),
+    );
   }
 
   #watchApiserver(apiserver: string, address: Address): { stop(): void; end(): void } {
@@ -125,7 +127,11 @@ export class WatchVerdict {
     }
   }
 
-  async #upsertConfigMap(configMaps: ReturnType<typeof configMapsOf>, name: string, content: string): Promise<void> {
+  async #upsertConfigMap(
+    configMaps: ReturnType<typeof configMapsOf>,
+    name: string,
+    content: string,
+  ): Promise<void> {
     const { namespace } = this.#dependencies;
     const { signal } = this.#stopController;
     const data = { content };
@@ -181,7 +187,10 @@ export class WatchVerdict {
     }
   }
 
-  async #watchOnce({ name, signal, disconnectsRandomly }: WatchSpec, configMaps: ReturnType<typeof configMapsOf>): Promise<void> {
+  async #watchOnce(
+    { name, signal, disconnectsRandomly }: WatchSpec,
+    configMaps: ReturnType<typeof configMapsOf>,
+  ): Promise<void> {
     const { world, namespace, gaps } = this.#dependencies;
     const disconnectController = new AbortController();
     const abortWatch = () => disconnectController.abort();

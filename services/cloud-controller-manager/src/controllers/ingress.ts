@@ -17,13 +17,13 @@ import {
   ingressKind,
 } from '../ingress/kinds.js';
 import {
+  deleteIngressService,
+  displayedPortsOf,
+  ensureIngressService,
   ensureNodePorts,
   type IngressNodePorts,
   ingressServiceKey,
-  ensureIngressService,
   type ServerAddress,
-  displayedPortsOf,
-  deleteIngressService,
 } from '../ingress/service.js';
 
 const className = 'kubelab';
@@ -109,7 +109,9 @@ class IngressReconciler {
       const publishedAddresses = ingress.status?.loadBalancer?.ingress ?? [];
       // An Ingress that changed to another class must not keep this address.
       const isStale =
-        address !== undefined && publishedAddresses.length > 0 && publishedAddresses.every(({ ip }) => ip === address);
+        address !== undefined &&
+        publishedAddresses.length > 0 &&
+        publishedAddresses.every(({ ip }) => ip === address);
       if (servedIngresses.includes(ingress)) await this.#publishAddress(ingress, address, callContext);
       else if (isStale) await this.#publishAddress(ingress, undefined, callContext);
     }
@@ -153,9 +155,14 @@ class IngressReconciler {
   }
 
   /** Returns undefined if the controllers were stopped meanwhile. */
-  async #startProxy(): Promise<{ readonly front: IngressFront; readonly address: ServerAddress } | undefined> {
+  async #startProxy(): Promise<
+    { readonly front: IngressFront; readonly address: ServerAddress } | undefined
+  > {
     const { IngressFront } = await import('../ingress/front.js');
-    const front = new IngressFront(this.#context, { ...this.#options, onSecretsChanged: this.#reconcileSoon });
+    const front = new IngressFront(this.#context, {
+      ...this.#options,
+      onSecretsChanged: this.#reconcileSoon,
+    });
     const address = await front.start();
     if (address === undefined) return undefined;
     // Watch the slice, because a former leader that was paused may write its own address once more.
@@ -168,7 +175,11 @@ class IngressReconciler {
     return { front, address };
   }
 
-  async #publishAddress(ingress: Ingress, address: string | undefined, callContext: CallContext): Promise<void> {
+  async #publishAddress(
+    ingress: Ingress,
+    address: string | undefined,
+    callContext: CallContext,
+  ): Promise<void> {
     const desiredAddresses = address === undefined ? [] : [{ ip: address }];
     if (deepEqual(ingress.status?.loadBalancer?.ingress ?? [], desiredAddresses)) return;
     const { namespace, name, resourceVersion } = ingress.metadata;
@@ -202,9 +213,12 @@ class IngressReconciler {
   async #ensureClass(callContext: CallContext): Promise<void> {
     const classes = this.#context.informer<IngressClass>(ingressClassKind).list();
     const client = this.#context.client.for<IngressClass>(ingressClassKind);
-    const isDefault = ({ metadata }: IngressClass) => metadata.annotations?.[defaultClassAnnotation] === 'true';
+    const isDefault = ({ metadata }: IngressClass) =>
+      metadata.annotations?.[defaultClassAnnotation] === 'true';
     const builtInClass = classes.find(({ metadata }) => metadata.name === className);
-    const hasOtherDefault = classes.some((ingressClass) => ingressClass !== builtInClass && isDefault(ingressClass));
+    const hasOtherDefault = classes.some(
+      (ingressClass) => ingressClass !== builtInClass && isDefault(ingressClass),
+    );
     if (builtInClass !== undefined && hasOtherDefault && isDefault(builtInClass)) {
       const patch = { metadata: { annotations: { [defaultClassAnnotation]: 'false' } } };
       await client.patch({ name: className }, 'merge', patch, callContext);

@@ -31,7 +31,8 @@ export const nodeController: CloudController = {
     context.stopping.addEventListener('abort', () => unsubscribe?.(), { once: true });
     return async (name, callContext) => {
       const node = nodes.get(name);
-      if (node !== undefined && instances !== undefined) await reconcile(context, instances, node, callContext);
+      if (node !== undefined && instances !== undefined)
+        await reconcile(context, instances, node, callContext);
       return undefined;
     };
   },
@@ -47,7 +48,12 @@ async function reconcile(
   const client = context.client.for<Node>(nodeKind);
   if (!isReady(node) && !(await instances.exists(node))) {
     const message = `Deleting node ${name} because it does not exist in the cloud provider`;
-    context.events.record(node, { type: 'Normal', reason: 'DeletingNode', message, trace: callContext.trace });
+    context.events.record(node, {
+      type: 'Normal',
+      reason: 'DeletingNode',
+      message,
+      trace: callContext.trace,
+    });
     await client.delete({ name }, { preconditions: { uid } }, callContext);
     return;
   }
@@ -84,5 +90,9 @@ function isUninitialized({ spec }: Node): boolean {
 }
 
 function isReady({ status }: Node): boolean {
-  return status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True') === true;
+  return (
+    status?.conditions?.some(
+      ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
+    ) === true
+  );
 }

@@ -38,7 +38,8 @@ export const serviceController: CloudController = {
         // Called for its side effect: the provider reserves the addresses that the Service already has.
         if (isManaged && oldObject === undefined) balancers?.ownsAddresses(service);
         if (!isManaged) return;
-        if (oldObject !== undefined && !deepEqual(oldObject.spec, service.spec)) editedKeys.add(keyOf(service));
+        if (oldObject !== undefined && !deepEqual(oldObject.spec, service.spec))
+          editedKeys.add(keyOf(service));
         queue.add(keyOf(service), trace);
       },
       deleted: (service) => {
@@ -110,7 +111,8 @@ class LoadBalancerReconciler {
     if (needsEvent) this.#recordEvent('Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
     try {
       const ingress = await this.#balancers.ensure(service, nodes);
-      if (!deepEqual(ingress, publishedAddresses) || !hasFinalizer(service)) await this.#publishAddresses(ingress);
+      if (!deepEqual(ingress, publishedAddresses) || !hasFinalizer(service))
+        await this.#publishAddresses(ingress);
     } catch (error) {
       if (!(error instanceof CloudError)) throw error;
       const message = `Error syncing load balancer: failed to ensure load balancer: ${error.message}`;

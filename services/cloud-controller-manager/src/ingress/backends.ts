@@ -41,18 +41,22 @@ export function resolveBackends(
   backendPort: ServiceBackendPort,
 ): Backend[] {
   const port = service?.spec?.ports?.find((servicePort) =>
-    backendPort.name === undefined ? servicePort.port === backendPort.number : servicePort.name === backendPort.name,
+    backendPort.name === undefined
+      ? servicePort.port === backendPort.number
+      : servicePort.name === backendPort.name,
   );
   if (port === undefined) return [];
   const endpoints = slices.flatMap((slice) => {
     const portNumber = slice.ports?.find(({ name = '' }) => name === (port.name ?? ''))?.port;
     return portNumber === undefined
       ? []
-      : (slice.endpoints ?? []).map((endpoint) => ({ endpoint: endpoint, number: portNumber }));
+      : (slice.endpoints ?? []).map((endpoint) => ({ endpoint, number: portNumber }));
   });
   const readyEndpoints = endpoints.filter(({ endpoint }) => endpoint.conditions?.ready !== false);
   const usableEndpoints =
-    readyEndpoints.length > 0 ? readyEndpoints : endpoints.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
+    readyEndpoints.length > 0
+      ? readyEndpoints
+      : endpoints.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
   return usableEndpoints.flatMap(({ endpoint, number: portNumber }) => {
     const [host] = endpoint.addresses;
     const { nodeName, targetRef } = endpoint;

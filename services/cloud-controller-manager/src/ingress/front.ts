@@ -14,10 +14,10 @@ import { type ControllerDependencies, type ControllerRun, Informer } from '@kube
 import { allowed, ingressControllerAt, PolicyFeed, type Verdict, verdictText } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import { waitForAbort } from '@kubelab/world';
-import { type Backend, resolveBackends, type Route } from './backends.js';
-import { type Certificate, selectCertificate, collectCertificates } from './certificates.js';
-import { type CheckedNodes, NodeChecks } from './node-checks.js';
+import { type Backend, type Route, resolveBackends } from './backends.js';
+import { type Certificate, collectCertificates, selectCertificate } from './certificates.js';
 import { DelayedSlices } from './delayed-slices.js';
+import { type CheckedNodes, NodeChecks } from './node-checks.js';
 import { RequestReports } from './request-report.adapter.js';
 import { RouteTable } from './routes.js';
 import { IngressServer } from './server.adapter.js';
@@ -165,7 +165,11 @@ export class IngressFront {
     const policyIndex = this.#policies.currentIndex();
     return (
       policyIndex &&
-      allowed(policyIndex, { from: { pod: this.#controllerPod }, ...policyIndex.targetAt(host, port), protocol: 'TCP' })
+      allowed(policyIndex, {
+        from: { pod: this.#controllerPod },
+        ...policyIndex.targetAt(host, port),
+        protocol: 'TCP',
+      })
     );
   }
 

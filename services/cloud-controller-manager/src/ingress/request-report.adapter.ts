@@ -65,7 +65,8 @@ export class RequestReports {
       trace.recordAttempt(backend, result);
     };
     return {
-      backendFailed: (backend, error) => recordAttempt(backend, isConnectionRefused(error) ? 'refused' : 'timeout'),
+      backendFailed: (backend, error) =>
+        recordAttempt(backend, isConnectionRefused(error) ? 'refused' : 'timeout'),
       backendResponded: (backend, status) => {
         recordAttempt(backend, 'connected');
         recordOutcome('succeeded', status);

@@ -81,7 +81,8 @@ export class IngressServer {
       sendHeadersSoon(response);
     });
     this.#proxy.on('proxyReqWs', (backendRequest, request) => {
-      const onResponse = ({ statusCode = 0 }: IncomingMessage) => this.#statusListeners.get(request)?.(statusCode);
+      const onResponse = ({ statusCode = 0 }: IncomingMessage) =>
+        this.#statusListeners.get(request)?.(statusCode);
       backendRequest.once('upgrade', onResponse).once('response', onResponse);
     });
     const httpsServer = createSecureServer({
@@ -199,7 +200,8 @@ export class IngressServer {
     const absoluteUrlMatch = /^https?:\/\/([^/?#]*)(.*)$/i.exec(request.url ?? '');
     if (absoluteUrlMatch !== null) {
       request.headers.host = absoluteUrlMatch[1];
-      request.url = absoluteUrlMatch[2]?.startsWith('/') === true ? absoluteUrlMatch[2] : `/${absoluteUrlMatch[2] ?? ''}`;
+      request.url =
+        absoluteUrlMatch[2]?.startsWith('/') === true ? absoluteUrlMatch[2] : `/${absoluteUrlMatch[2] ?? ''}`;
     }
     const host = (request.headers.host ?? '').toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');
     const [path = '/'] = (request.url ?? '/').split('?');
@@ -253,7 +255,8 @@ function serveWithoutUpgrade(
   if (socket.destroyed) return;
   const lines = [`${method} ${url} HTTP/${httpVersion}`];
   for (const [index, name] of rawHeaders.entries())
-    if (index % 2 === 0 && !upgradeHeaders.has(name.toLowerCase())) lines.push(`${name}: ${rawHeaders[index + 1]}`);
+    if (index % 2 === 0 && !upgradeHeaders.has(name.toLowerCase()))
+      lines.push(`${name}: ${rawHeaders[index + 1]}`);
   socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]));
   server.emit('encrypted' in socket ? 'secureConnection' : 'connection', socket);
 }

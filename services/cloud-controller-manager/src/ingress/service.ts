@@ -24,7 +24,9 @@ const servicePorts = [
 ] as const;
 
 /** Returns the ports that `kubectl get ingress` shows, each with its unprivileged alternative. */
-export function displayedPortsOf({ spec }: Ingress): { readonly port: number; readonly alternative: number }[] {
+export function displayedPortsOf({
+  spec,
+}: Ingress): { readonly port: number; readonly alternative: number }[] {
   const [http, https, httpAlt, httpsAlt] = servicePorts;
   const httpPorts = { port: http.port, alternative: httpAlt.port };
   return (spec?.tls ?? []).length === 0
@@ -48,13 +50,19 @@ export async function ensureIngressService(
   server: ServerAddress,
   callContext: CallContext,
 ): Promise<void> {
-  if (existingService === undefined) await client.for<Service>(serviceKind).create(buildService(), callContext);
+  if (existingService === undefined)
+    await client.for<Service>(serviceKind).create(buildService(), callContext);
   const slices = client.for<EndpointSlice>(endpointSliceKind);
   const desiredSlice = buildEndpointSlice(server);
   try {
     const existingSlice = await slices.get(namespace, name, callContext);
     const { ports: existingPorts, endpoints } = existingSlice;
-    if (deepEqual({ ports: existingPorts, endpoints }, { ports: desiredSlice.ports, endpoints: desiredSlice.endpoints }))
+    if (
+      deepEqual(
+        { ports: existingPorts, endpoints },
+        { ports: desiredSlice.ports, endpoints: desiredSlice.endpoints },
+      )
+    )
       return;
     await slices.patch({ namespace, name }, 'merge', desiredSlice, callContext);
   } catch (error) {

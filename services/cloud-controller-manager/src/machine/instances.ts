@@ -32,7 +32,8 @@ export class MachineInstances implements Instances {
    */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
     const nodeNames = currentValueOf(this.#nodeNames);
-    const isRemoved = spec?.providerID === `${providerIdPrefix}${name}` && nodeNames.length > 0 && !nodeNames.includes(name);
+    const isRemoved =
+      spec?.providerID === `${providerIdPrefix}${name}` && nodeNames.length > 0 && !nodeNames.includes(name);
     return Promise.resolve(!isRemoved);
   }
 }

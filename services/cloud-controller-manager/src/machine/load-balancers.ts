@@ -49,7 +49,9 @@ export class MachineLoadBalancers implements LoadBalancers {
   ownsAddresses(service: Service): boolean {
     const serviceId = serviceIdOf(service);
     const addresses = publishedAddresses(service);
-    const poolAddresses = addresses.filter((address) => this.#poolForAddress(address)?.contains(address) === true);
+    const poolAddresses = addresses.filter(
+      (address) => this.#poolForAddress(address)?.contains(address) === true,
+    );
     for (const address of poolAddresses) {
       const pool = this.#poolForAddress(address);
       if (pool?.addressOf(serviceId) === undefined) pool?.reserve(serviceId, address);
@@ -67,7 +69,10 @@ export class MachineLoadBalancers implements LoadBalancers {
     // Only IPv4 can be checked: the machine lacks an IPv6 address until a kube-proxy serves it.
     const ipv4Address = addresses.find((address) => ipFamilyOf(address) === 'IPv4');
     if (ipv4Address !== undefined) {
-      if (!publishedAddresses(service).includes(ipv4Address) && this.#checkedAddresses.get(serviceId) !== ipv4Address)
+      if (
+        !publishedAddresses(service).includes(ipv4Address) &&
+        this.#checkedAddresses.get(serviceId) !== ipv4Address
+      )
         await this.#checkPorts(ipv4Address, service.spec?.ports ?? []);
       this.#checkedAddresses.set(serviceId, ipv4Address);
     }
@@ -119,11 +124,16 @@ export class MachineLoadBalancers implements LoadBalancers {
 }
 
 /**
- * `lowestPort` is the Service's lowest port. The suggested sysctl has a single value, which must cover all ports.
+ * `lowestPort` is the Service's lowest port. The suggested sysctl has a single value, which must cover all
+ * ports.
  */
 function describePortProblem(
   problem: PortProblem,
-  { address, port, lowestPort }: { readonly address: string; readonly port: number; readonly lowestPort: number },
+  {
+    address,
+    port,
+    lowestPort,
+  }: { readonly address: string; readonly port: number; readonly lowestPort: number },
 ): string {
   if (problem === 'noSuchAddress') return `this machine does not have the address ${address}`;
   if (problem === 'inUse') return `another program of this machine uses port ${port} on all addresses`;

@@ -30,6 +30,7 @@ function createMachineDisks(options: DiskOptions): Disks {
   return {
     driver: diskDriver,
     storageClassName: 'disk',
-    connect: async (connectOptions) => (await import('./disks/connect.js')).connectDisks(options, connectOptions),
+    connect: async (connectOptions) =>
+      (await import('./disks/connect.js')).connectDisks(options, connectOptions),
   };
 }

@@ -3,7 +3,13 @@ import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { type CallContext, isNotFound, type ReconcileResult } from '@kubelab/client';
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { CloudError } from '../provider.js';
-import { toVolumeCapability, failureMessageOf, buildFinalizerPatch, retryLater, type VolumeContext } from './context.js';
+import {
+  buildFinalizerPatch,
+  failureMessageOf,
+  retryLater,
+  toVolumeCapability,
+  type VolumeContext,
+} from './context.js';
 import { volumeKind } from './kinds.js';
 
 /**
@@ -100,7 +106,8 @@ export async function detachFromStaleNodes(
   callContext: CallContext,
 ): Promise<void> {
   const { entries } = await context.csi.listVolumes({});
-  const attachedNodes = entries.find(({ volume }) => volume?.volumeId === volumeId)?.status?.publishedNodeIds ?? [];
+  const attachedNodes =
+    entries.find(({ volume }) => volume?.volumeId === volumeId)?.status?.publishedNodeIds ?? [];
   for (const nodeId of attachedNodes) {
     const name = attachmentName({ driver: context.driver, volumeHandle: volumeId }, nodeId);
     try {

@@ -2,7 +2,13 @@ import { type PersistentVolume, provisionedByAnnotation, type VolumeAttachment }
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import type { CallContext, ReconcileResult } from '@kubelab/client';
 import { detachFromStaleNodes } from './attacher.js';
-import { failureMessageOf, buildFinalizerPatch, bindEventRecorder, retryLater, type VolumeContext } from './context.js';
+import {
+  bindEventRecorder,
+  buildFinalizerPatch,
+  failureMessageOf,
+  retryLater,
+  type VolumeContext,
+} from './context.js';
 import { volumeKind } from './kinds.js';
 
 /** Ensures that the disk is deleted even if the PV is deleted before its PVC (KEP-2644). */

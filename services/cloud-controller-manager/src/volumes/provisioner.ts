@@ -7,7 +7,13 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf, type ReconcileResult } from '@kubelab/client';
 import { CloudError } from '../provider.js';
-import { toVolumeCapability, failureMessageOf, bindEventRecorder, retryLater, type VolumeContext } from './context.js';
+import {
+  bindEventRecorder,
+  failureMessageOf,
+  retryLater,
+  toVolumeCapability,
+  type VolumeContext,
+} from './context.js';
 import { deletionFinalizer } from './deleter.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
 
@@ -29,7 +35,11 @@ export async function provisionVolume(
   const storageClass = context.informer<StorageClass>(storageClassKind).get(className ?? '');
   if (storageClass === undefined) return retryLater;
   const recordEvent = bindEventRecorder(context, claim, callContext);
-  recordEvent('Normal', 'Provisioning', `External provisioner is provisioning volume for claim "${keyOf(claim)}"`);
+  recordEvent(
+    'Normal',
+    'Provisioning',
+    `External provisioner is provisioning volume for claim "${keyOf(claim)}"`,
+  );
   let volumeHandle: string;
   try {
     volumeHandle = await createDisk(context, { name, claim, storageClass });
@@ -99,7 +109,9 @@ function resolveCloneSource(
   const dataSource = spec?.dataSourceRef ?? spec?.dataSource;
   if (dataSource === undefined) return undefined;
   if (dataSource.kind !== claimKind.kind || dataSource.apiGroup)
-    throw new CloudError(`a dataSource of kind ${dataSource.kind} is not supported; only a claim can be cloned`);
+    throw new CloudError(
+      `a dataSource of kind ${dataSource.kind} is not supported; only a claim can be cloned`,
+    );
   if ((spec?.dataSourceRef?.namespace || metadata.namespace) !== metadata.namespace)
     throw new CloudError('a dataSource in another namespace is not supported');
   const sourceKey = `${metadata.namespace}/${dataSource.name}`;

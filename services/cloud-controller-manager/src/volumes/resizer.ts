@@ -5,7 +5,7 @@ import {
   quantityValue,
 } from '@kubelab/api';
 import type { CallContext, ReconcileResult } from '@kubelab/client';
-import { failureMessageOf, bindEventRecorder, retryLater, type VolumeContext } from './context.js';
+import { bindEventRecorder, failureMessageOf, retryLater, type VolumeContext } from './context.js';
 import { claimKind, volumeKind } from './kinds.js';
 
 /**
@@ -20,11 +20,14 @@ export async function resizeVolume(
   const { client, csi } = context;
   const requestedSize = claim.spec?.resources?.requests?.storage ?? '0';
   const isBound = claim.status?.phase === 'Bound' && volume.spec?.claimRef?.uid === claim.metadata.uid;
-  if (!isBound || compareQuantities(requestedSize, claim.status?.capacity?.storage ?? requestedSize) <= 0) return undefined;
+  if (!isBound || compareQuantities(requestedSize, claim.status?.capacity?.storage ?? requestedSize) <= 0)
+    return undefined;
   const recordEvent = bindEventRecorder(context, claim, callContext);
   const { name } = volume.metadata;
   const currentSize = volume.spec?.capacity?.storage ?? '0';
-  const capacity = { storage: compareQuantities(requestedSize, currentSize) > 0 ? requestedSize : currentSize };
+  const capacity = {
+    storage: compareQuantities(requestedSize, currentSize) > 0 ? requestedSize : currentSize,
+  };
   recordEvent('Normal', 'Resizing', `External resizer is resizing volume ${name}`);
   try {
     const capacityRange = { requiredBytes: Math.ceil(quantityValue(capacity.storage)) };

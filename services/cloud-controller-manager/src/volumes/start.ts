@@ -50,7 +50,11 @@ export async function startVolumeControllers(
       changed: (object, _old, trace) => isManaged(object) && queue.add(`${kind} ${keyOf(object)}`, trace),
     });
   const volumeOf = ({ spec }: PersistentVolumeClaim) => volumes.get(spec?.volumeName ?? '');
-  enqueueChanges('claim', claims, (claim) => (volumeOf(claim)?.spec?.csi?.driver ?? provisionerOf(claim)) === driver);
+  enqueueChanges(
+    'claim',
+    claims,
+    (claim) => (volumeOf(claim)?.spec?.csi?.driver ?? provisionerOf(claim)) === driver,
+  );
   enqueueChanges('volume', volumes, ({ spec }) => spec?.csi?.driver === driver);
   enqueueChanges('attachment', attachments, ({ spec }) => spec.attacher === driver);
   // A released PV can be reclaimed only after its attachments are gone.
@@ -70,6 +74,8 @@ export async function startVolumeControllers(
     const claim = claims.get(name);
     if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
     const volume = volumeOf(claim);
-    return volume === undefined ? provisionVolume(context, claim, callContext) : resizeVolume(context, { claim, volume }, callContext);
+    return volume === undefined
+      ? provisionVolume(context, claim, callContext)
+      : resizeVolume(context, { claim, volume }, callContext);
   };
 }

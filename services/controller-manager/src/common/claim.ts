@@ -76,7 +76,9 @@ async function adopt<T extends KubeObject>(
   const finalizers =
     finalizer === undefined ? undefined : [...new Set([finalizer, ...(metadata.finalizers ?? [])])];
   const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
-  return ignoringNotFound(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, callContext));
+  return ignoringNotFound(
+    context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, callContext),
+  );
 }
 
 async function release<T extends KubeObject>(

@@ -15,7 +15,11 @@ export async function deleteDisruptedPod(
   const condition = { type: 'DisruptionTarget', status: 'True', observedGeneration: generation, ...cause };
   const status = conditionPatch(pod.status?.conditions, condition, world.clock.nowMs());
   const target = { namespace, name, subresource: 'status' };
-  if (!(await ignoringNotFound(podClient.patch(target, 'strategic', { metadata: { uid }, status }, callContext))))
+  if (
+    !(await ignoringNotFound(
+      podClient.patch(target, 'strategic', { metadata: { uid }, status }, callContext),
+    ))
+  )
     return false;
   await ignoringNotFound(podClient.delete({ namespace, name }, { preconditions: { uid } }, callContext));
   return true;

@@ -34,7 +34,8 @@ export class Expectations {
    */
   remainingMs(ownerKey: string, nowMs: number): number {
     const expectation = this.#expectationsByOwner.get(ownerKey);
-    if (expectation === undefined || (expectation.creations <= 0 && expectation.deletions.size === 0)) return 0;
+    if (expectation === undefined || (expectation.creations <= 0 && expectation.deletions.size === 0))
+      return 0;
     return Math.max(0, expectation.atMs + expectationTimeoutMs - nowMs);
   }
 

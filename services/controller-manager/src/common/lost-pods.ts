@@ -53,7 +53,8 @@ export class LostPodTracker {
     this.#context = context;
     pods.addHandlers({
       changed: (pod, oldPod) => {
-        if (!isActive(pod) && (oldPod === undefined || isActive(oldPod))) this.#recordLoss(pod, oldPod === undefined);
+        if (!isActive(pod) && (oldPod === undefined || isActive(oldPod)))
+          this.#recordLoss(pod, oldPod === undefined);
         if (
           oldPod !== undefined &&
           isTerminal(pod) &&
@@ -120,7 +121,8 @@ export class LostPodTracker {
     const ownerUid = controllerOf(pod)?.uid;
     // A pod that succeeded needs no replacement. A pod that failed before this instance became the leader has
     // already been replaced.
-    const needsNoReplacement = (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
+    const needsNoReplacement =
+      (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
     if (ownerUid === undefined || needsNoReplacement || this.#deletedByOwner.has(uid)) return;
     const lostAtMs = this.#context.world.clock.monotonicMs();
     this.#losses.set(uid, { pod: { metadata: { namespace, name } }, ownerUid, lostAtMs, predatesLeadership });

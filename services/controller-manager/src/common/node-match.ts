@@ -1,7 +1,7 @@
 import {
+  compileRequiredAffinity,
   type Node,
   type Pod,
-  compileRequiredAffinity,
   type Taint,
   type Toleration,
   tolerates,

@@ -90,7 +90,9 @@ async function deletePod(
   const { trace } = callContext;
   getLostPodTracker(context).expectDeletion(pod);
   try {
-    await context.client.for<Pod>(podKind).delete({ namespace, name }, { preconditions: { uid } }, callContext);
+    await context.client
+      .for<Pod>(podKind)
+      .delete({ namespace, name }, { preconditions: { uid } }, callContext);
     const message = `Deleted pod: ${name}`;
     context.events.record(owner, { type: 'Normal', reason: 'SuccessfulDelete', message, trace });
     return undefined;
@@ -138,14 +140,21 @@ export async function slowStart<T>(
     const batchSize = Math.min(batchSizeMax, totalCount - attemptedCount);
     const creations = items
       .slice(attemptedCount, attemptedCount + batchSize)
-      .map((item, index) => create(item, attemptedCount + index < tracedRequestsMax ? callContext : untracedContext));
+      .map((item, index) =>
+        create(item, attemptedCount + index < tracedRequestsMax ? callContext : untracedContext),
+      );
     const failures = (await Promise.all(creations)).filter((failure) => failure !== undefined);
     const [firstFailure] = failures;
     attemptedCount += batchSize;
     batchSizeMax = Math.min(2 * batchSizeMax, inFlightMax);
     if (firstFailure === undefined) continue;
     const definiteFailures = failures.filter((failure) => !writeMayHaveExecuted(failure)).length;
-    for (let notCreatedCount = definiteFailures + totalCount - attemptedCount; notCreatedCount > 0; notCreatedCount -= 1) onNotCreated();
+    for (
+      let notCreatedCount = definiteFailures + totalCount - attemptedCount;
+      notCreatedCount > 0;
+      notCreatedCount -= 1
+    )
+      onNotCreated();
     return firstFailure;
   }
   return undefined;

@@ -27,7 +27,9 @@ export function protectWithFinalizer<T extends KubeObject>(
   // True if a live object lacks the finalizer, or a terminating object still has it.
   const needsWork = (object: T) =>
     isTerminating(object) === (object.metadata.finalizers ?? []).includes(finalizer);
-  objects.addHandlers({ changed: (object, _old, trace) => needsWork(object) && queue.add(keyOf(object), trace) });
+  objects.addHandlers({
+    changed: (object, _old, trace) => needsWork(object) && queue.add(keyOf(object), trace),
+  });
   return async (key, callContext) => {
     const object = objects.get(key);
     if (object === undefined || !needsWork(object)) return undefined;

@@ -58,7 +58,9 @@ export async function claimRevisions(
     candidates: revisionInformer.inNamespace(owner.metadata.namespace),
   };
   const claimedRevisions = await claimObjects<ControllerRevision>(context, claim, callContext);
-  return claimedRevisions.sort((a, b) => a.revision - b.revision || (a.metadata.name < b.metadata.name ? -1 : 1));
+  return claimedRevisions.sort(
+    (a, b) => a.revision - b.revision || (a.metadata.name < b.metadata.name ? -1 : 1),
+  );
 }
 
 export interface Revisions {
@@ -85,11 +87,16 @@ export async function syncRevisions(
   const data = revisionDataOf(owner);
   const highestNumber = existingRevisions.at(-1)?.revision ?? 0;
   let collisionCount = owner.status?.collisionCount ?? 0;
-  const matchingRevision = existingRevisions.filter((revision) => isSameTemplate(templateOf(revision), owner.spec?.template)).at(-1);
+  const matchingRevision = existingRevisions
+    .filter((revision) => isSameTemplate(templateOf(revision), owner.spec?.template))
+    .at(-1);
   if (matchingRevision !== undefined) {
-    if (matchingRevision.revision === highestNumber) return { all: existingRevisions, update: matchingRevision, collisionCount };
+    if (matchingRevision.revision === highestNumber)
+      return { all: existingRevisions, update: matchingRevision, collisionCount };
     const update = await client.update({ ...matchingRevision, revision: highestNumber + 1 }, callContext);
-    const otherRevisions = existingRevisions.filter((revision) => revision.metadata.uid !== update.metadata.uid);
+    const otherRevisions = existingRevisions.filter(
+      (revision) => revision.metadata.uid !== update.metadata.uid,
+    );
     return { all: [...otherRevisions, update], update, collisionCount };
   }
   for (;;) {
@@ -98,7 +105,8 @@ export async function syncRevisions(
       { owner, ownerKind, data, collisionCount, revision: highestNumber + 1 },
       callContext,
     );
-    if (createdRevision !== undefined) return { all: [...existingRevisions, createdRevision], update: createdRevision, collisionCount };
+    if (createdRevision !== undefined)
+      return { all: [...existingRevisions, createdRevision], update: createdRevision, collisionCount };
     collisionCount += 1;
   }
 }
@@ -150,10 +158,16 @@ async function createRevision(
 export async function truncateHistory(
   context: ControllerContext,
   owner: RevisionOwner,
-  { unusedRevisions, counted }: { readonly unusedRevisions: readonly ControllerRevision[]; readonly counted: number },
+  {
+    unusedRevisions,
+    counted,
+  }: { readonly unusedRevisions: readonly ControllerRevision[]; readonly counted: number },
   callContext: CallContext,
 ): Promise<void> {
-  const excessRevisions = unusedRevisions.slice(0, Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)));
+  const excessRevisions = unusedRevisions.slice(
+    0,
+    Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)),
+  );
   for (const { metadata } of excessRevisions) {
     const { namespace, name, uid } = metadata;
     const client = context.client.for(controllerRevisionKind);

@@ -1,4 +1,4 @@
-import { type PodTemplateSpec, equalWhenStored } from '@kubelab/api';
+import { equalWhenStored, type PodTemplateSpec } from '@kubelab/api';
 
 /**
  * Compares two pod templates, ignoring differences in how empty values are represented. Otherwise a template

@@ -43,7 +43,8 @@ export function watchOwned<T extends KubeObject>(
   context.informer(kind).addHandlers({
     changed: (object, oldObject, trace) => {
       enqueueOwners(object, trace);
-      if (oldObject !== undefined && controllerOf(oldObject)?.uid !== controllerOf(object)?.uid) enqueueOwners(oldObject, trace);
+      if (oldObject !== undefined && controllerOf(oldObject)?.uid !== controllerOf(object)?.uid)
+        enqueueOwners(oldObject, trace);
     },
     deleted: enqueueOwners,
   });

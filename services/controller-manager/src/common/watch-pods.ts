@@ -3,8 +3,8 @@ import type { CallContext, WorkQueue } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf } from '../owners.js';
 import type { Expectations } from './expectations.js';
-import { type OwnerType, findOwnerKeys } from './watch-owned.js';
 import { getLostPodTracker } from './lost-pods.js';
+import { findOwnerKeys, type OwnerType } from './watch-owned.js';
 
 /**
  * If the cluster has at least this many pods, pod events are batched, because each reconciliation scans many

@@ -117,7 +117,10 @@ class OwnerGraph {
         const hasSameOwners = oldObject !== undefined && deepEqual(ownersOf(oldObject), ownersOf(object));
         if (oldObject !== undefined && !hasSameOwners) this.#unlink(oldObject, trace);
         for (const owner of ownersOf(object))
-          this.#dependentsByOwner.set(owner.uid, (this.#dependentsByOwner.get(owner.uid) ?? new Set()).add(uid));
+          this.#dependentsByOwner.set(
+            owner.uid,
+            (this.#dependentsByOwner.get(owner.uid) ?? new Set()).add(uid),
+          );
         if ((ownersOf(object).length > 0 && !hasSameOwners) || isBeingDeleted(object)) queue.add(uid, trace);
         // From now on the object waits for its dependents, so they must be deleted.
         if (waitsForDependents(object) && (oldObject === undefined || !waitsForDependents(oldObject)))
@@ -173,7 +176,8 @@ async function processFinalizers(
     const blocksOwner = (dependent: GraphNode) =>
       ownersOf(dependent.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
     const blockingDependents = dependents.filter(blocksOwner);
-    if (blockingDependents.length === 0) await removeFinalizer(context, { kind, object }, foreground, callContext);
+    if (blockingDependents.length === 0)
+      await removeFinalizer(context, { kind, object }, foreground, callContext);
     // Queue the dependents instead of deleting them here: one that has another owner must stay.
     else
       for (const dependent of blockingDependents)
@@ -193,7 +197,8 @@ async function collectIfUnowned(
 ): Promise<void> {
   const owners = ownersOf(node.object);
   const states = new Map<string, OwnerState>();
-  for (const owner of owners) states.set(owner.uid, await lookUpOwnerState(context, graph, node, owner, callContext));
+  for (const owner of owners)
+    states.set(owner.uid, await lookUpOwnerState(context, graph, node, owner, callContext));
   const has = (state: OwnerState) => [...states.values()].includes(state);
   if (owners.length === 0 || has('unknown')) return;
   if (has('solid')) {
@@ -209,7 +214,13 @@ async function collectIfUnowned(
   if (propagatesForeground && blocksAnyOwner && dependents.some(({ object }) => waitsForDependents(object))) {
     const nonBlockingOwners = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
     await patchOwners(context, node, nonBlockingOwners, callContext);
-  } else await remove(context, node, propagatesForeground ? 'Foreground' : propagationPolicyOf(node.object), callContext);
+  } else
+    await remove(
+      context,
+      node,
+      propagatesForeground ? 'Foreground' : propagationPolicyOf(node.object),
+      callContext,
+    );
 }
 
 /** Derives the deletion propagation policy from the finalizers that the object already has. */
@@ -254,7 +265,10 @@ async function lookUpOwnerState(
   return waitsForDependents(found) ? 'waiting' : 'solid';
 }
 
-function resolveOwnerKind(context: ControllerContext, { apiVersion, kind }: OwnerReference): KindInfo | undefined {
+function resolveOwnerKind(
+  context: ControllerContext,
+  { apiVersion, kind }: OwnerReference,
+): KindInfo | undefined {
   const [first = '', second] = apiVersion.split('/');
   const group = second === undefined ? '' : first;
   // Kubernetes also knows each kind by its name in lowercase.

@@ -1,7 +1,6 @@
 import {
   ApiError,
   addResources,
-  quotaAppliesToKind,
   deepEqual,
   type KindInfo,
   type KubeObject,
@@ -10,6 +9,7 @@ import {
   knownKind,
   matchesQuotaScopes,
   mutableScopeFields,
+  quotaAppliesToKind,
   quotaUsage,
   type ResourceQuota,
   type Resources,
@@ -101,7 +101,10 @@ function follower(
     if (watchedKinds.has(kind)) return;
     watchedKinds.add(kind);
     const namespaceOf = (object: KubeObject) => object.metadata.namespace ?? '';
-    const usageAndScopesOf = (object: KubeObject) => [quotaUsage(kind, object), mutableScopeFields(kind, object)];
+    const usageAndScopesOf = (object: KubeObject) => [
+      quotaUsage(kind, object),
+      mutableScopeFields(kind, object),
+    ];
     context.informer<KubeObject>(kind).addHandlers({
       changed: (object, old) => {
         if (old !== undefined && !deepEqual(usageAndScopesOf(object), usageAndScopesOf(old)))
@@ -129,7 +132,9 @@ async function recountUsage(
     const counted = limitedKindsOf(quota);
     // Only resources of a served kind are counted from 0. Other resources keep the usage in the status, if
     // any.
-    const countableResources = Object.keys(hard).filter((resource) => counted.some((kind) => quotaAppliesToKind(resource, kind)));
+    const countableResources = Object.keys(hard).filter((resource) =>
+      counted.some((kind) => quotaAppliesToKind(resource, kind)),
+    );
     let used: Resources = {
       ...pickLimitedResources(quota.status?.used ?? {}, hard),
       ...Object.fromEntries(countableResources.map((resource) => [resource, '0'])),

@@ -105,7 +105,8 @@ async function readApiError(response: Response): Promise<ApiError> {
   try {
     const { message, reason, code }: { message?: unknown; reason?: unknown; code?: unknown } =
       JSON.parse(text);
-    const errorReason = typeof reason === 'string' ? reason : typeof code === 'string' ? code : response.statusText;
+    const errorReason =
+      typeof reason === 'string' ? reason : typeof code === 'string' ? code : response.statusText;
     return new ApiError(response.status, errorReason, typeof message === 'string' ? message : text);
   } catch {
     return new ApiError(response.status, response.statusText, text);
@@ -135,7 +136,10 @@ export async function list<T extends KubeObject>(
   query: RequestOptions['query'] = {},
   signal?: AbortSignal,
 ): Promise<KubeList<T>> {
-  const rawList = await requestJson<KubeList<T>>(path, { query, ...(signal === undefined ? {} : { signal }) });
+  const rawList = await requestJson<KubeList<T>>(path, {
+    query,
+    ...(signal === undefined ? {} : { signal }),
+  });
   const type = { apiVersion: rawList.apiVersion, kind: rawList.kind.replace(/List$/, '') };
   return { ...rawList, items: rawList.items.map((item) => ({ ...type, ...item })) };
 }
@@ -158,7 +162,13 @@ export function patch<T extends KubeObject>(
     ...(type === 'apply' ? { fieldManager: 'kubelab-dashboard', force: true } : {}),
     ...options.query,
   };
-  return requestJson(path, { ...options, method: 'PATCH', body, contentType: patchContentTypes[type], query });
+  return requestJson(path, {
+    ...options,
+    method: 'PATCH',
+    body,
+    contentType: patchContentTypes[type],
+    query,
+  });
 }
 
 /**

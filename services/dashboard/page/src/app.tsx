@@ -4,7 +4,7 @@ import './styles/frame.css';
 import { type LazyModule, LazyView, preloadView } from './lazy.js';
 import { LabNotice } from './learn/lab-notice.js';
 import { guidePath, hasOnlyCustomMaterial, isGuideRoute } from './learn/open-guide.js';
-import { components, socketState, connectLiveData } from './live/live.js';
+import { components, connectLiveData, socketState } from './live/live.js';
 import { ServiceHealth } from './live/service-health.js';
 import { browserCluster } from './tab/tab.js';
 import './live/activity-feed.js';
@@ -18,7 +18,7 @@ import { setTheme, type Theme, theme } from './theme.js';
 import { Icon } from './ui/icon.js';
 import { Notice } from './ui/notice.js';
 import type { MenuEntry, View } from './view.js';
-import { menu, findView } from './views.js';
+import { findView, menu } from './views.js';
 
 const lazyGuide: LazyModule = { title: 'The guide', load: () => import('./learn/guide.js') };
 const lazyStartup: LazyModule = { title: 'The cluster', load: () => import('./workbench/startup.js') };
@@ -28,7 +28,9 @@ const lazyWorkbench: LazyModule = { title: 'The terminal', load: () => import('.
  * True while the in-browser cluster is starting or replaying, or after it has failed. Guides remain readable.
  */
 const isClusterUnavailable = computed(
-  () => browserCluster.value !== undefined && (session.value === undefined || browserCluster.value.phase.value.type !== 'ready'),
+  () =>
+    browserCluster.value !== undefined &&
+    (session.value === undefined || browserCluster.value.phase.value.type !== 'ready'),
 );
 
 /** The dashboard's root component: navigation, an optional guide and the current view. */
@@ -42,7 +44,8 @@ export function App() {
     if (session.value?.operator === true) connectLiveData();
     if (session.value && browserCluster.value === undefined) followApiHealth();
   }, [session.value]);
-  if (session.value === undefined && browserCluster.value === undefined) return <div class="loading" aria-busy="true" />;
+  if (session.value === undefined && browserCluster.value === undefined)
+    return <div class="loading" aria-busy="true" />;
   if (session.value === null) return <SignIn />;
   const guideView = guidePath.value === undefined ? undefined : findView(guidePath.value);
   const showsGuide = guideView !== undefined && unavailableNoticeFor(guideView) === undefined;
@@ -64,7 +67,9 @@ export function App() {
       ) : (
         <Content />
       )}
-      {browserCluster.value === undefined || isClusterUnavailable.value ? null : <LazyView view={lazyWorkbench} />}
+      {browserCluster.value === undefined || isClusterUnavailable.value ? null : (
+        <LazyView view={lazyWorkbench} />
+      )}
     </div>
   );
 }
@@ -151,11 +156,15 @@ function Health() {
     const allComponents = components.value;
     if (allComponents.length === 0) return { tone: 'plain', words: 'Connecting' };
     const unreadyComponents = allComponents.filter(({ ready }) => !ready);
-    if (unreadyComponents.length === 0) return { tone: 'good', words: `${allComponents.length} components ready` };
+    if (unreadyComponents.length === 0)
+      return { tone: 'good', words: `${allComponents.length} components ready` };
     const unreadyNames = unreadyComponents.map(({ name }) => name);
     return {
       tone: 'bad',
-      words: unreadyNames.length > 2 ? `${unreadyNames.length} components not ready` : `${unreadyNames.join(', ')} not ready`,
+      words:
+        unreadyNames.length > 2
+          ? `${unreadyNames.length} components not ready`
+          : `${unreadyNames.join(', ')} not ready`,
     };
   });
   return (

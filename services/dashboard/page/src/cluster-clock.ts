@@ -36,6 +36,7 @@ export function clusterNowMs(): number {
 /** A time for animations. It slows down and stops with the cluster's clock, but never jumps. */
 export function animationNowMs(): number {
   const speed = clockSpeed.peek();
-  const animationSpeed = speed === 0 ? 0 : Math.min(animationSpeedRange.max, Math.max(animationSpeedRange.min, speed));
+  const animationSpeed =
+    speed === 0 ? 0 : Math.min(animationSpeedRange.max, Math.max(animationSpeedRange.min, speed));
   return lastSync.animationMs + (performance.now() - lastSync.frameMs) * animationSpeed;
 }

@@ -40,5 +40,6 @@ export function storeSession(sessionToken: string): void {
 
 /** Removes the session of a rejected request, unless another tab has signed in since then. */
 export function clearSession(rejectedHeaders: { readonly authorization?: string }): void {
-  if (rejectedHeaders.authorization === authorizationHeader().authorization) localStorage.removeItem(storageKey);
+  if (rejectedHeaders.authorization === authorizationHeader().authorization)
+    localStorage.removeItem(storageKey);
 }

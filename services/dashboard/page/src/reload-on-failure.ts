@@ -14,7 +14,11 @@ export function reloadAfterFailedLoad(): void {
   };
   for (const type of ['pointerdown', 'keydown'])
     addEventListener(type, onInteraction, { once: true, capture: true });
-  addEventListener('vite:preloadError', () => setTimeout(() => hasInteracted || location.reload(), reloadDelayMs), {
-    once: true,
-  });
+  addEventListener(
+    'vite:preloadError',
+    () => setTimeout(() => hasInteracted || location.reload(), reloadDelayMs),
+    {
+      once: true,
+    },
+  );
 }

@@ -41,7 +41,10 @@ async function signInByLink(): Promise<string> {
   const token = new URLSearchParams(location.search).get('token');
   let errorMessage = '';
   try {
-    const login = await requestJson<{ session: string }>('/dashboard/login', { method: 'POST', body: { token } });
+    const login = await requestJson<{ session: string }>('/dashboard/login', {
+      method: 'POST',
+      body: { token },
+    });
     storeSession(login.session);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

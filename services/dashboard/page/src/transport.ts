@@ -22,7 +22,8 @@ export interface Transport {
  * to its Web Worker.
  */
 export let transport: Transport = {
-  fetch: (path, request) => fetch(path, { ...request, headers: { ...request.headers, ...authorizationHeader() } }),
+  fetch: (path, request) =>
+    fetch(path, { ...request, headers: { ...request.headers, ...authorizationHeader() } }),
   openSocket: openServerSocket,
 };
 

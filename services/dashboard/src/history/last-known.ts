@@ -39,7 +39,8 @@ async function buildLastKnownTable(
   queryHistory: HistorySources['query'],
   request: Readonly<Record<string, unknown>>,
 ) {
-  const [, group = '', version = '', namespace, resource] = collectionPathPattern.exec(requireString(request.path)) ?? [];
+  const [, group = '', version = '', namespace, resource] =
+    collectionPathPattern.exec(requireString(request.path)) ?? [];
   if (resource === undefined) throw new WireError('invalidArgument', "'path' must be the API path of a list");
   const { labels, fields } = parseSelectors(request);
   const { items, asOfMs, isComplete } = (await queryHistory('objects', {
@@ -90,7 +91,10 @@ async function listLastKnownKinds(queryHistory: HistorySources['query']): Promis
     group,
     resource,
   })) as LastKnownObjects<CustomResourceDefinition>;
-  const builtInKinds = kinds.map((kind) => ({ ...kind, subresources: kind.subresources.map(({ name }) => name) }));
+  const builtInKinds = kinds.map((kind) => ({
+    ...kind,
+    subresources: kind.subresources.map(({ name }) => name),
+  }));
   return [...builtInKinds, ...items.flatMap(customKindOf)];
 }
 

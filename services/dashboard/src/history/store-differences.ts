@@ -22,10 +22,16 @@ export async function storeDifferences(
     namespace,
   }: { readonly from: number; readonly to: number; readonly namespace: string | undefined },
 ): Promise<Difference[]> {
-  return diffRevisions(await readModRevisions(store, from, namespace), await readModRevisions(store, to, namespace));
+  return diffRevisions(
+    await readModRevisions(store, from, namespace),
+    await readModRevisions(store, to, namespace),
+  );
 }
 
-type ObjectRevisions = ReadonlyMap<string, { readonly location: ObjectLocation; readonly modRevision: number }>;
+type ObjectRevisions = ReadonlyMap<
+  string,
+  { readonly location: ObjectLocation; readonly modRevision: number }
+>;
 
 async function readModRevisions(
   store: Pick<Store, 'range'>,
@@ -48,7 +54,10 @@ async function readModRevisions(
     for (const { key: objectKey, modRevision } of kvs) {
       const location = parseObjectKey(Buffer.from(objectKey).toString());
       if (location === undefined || (namespace !== undefined && location.namespace !== namespace)) continue;
-      revisionsByObject.set(`${location.group}/${location.resource}/${location.namespace}/${location.name}`, { location, modRevision });
+      revisionsByObject.set(`${location.group}/${location.resource}/${location.namespace}/${location.name}`, {
+        location,
+        modRevision,
+      });
     }
     const lastEntry = kvs.at(-1);
     if (!more || lastEntry === undefined) return revisionsByObject;
@@ -65,6 +74,7 @@ function diffRevisions(before: ObjectRevisions, after: ObjectRevisions): Differe
     if (previousEntry === undefined) result.push({ ...location, type: 'created' });
     else if (previousEntry.modRevision !== modRevision) result.push({ ...location, type: 'updated' });
   }
-  for (const [key, { location }] of before) if (!after.has(key)) result.push({ ...location, type: 'deleted' });
+  for (const [key, { location }] of before)
+    if (!after.has(key)) result.push({ ...location, type: 'deleted' });
   return result;
 }

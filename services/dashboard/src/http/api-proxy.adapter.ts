@@ -60,11 +60,22 @@ export interface ApiProxy {
    * Forwards a request to an apiserver as the signed-in user. Responds with 503 (a Status) if none can be
    * reached.
    */
-  serve(request: IncomingMessage, response: ServerResponse, path: string, impersonation: Identity): Promise<void>;
+  serve(
+    request: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+    impersonation: Identity,
+  ): Promise<void>;
   /**
    * Forwards exec, attach and port-forward. After the apiserver's 101, both sockets are connected directly.
    */
-  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, path: string, impersonation: Identity): void;
+  upgrade(
+    request: IncomingMessage,
+    socket: Duplex,
+    head: Buffer,
+    path: string,
+    impersonation: Identity,
+  ): void;
   /**
    * Closes all connections to an apiserver that no longer responds. They would otherwise stay open
    * without data. The clients then use another apiserver.
@@ -108,7 +119,11 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
     serve: async (request, response, path, identity) => {
       const impersonation = impersonationHeaders(identity);
       if (impersonation === undefined)
-        return sendFailureStatus(response, { code: 403, reason: 'Forbidden', message: cannotImpersonateMessage });
+        return sendFailureStatus(response, {
+          code: 403,
+          reason: 'Forbidden',
+          message: cannotImpersonateMessage,
+        });
       const body = await readBody(request);
       const address = pool.preferredAddress;
       if (body === undefined) response.writeHead(413, dataHeaders).end();
@@ -128,7 +143,13 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
       }
       const address = pool.preferredAddress;
       if (address === undefined) socket.destroy();
-      else pool.forwardUpgrade(request, socket, head, { ...extractAcceptParameter(path), impersonation, address, attempt: 0 });
+      else
+        pool.forwardUpgrade(request, socket, head, {
+          ...extractAcceptParameter(path),
+          impersonation,
+          address,
+          attempt: 0,
+        });
     },
     disconnectFrom: (address) => pool.disconnectFrom(address),
     close: () => pool.close(),
@@ -165,14 +186,16 @@ class UpstreamPool {
 
   disconnectFrom(address: Address): void {
     if (isSameAddress(address, this.preferredAddress)) this.#lastResponsive = this.#nextAddress(address);
-    for (const [socket, socketAddress] of this.#sockets) if (isSameAddress(address, socketAddress)) socket.destroy();
+    for (const [socket, socketAddress] of this.#sockets)
+      if (isSameAddress(address, socketAddress)) socket.destroy();
   }
 
   forward(request: IncomingMessage, response: ServerResponse, target: Target, body: Buffer): void {
     const { log } = this.#options;
     const upstream = this.#createRequest(request, target);
     const dial = watchDial(upstream);
-    const readTimer = isStream(target.path) || request.method !== 'GET' ? undefined : startReadTimeout(upstream);
+    const readTimer =
+      isStream(target.path) || request.method !== 'GET' ? undefined : startReadTimeout(upstream);
     upstream.on('close', () => clearTimeout(readTimer));
     upstream.on('response', (reply) => {
       clearTimeout(readTimer);
@@ -234,7 +257,10 @@ class UpstreamPool {
     upgrade?: string,
   ): ClientRequest {
     const { tls } = this.#options;
-    const headers = { ...buildUpstreamHeaders(request, impersonation), ...(accept === undefined ? {} : { accept }) };
+    const headers = {
+      ...buildUpstreamHeaders(request, impersonation),
+      ...(accept === undefined ? {} : { accept }),
+    };
     const { caPem: ca, certPem: cert, keyPem: key } = tls;
     const commonOptions = { ...address, method: request.method, path };
     const upgradeHeaders = { ...headers, connection: 'Upgrade', upgrade };
@@ -248,7 +274,11 @@ class UpstreamPool {
 
   #nextAddress(currentAddress: Address): Address {
     const addresses = this.#apiservers;
-    return addresses[addresses.findIndex((address) => isSameAddress(address, currentAddress)) + 1] ?? addresses[0] ?? currentAddress;
+    return (
+      addresses[addresses.findIndex((address) => isSameAddress(address, currentAddress)) + 1] ??
+      addresses[0] ??
+      currentAddress
+    );
   }
 
   #nextAttempt(target: Target): Target {
@@ -299,7 +329,10 @@ function watchDial(upstream: ClientRequest): { connected: boolean } {
   return dial;
 }
 
-function buildUpstreamHeaders(request: IncomingMessage, impersonation: OutgoingHttpHeaders): OutgoingHttpHeaders {
+function buildUpstreamHeaders(
+  request: IncomingMessage,
+  impersonation: OutgoingHttpHeaders,
+): OutgoingHttpHeaders {
   const forwardedHeaders = Object.entries(request.headers).filter(
     ([name]) => !droppedRequestHeaders.has(name) && !name.startsWith('impersonate-'),
   );

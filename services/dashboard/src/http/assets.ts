@@ -36,7 +36,11 @@ export async function loadAssets(world: World, siteDir: string): Promise<Readonl
         fileNames.includes(`${name}${suffix}`)
           ? world.disk.readFile(`${siteDir}/${folder}${name}${suffix}`)
           : undefined;
-      const [identity, br, gzip] = [await readVariant(''), await readVariant('.br'), await readVariant('.gz')];
+      const [identity, br, gzip] = [
+        await readVariant(''),
+        await readVariant('.br'),
+        await readVariant('.gz'),
+      ];
       if (identity === undefined) continue;
       const etag = `"${createHash('sha256').update(identity).digest('base64url').slice(0, 22)}"`;
       const bytes = {
@@ -51,7 +55,10 @@ export async function loadAssets(world: World, siteDir: string): Promise<Readonl
 }
 
 /** Returns the smallest version that the browser accepts. */
-export function chooseEncoding({ bytes }: Asset, acceptEncoding: string): { encoding: Encoding; body: Uint8Array } {
+export function chooseEncoding(
+  { bytes }: Asset,
+  acceptEncoding: string,
+): { encoding: Encoding; body: Uint8Array } {
   for (const encoding of ['br', 'gzip'] as const) {
     const body = bytes[encoding];
     if (body !== undefined && acceptEncoding.includes(encoding)) return { encoding, body };

@@ -13,7 +13,9 @@ const bearerProtocolPrefix = 'base64url.bearer.authorization.k8s.io.';
  */
 export function extractBearerToken({ headers }: CredentialRequest): string | undefined {
   const [, token] = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '') ?? [];
-  const offeredProtocols = (headers['sec-websocket-protocol'] ?? '').split(',').map((protocol) => protocol.trim());
+  const offeredProtocols = (headers['sec-websocket-protocol'] ?? '')
+    .split(',')
+    .map((protocol) => protocol.trim());
   const tokenProtocol = offeredProtocols.find((protocol) => protocol.startsWith(bearerProtocolPrefix));
   if (tokenProtocol === undefined) return token;
   const otherProtocols = offeredProtocols.filter((protocol) => protocol !== tokenProtocol);

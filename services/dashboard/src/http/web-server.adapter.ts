@@ -13,8 +13,8 @@ import {
   type Address,
   type Identity,
   NetworkError,
-  refuseUpgrade,
   parseRequestUrl,
+  refuseUpgrade,
   serveHttpSafely,
   type TlsMaterial,
 } from '@kubelab/world';
@@ -23,7 +23,7 @@ import { failureResponse } from '../respond.js';
 import type { Sessions } from '../sessions.js';
 import type { ApiProxy } from './api-proxy.adapter.js';
 import { type Asset, chooseEncoding } from './assets.js';
-import { readCookie, isBrowser, extractBearerToken } from './credentials.adapter.js';
+import { extractBearerToken, isBrowser, readCookie } from './credentials.adapter.js';
 import { pageHeaders, rejectionReason } from './guard.js';
 
 const connectionsMax = 500;
@@ -157,7 +157,7 @@ function checkOrigin(
     isHttps: context.secure,
     host: request.headers.host ?? '',
     origin: request.headers.origin,
-    isUpgrade: isUpgrade,
+    isUpgrade,
     hasCertificate: context.certificate,
   });
 }
@@ -219,7 +219,12 @@ const usedLinkMessage =
  * Serves the page itself when a browser opens a sign-in link. The page exchanges the token for a session
  * (`signIn`) and stores it.
  */
-function serveSignInPage(options: WebServerOptions, request: IncomingMessage, response: ServerResponse, url: URL) {
+function serveSignInPage(
+  options: WebServerOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+  url: URL,
+) {
   if (!options.sessions.isTokenValid(url.searchParams.get('token') ?? ''))
     return sendText(response, 403, `${usedLinkMessage}\n`);
   return serveAsset(options, request, response, '/');

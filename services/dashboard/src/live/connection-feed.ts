@@ -41,7 +41,8 @@ export class ConnectionFeed {
   takeAssembled(): Connection[] {
     const batch = new RecentConnections();
     for (const { connection } of this.#joiner.take(this.#clock.monotonicMs()))
-      if (isApplicationTraffic(connection)) for (const list of [batch, this.recentConnections]) list.add(connection);
+      if (isApplicationTraffic(connection))
+        for (const list of [batch, this.recentConnections]) list.add(connection);
     return batch.all();
   }
 }

@@ -62,7 +62,8 @@ export class MessageFeed {
    * distinguishes identical messages within the same millisecond.
    */
   getDetails(messageRef: unknown): OpenedMessage {
-    if (!isRecord(messageRef)) throw new WireError('invalidArgument', 'expected { from, to, kind, key, timeMs }');
+    if (!isRecord(messageRef))
+      throw new WireError('invalidArgument', 'expected { from, to, kind, key, timeMs }');
     const [matchingMessage] = this.archive.select(
       (message) =>
         Math.abs(message.timeMs - Number(messageRef.timeMs)) < 1 &&
@@ -88,7 +89,10 @@ export class MessageFeed {
     if (client === undefined) return;
     while (!signal.aborted && this.#clients.client(name) === client) {
       const captureOptions = this.#wantsContents && { contentsOf: this.#clients.names };
-      const request = { head: { ...captureOptions, since: this.#lastSeenAtMs.get(name) ?? 0 }, payload: noBytes };
+      const request = {
+        head: { ...captureOptions, since: this.#lastSeenAtMs.get(name) ?? 0 },
+        payload: noBytes,
+      };
       const controller = new AbortController();
       this.#streamControllers.add(controller);
       try {

@@ -55,7 +55,8 @@ export class RaftReports {
       .map(({ name }) => name)
       .filter((name) => !respondingNames.includes(name) || this.#clients.client(name)?.connected === false);
     for (const name of this.#latestStatuses.keys())
-      if (disconnectedNames.includes(name) || !respondingNames.includes(name)) this.#latestStatuses.delete(name);
+      if (disconnectedNames.includes(name) || !respondingNames.includes(name))
+        this.#latestStatuses.delete(name);
     await this.#queryMembers(this.#leadersWithStaleStatus());
     this.#skippedRounds = this.#leadersWithStaleStatus().length === 0 ? 0 : this.#skippedRounds + 1;
     if (this.#skippedRounds > 0 && this.#skippedRounds <= skippedRoundsMax) return;

@@ -19,7 +19,10 @@ export interface ComponentState {
   readonly name: string;
   /** `etcd-raft`, `apiserver`, `kubelet`, ...: the last reported value. */
   readonly component: string;
-  /** `silent`: the process exists but does not respond (busy, paused or disconnected). `down`: nothing listens. */
+  /**
+   * `silent`: the process exists but does not respond (busy, paused or disconnected). `down`: nothing
+   * listens.
+   */
   readonly state: 'running' | 'starting' | 'silent' | 'down';
   /**
    * When the component began or ceased to respond. This is the start of its process, the end of its
@@ -78,7 +81,8 @@ export function pollStatus(
   const updateState = (newState: ComponentState) => {
     const previousState = stateOf(newState.name);
     states.set(newState.name, newState);
-    if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(newState))) listener.onChange();
+    if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(newState)))
+      listener.onChange();
   };
   const poll = async (name: string) => {
     const requestedAtMs = clock.nowMs();
@@ -104,7 +108,8 @@ export function pollStatus(
     missedPolls.set(name, missedCount);
     const isDown = missing[0]?.reason === 'down';
     // A busy component can miss one poll. A paused component misses the next as well.
-    if (isDown || missedCount > 1) updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastResponseAtMs));
+    if (isDown || missedCount > 1)
+      updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastResponseAtMs));
     if (missedCount === unresponsiveAfterPolls) listener.onUnresponsive(name);
   };
   const stopListening = clients.onConnection((name, change) => {
@@ -114,7 +119,9 @@ export function pollStatus(
       listener.onChange();
     } else if (change === 'opened') void poll(name);
     else if (!isStarting(name))
-      updateState(stateWithoutResponse(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));
+      updateState(
+        stateWithoutResponse(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()),
+      );
   });
   let usedAtMs = clock.monotonicMs();
   let isIdle = false;
@@ -189,14 +196,19 @@ function stateFromResponse(
 ): ComponentState {
   const { name, restarts } = previousState;
   const uptimeMs = numberOrNull(status.uptimeMs);
-  const hasRestarted = uptimeMs !== null && previousState.uptimeMs !== null && uptimeMs < previousState.uptimeMs;
+  const hasRestarted =
+    uptimeMs !== null && previousState.uptimeMs !== null && uptimeMs < previousState.uptimeMs;
   const isNewProcess = hasRestarted || previousState.uptimeMs === null;
   const ready = status.ready === true;
   return {
     name,
     component: name.startsWith('endpoint-') ? 'endpoint' : stringOrEmpty(status.component),
     state: ready ? 'running' : 'starting',
-    sinceMs: isNewProcess ? nowMs - (uptimeMs ?? 0) : isResponding(previousState) ? previousState.sinceMs : nowMs,
+    sinceMs: isNewProcess
+      ? nowMs - (uptimeMs ?? 0)
+      : isResponding(previousState)
+        ? previousState.sinceMs
+        : nowMs,
     role: stringOrEmpty(status.role),
     ...(typeof status.program === 'string' ? { program: status.program } : {}),
     ready,

@@ -33,7 +33,9 @@ export async function collectTrace(
   const storedTrace = await loadStoredSpans(clients, traceId, user);
   if (storedTrace !== undefined && storedTrace.spans.length > 0)
     return { ...storedTrace, ...buildTraceTree(storedTrace.spans), silent: [] };
-  const { values, missing: missingComponents } = await clients.query(clients.names, 'debug.spans', { traceId });
+  const { values, missing: missingComponents } = await clients.query(clients.names, 'debug.spans', {
+    traceId,
+  });
   const silent = missingComponents.map(({ name }) => name);
   const componentSpans = values.flatMap(({ value }) => (Array.isArray(value) ? value.filter(isSpan) : []));
   const byId = new Map(componentSpans.map((span) => [span.spanId, span]));

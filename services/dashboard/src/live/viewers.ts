@@ -68,7 +68,9 @@ export class Viewers {
           return close(`the limit of ${viewersMax} open dashboards is reached`);
         viewer = { send, hasNameTables: false, edge: undefined, messages: [], wantsContents: false };
         this.#startStreams();
-        send(JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }));
+        send(
+          JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }),
+        );
         const connections = this.#feed.connections.recentConnections.all();
         if (connections.length > 0) send(JSON.stringify({ connections }));
         this.#viewers.add(viewer);

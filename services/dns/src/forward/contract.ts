@@ -1,6 +1,6 @@
 import type { Address } from '@kubelab/world';
-import type { UpstreamResponse } from '../wire/upstream-response.js';
 import type { Query } from '../wire/query.js';
+import type { UpstreamResponse } from '../wire/upstream-response.js';
 
 export type Transport = 'udp' | 'tcp';
 

@@ -1,10 +1,10 @@
 import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import type { Address, World } from '@kubelab/world';
-import { readUpstreamResponse, type UpstreamResponse } from '../wire/upstream-response.js';
-import { FrameDecoder, encodeFrame } from '../wire/frames.js';
+import { encodeFrame, FrameDecoder } from '../wire/frames.js';
 import type { Query } from '../wire/query.js';
 import { writeQuery } from '../wire/response.js';
+import { readUpstreamResponse, type UpstreamResponse } from '../wire/upstream-response.js';
 import type { Exchange, Transport } from './contract.js';
 
 /** Clients' resolvers wait 5 s for a response, so two servers can be queried before they give up. */
@@ -143,5 +143,7 @@ function openTunnel(
   };
   socket.on('data', readHeaders);
   const protocol = transport === 'udp' ? 'Kubelab-Protocol: UDP\r\n' : '';
-  socket.write(`CONNECT ${hostText}:${server.port} HTTP/1.1\r\nHost: ${hostText}:${server.port}\r\n${protocol}\r\n`);
+  socket.write(
+    `CONNECT ${hostText}:${server.port} HTTP/1.1\r\nHost: ${hostText}:${server.port}\r\n${protocol}\r\n`,
+  );
 }

@@ -1,6 +1,6 @@
 import type { Address, Clock } from '@kubelab/world';
-import type { UpstreamResponse } from '../wire/upstream-response.js';
 import type { Query } from '../wire/query.js';
+import type { UpstreamResponse } from '../wire/upstream-response.js';
 import { ResponseCache } from './cache.js';
 import type { Exchange, Transport } from './contract.js';
 
@@ -42,8 +42,11 @@ export class Forwarder {
     const inFlightKey = `${transport} ${key}`;
     const inFlightQuery = this.#inFlight.get(inFlightKey);
     if (inFlightQuery !== undefined) return { answer: await inFlightQuery, ageSeconds: 0 };
-    if (this.#inFlight.size >= inFlightMax) throw new Error(`${inFlightMax} queries wait for upstream servers`);
-    const upstreamQuery = this.#queryInOrder(query, transport).finally(() => this.#inFlight.delete(inFlightKey));
+    if (this.#inFlight.size >= inFlightMax)
+      throw new Error(`${inFlightMax} queries wait for upstream servers`);
+    const upstreamQuery = this.#queryInOrder(query, transport).finally(() =>
+      this.#inFlight.delete(inFlightKey),
+    );
     this.#inFlight.set(inFlightKey, upstreamQuery);
     const answer = await upstreamQuery;
     this.#cache.add(key, answer, this.#options.clock.monotonicMs());

@@ -10,7 +10,7 @@ import {
 import type { Logger } from '@kubelab/telemetry';
 import { type MaybeLive, ResourceMap } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
-import { dnsNamespace, buildDnsService, buildDnsSlice, sliceNameOf } from './objects.js';
+import { buildDnsService, buildDnsSlice, dnsNamespace, sliceNameOf } from './objects.js';
 
 const retryDelayMs = 1_000;
 /** The timeout for the last write at shutdown, when the apiservers may be stopping too. */
@@ -115,7 +115,9 @@ export class Publisher {
     this.#isReady = false;
     this.#peers?.stop();
     for (const peer of this.#peers?.values() ?? []) peer.close();
-    this.#queue = this.#queue.then(() => this.#publishOwnSlice()).catch((error: unknown) => this.#logFailure(error));
+    this.#queue = this.#queue
+      .then(() => this.#publishOwnSlice())
+      .catch((error: unknown) => this.#logFailure(error));
     await this.#queue;
   }
 
@@ -185,7 +187,10 @@ export class Publisher {
     const existingSlice = slices.get(`${dnsNamespace}/${desiredSlice.metadata.name}`);
     if (existingSlice !== undefined && hasSameEndpoint(existingSlice, desiredSlice)) return;
     const { resourceVersion } = existingSlice?.metadata ?? {};
-    const metadata = { ...desiredSlice.metadata, ...(resourceVersion === undefined ? {} : { resourceVersion }) };
+    const metadata = {
+      ...desiredSlice.metadata,
+      ...(resourceVersion === undefined ? {} : { resourceVersion }),
+    };
     if (existingSlice === undefined) await api.create(desiredSlice, context);
     else await api.update({ ...desiredSlice, metadata }, context);
   }

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { socketText } from '@kubelab/telemetry/connections';
 import type { Address, World } from '@kubelab/world';
 import type { Transport } from '../forward/contract.js';
-import { FrameDecoder, encodeFrame } from '../wire/frames.js';
+import { encodeFrame, FrameDecoder } from '../wire/frames.js';
 
 /**
  * Returns the response to a packet, or undefined for none. Never rejects. `source` is the sender's address

@@ -4,19 +4,26 @@ import type { Random, Timers } from '@kubelab/world';
 import { decode, type Answer as ResourceRecord } from 'dns-packet';
 import type { Transport } from '../forward/contract.js';
 import type { Forwarder } from '../forward/forwarder.js';
-import { adaptResponse } from '../wire/upstream-response.js';
 import { type Query, type Rcode, rcodes, readQuery } from '../wire/query.js';
 import {
-  withQueryName,
   type Response,
   tcpBytesMax,
   udpLimit,
+  withQueryName,
   writeError,
   writeResponse,
 } from '../wire/response.js';
-import { type Answer, answerQuestion, soaRecord, isAboutCluster, ttlSeconds, withTtl } from '../zone/answer.js';
+import { adaptResponse } from '../wire/upstream-response.js';
+import {
+  type Answer,
+  answerQuestion,
+  isAboutCluster,
+  soaRecord,
+  ttlSeconds,
+  withTtl,
+} from '../zone/answer.js';
 import type { ClusterObjects } from '../zone/objects.js';
-import { type FaultEffect, combineFaults, wrongAddress } from './fault-effect.js';
+import { combineFaults, type FaultEffect, wrongAddress } from './fault-effect.js';
 
 export interface ResponderOptions {
   readonly zone: string;
@@ -111,7 +118,9 @@ export class Responder {
         return encodeResponse({ rcode: rcodes.nameError, authorities: [soaRecord(this.#options.zone)] });
       case 'wrong':
         if (type === 'A')
-          return encodeResponse({ answers: [{ type, name: labels.join('.'), ttl: ttlSeconds, data: wrongAddress }] });
+          return encodeResponse({
+            answers: [{ type, name: labels.join('.'), ttl: ttlSeconds, data: wrongAddress }],
+          });
         return this.#respond(query, transport);
       default:
         return this.#respond(query, transport);
@@ -127,9 +136,12 @@ export class Responder {
     if (['AXFR', 'IXFR'].includes(query.question.type) && isAboutCluster(zone, query.question))
       return encodeResponse(rcodes.refused);
     const clusterObjects = objects();
-    if (clusterObjects === undefined && isAboutCluster(zone, query.question)) return encodeResponse(rcodes.serverFailure);
+    if (clusterObjects === undefined && isAboutCluster(zone, query.question))
+      return encodeResponse(rcodes.serverFailure);
     const answer: Answer =
-      clusterObjects === undefined ? { kind: 'outside' } : withTtl(answerQuestion(clusterObjects, zone, query.question), ttl);
+      clusterObjects === undefined
+        ? { kind: 'outside' }
+        : withTtl(answerQuestion(clusterObjects, zone, query.question), ttl);
     switch (answer.kind) {
       case 'records': {
         const answers = rotateRandomly(answer.answers, random);

@@ -50,7 +50,8 @@ export function writeResponse(query: Query, response: Response, bytesMax: number
   const additionalCount = isComplete ? writer.write(response.additionals) : 0;
   const authoritativeFlag = response.isAuthoritative ? AUTHORITATIVE_ANSWER : 0;
   const truncatedFlag = isComplete && response.isTruncated !== true ? 0 : TRUNCATED_RESPONSE;
-  const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritativeFlag | truncatedFlag | (response.rcode & 15);
+  const headerFlags =
+    responseFlag | flags | RECURSION_AVAILABLE | authoritativeFlag | truncatedFlag | (response.rcode & 15);
   const counts = [1, answerCount, authorityCount, additionalCount + (optRecord === undefined ? 0 : 1)];
   return Buffer.concat([
     encodeHeader(id, headerFlags, counts),
@@ -128,8 +129,10 @@ class RecordWriter {
     if (this.#bytesWritten + owner.length + recordBody.length > this.#bytesMax) return false;
     this.#indexName(owner, this.#bytesWritten);
     // The type, class, TTL and length take 10 bytes. In SRV records, three numbers precede the name.
-    if (record.type === 'CNAME') this.#indexName(recordBody.subarray(10), this.#bytesWritten + owner.length + 10);
-    if (record.type === 'SRV') this.#indexName(recordBody.subarray(16), this.#bytesWritten + owner.length + 16);
+    if (record.type === 'CNAME')
+      this.#indexName(recordBody.subarray(10), this.#bytesWritten + owner.length + 10);
+    if (record.type === 'SRV')
+      this.#indexName(recordBody.subarray(16), this.#bytesWritten + owner.length + 16);
     this.#add([owner, recordBody]);
     return true;
   }
@@ -148,7 +151,10 @@ class RecordWriter {
     for (let offset = 0; ; ) {
       const length = name[offset] ?? 0;
       if (length === 0 || length >= 64) break;
-      labels.push({ label: name.toString('latin1', offset + 1, offset + 1 + length), position: position + offset });
+      labels.push({
+        label: name.toString('latin1', offset + 1, offset + 1 + length),
+        position: position + offset,
+      });
       offset += 1 + length;
     }
     let suffix = '';

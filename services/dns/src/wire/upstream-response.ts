@@ -72,6 +72,7 @@ export function adaptResponse(
   copy.writeUInt16BE(query.id, 0);
   copy.set(query.questionBytes, headerBytes);
   if (ageSeconds > 0)
-    for (const offset of ttlOffsets) copy.writeUInt32BE(Math.max(0, copy.readUInt32BE(offset) - ageSeconds), offset);
+    for (const offset of ttlOffsets)
+      copy.writeUInt32BE(Math.max(0, copy.readUInt32BE(offset) - ageSeconds), offset);
   return copy;
 }

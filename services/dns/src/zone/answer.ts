@@ -1,7 +1,7 @@
 import { isIP } from '@kubelab/api';
 import type { Answer as ResourceRecord, SoaAnswer } from 'dns-packet';
 import { type ClusterObjects, clusterIpsOf, parseQueriedIp } from './objects.js';
-import { parseReverseName, findPtrNames } from './reverse.js';
+import { findPtrNames, parseReverseName } from './reverse.js';
 import { findTargets, type Target } from './targets.js';
 
 /**
@@ -59,12 +59,14 @@ export function isAboutCluster(zone: string, { labels, type }: Question): boolea
 function resolve(objects: ClusterObjects, zone: string, question: Question, aliasDepth: number): Answer {
   const { labels, type } = question;
   const relativeLabels = stripZone(labels, zone);
-  if (relativeLabels === undefined) return type === 'PTR' ? answerPtr(objects, zone, labels) : { kind: 'outside' };
+  if (relativeLabels === undefined)
+    return type === 'PTR' ? answerPtr(objects, zone, labels) : { kind: 'outside' };
   // The remaining labels are read from right to left: `svc`, the namespace, the Service.
   const [kind, ...remainingLabels] = relativeLabels.toReversed();
   const name = labels.join('.');
   if (kind === undefined) return answerZone(objects, zone, type);
-  if (kind === 'dns-version' && remainingLabels.length === 0) return type === 'TXT' ? answerVersion(name) : noData;
+  if (kind === 'dns-version' && remainingLabels.length === 0)
+    return type === 'TXT' ? answerVersion(name) : noData;
   if (kind === 'dns') return answerNameServer(objects, remainingLabels, question);
   if (kind === 'pod') return answerPod(objects, remainingLabels, question);
   if (kind !== 'svc') return noName;
@@ -108,7 +110,10 @@ function stripZone(labels: readonly string[], zone: string): readonly string[] |
     : undefined;
 }
 
-function recordsAnswer(answers: readonly ResourceRecord[], additionals: readonly ResourceRecord[] = []): Answer {
+function recordsAnswer(
+  answers: readonly ResourceRecord[],
+  additionals: readonly ResourceRecord[] = [],
+): Answer {
   return answers.length === 0 ? noData : { kind: 'records', answers, additionals };
 }
 
@@ -124,7 +129,7 @@ function answerTargets(
   const weight = Math.max(1, Math.floor(100 / targets.length));
   const srvRecords = new Map<string, ResourceRecord>();
   const addressRecords = new Map<string, ResourceRecord>();
-  for (const { labels: labels, address, port } of targets) {
+  for (const { labels, address, port } of targets) {
     if (port === undefined) continue;
     const target = isIP(address) === 0 ? address : `${labels.join('.')}.svc.${zone}`;
     const data = { priority: 0, weight, port, target };
@@ -164,7 +169,11 @@ function answerPtr(objects: ClusterObjects, zone: string, labels: readonly strin
 /**
  * `1-2-3-4.default.pod.ZONE`. No pod needs to have the address, as in kubeadm's CoreDNS (`pods insecure`).
  */
-function answerPod(objects: ClusterObjects, remainingLabels: readonly string[], { labels, type }: Question): Answer {
+function answerPod(
+  objects: ClusterObjects,
+  remainingLabels: readonly string[],
+  { labels, type }: Question,
+): Answer {
   const [namespace, host, ...extraLabels] = remainingLabels;
   if (namespace === undefined) return noData;
   if (!objects.hasNamespace(namespace) || extraLabels.length > 0) return noName;

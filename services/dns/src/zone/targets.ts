@@ -30,10 +30,13 @@ export function findTargets(objects: ClusterObjects, labels: readonly string[]):
   if (name === undefined) return { targets: [] };
   const service = objects.service(namespace, name);
   if (service === undefined || extraLabels.length > 0) return 'noName';
-  if (service.spec?.type === 'ExternalName') return hostOrProtocol === undefined ? lookUpExternalName(service) : 'noName';
+  if (service.spec?.type === 'ExternalName')
+    return hostOrProtocol === undefined ? lookUpExternalName(service) : 'noName';
   const host = portLabel === undefined ? hostOrProtocol : undefined;
   const port =
-    portLabel === undefined ? undefined : { name: stripUnderscore(portLabel), protocol: stripUnderscore(hostOrProtocol) };
+    portLabel === undefined
+      ? undefined
+      : { name: stripUnderscore(portLabel), protocol: stripUnderscore(hostOrProtocol) };
   const isHeadless = service.spec?.clusterIP === 'None';
   const targets =
     isHeadless || host !== undefined
@@ -54,7 +57,10 @@ function stripUnderscore(label = ''): string {
   return label.replace(/^_/, '');
 }
 
-function matchesPort(port: { name?: string; protocol?: string }, requestedPort: PortName | undefined): boolean {
+function matchesPort(
+  port: { name?: string; protocol?: string },
+  requestedPort: PortName | undefined,
+): boolean {
   return (
     requestedPort === undefined ||
     (requestedPort.name !== '' &&

@@ -26,7 +26,10 @@ export function createBootstrapService(getState: () => BootstrapState): WireServ
   return {
     authorize: ({ organizations, commonName }) => {
       if (organizations.includes(membersGroup)) return;
-      throw new WireError('permissionDenied', `${bootstrapMethod} is for ${membersGroup}; this is ${commonName}`);
+      throw new WireError(
+        'permissionDenied',
+        `${bootstrapMethod} is for ${membersGroup}; this is ${commonName}`,
+      );
     },
     unary: { [bootstrapMethod]: () => ({ head: getState(), payload: noBytes }) },
   };
@@ -46,7 +49,12 @@ export async function queryBootstrapState(
   { to, address, tls, retryUntil }: BootstrapRequest,
 ): Promise<BootstrapState | undefined> {
   const abortOnRefusal = new AbortController();
-  const client = dialWire(context, { addresses: [address], tls, to, onRefused: () => abortOnRefusal.abort() });
+  const client = dialWire(context, {
+    addresses: [address],
+    tls,
+    to,
+    onRefused: () => abortOnRefusal.abort(),
+  });
   const options = { deadlineMs: requestDeadlineMs, signal: retryUntil ?? abortOnRefusal.signal };
   try {
     for (;;) {

@@ -40,7 +40,8 @@ export class MemberFolder implements RestorableMember {
     const { disk } = this.#world;
     const { directory } = this.#options;
     await disk.makeDirectory(directory, { private: true });
-    for (const name of (await disk.list(directory)).filter(isStagedFile)) await disk.remove(this.#pathOf(name));
+    for (const name of (await disk.list(directory)).filter(isStagedFile))
+      await disk.remove(this.#pathOf(name));
     const file = await disk.open(this.#pathOf(stagedFileName(id)), { create: true });
     try {
       let position = 0;
@@ -92,7 +93,8 @@ export class MemberFolder implements RestorableMember {
     const { name, directory } = this.#options;
     const hasFence = await isFenced(this.#world, directory);
     const fenceContent = hasFence ? await this.#world.disk.readFile(this.#pathOf(fenceFileName)) : undefined;
-    if (new TextDecoder().decode(fenceContent) !== id) throw new Error(`another restore has taken over ${name}`);
+    if (new TextDecoder().decode(fenceContent) !== id)
+      throw new Error(`another restore has taken over ${name}`);
   }
 
   #pathOf(name: string): string {

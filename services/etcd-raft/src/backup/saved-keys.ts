@@ -61,7 +61,8 @@ export class SavedKeys {
 
   /** Yields a file like that of `etcdctl snapshot save`. */
   async *snapshot(): AsyncGenerator<Uint8Array> {
-    const yieldToEventLoop = () => new Promise<void>((resolve) => void this.#world.timers.setImmediate(resolve));
+    const yieldToEventLoop = () =>
+      new Promise<void>((resolve) => void this.#world.timers.setImmediate(resolve));
     this.#state.finishBatch(0);
     yield* appendHash((await saveState(this.#state, yieldToEventLoop)).chunks);
   }

@@ -1,7 +1,7 @@
 import { StoreError, toWireError } from '@kubelab/store';
 import { noBytes, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { hashBytes, appendHash } from '../bolt/with-hash.js';
+import { appendHash, hashBytes } from '../bolt/with-hash.js';
 import type { EtcdServer } from '../etcd-server.js';
 import { checkMethodAccess } from '../server/wire/access.js';
 import { backupMethods } from './contract.js';

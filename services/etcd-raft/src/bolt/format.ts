@@ -6,8 +6,8 @@
  * Kinds are meta (pages 0 and 1, of which the newer valid one counts), freelist (u64 numbers of free pages),
  * leaf and branch. Leaf and branch have elements of fixed size, followed by keys and values. An element gives
  * their position as a distance from its own start:
- *   leaf    u32 flags (1: the value is a bucket), u32 distance, u32 length of the key, u32 length of the value
- *   branch  u32 distance, u32 length of the key, u64 page; the key is the first one in that page
+ *   leaf    u32 flags (1: the value is a bucket), u32 distance, u32 length of the key, u32 length of the
+ *   value branch  u32 distance, u32 length of the key, u64 page; the key is the first one in that page
  * A bucket is u64 root page, u64 sequence. If the root is 0, the value itself contains a leaf page. The root
  * of the file is a bucket of buckets.
  */

@@ -58,7 +58,8 @@ export function tracedKeyValueBytes(version: Version): number {
 export function writeTracedKeyValue(target: Buffer, start: number, version: Version, body: Uint8Array): void {
   const traceOffset = writeKeyValue(target, start, version, body);
   const { bodyLength, traceLength } = version;
-  if (traceLength > 0) writeField(target, traceOffset, traceTag, body.subarray(bodyLength - traceLength, bodyLength));
+  if (traceLength > 0)
+    writeField(target, traceOffset, traceTag, body.subarray(bodyLength - traceLength, bodyLength));
 }
 
 /**
@@ -72,9 +73,7 @@ export function readVersion(
   const { main, sub, deleted } = readRevisionKey(key);
   const kv = keyValueCodec.decode(value);
   if (!deleted && kv.version < 1) throw new BoltError(`revision ${main}.${sub} has no version of its key`);
-  const fields = deleted
-    ? { ...kv, createRevision: 0, version: 0, lease: 0n, value: new Uint8Array(0) }
-    : kv;
+  const fields = deleted ? { ...kv, createRevision: 0, version: 0, lease: 0n, value: new Uint8Array(0) } : kv;
   const name = Buffer.from(kv.key.buffer, kv.key.byteOffset, kv.key.byteLength).toString('latin1');
   const trace = kv.trace.byteLength > 255 ? new Uint8Array(0) : kv.trace;
   const version = new Version({

@@ -94,7 +94,12 @@ export class BucketPlanner {
       branchCounts.push(nodeCount);
     }
     const branchCount = branchCounts.reduce((sum, nodeCount) => sum + nodeCount, 0);
-    return { leafCount: this.#leafCount, branchCounts, branchPages, pages: this.#leafPages + branchCount * branchPages };
+    return {
+      leafCount: this.#leafCount,
+      branchCounts,
+      branchPages,
+      pages: this.#leafPages + branchCount * branchPages,
+    };
   }
 
   #endLeaf(): void {

@@ -7,7 +7,15 @@ import { MvccStore } from '../mvcc/mvcc-store.js';
 import type { Version } from '../mvcc/version.js';
 import { isValidRange } from '../state/permissions.js';
 import { StoreState } from '../state/state-machine.js';
-import { alarmCodec, authKeys, bucketNames, leaseCodec, metaKeys, roleCodec, userCodec } from './etcd-buckets.js';
+import {
+  alarmCodec,
+  authKeys,
+  bucketNames,
+  leaseCodec,
+  metaKeys,
+  roleCodec,
+  userCodec,
+} from './etcd-buckets.js';
 import { BoltError } from './format.js';
 import { readRevisionKey, readVersion } from './key-value.js';
 import { type BoltReader, openBolt } from './reader.js';
@@ -111,7 +119,10 @@ async function checkHash(
   return { bytes, digest };
 }
 
-async function readVersions(database: BoltReader, bumpRevision: LoadOptions['bumpRevision']): Promise<LoadedBackend> {
+async function readVersions(
+  database: BoltReader,
+  bumpRevision: LoadOptions['bumpRevision'],
+): Promise<LoadedBackend> {
   const meta = new Map(
     (await readBucket(database, bucketNames.meta)).map(([key, value]) => [key.toString(), value]),
   );

@@ -41,12 +41,14 @@ export async function openBolt(file: Pick<DiskFile, 'path' | 'read'>, bytes: num
   // The first meta page gives the position of the second. If the first is damaged,
   // all valid page sizes are tried.
   const pageSizes: number[] = firstMeta === undefined ? [] : [firstMeta.pageBytes];
-  if (firstMeta === undefined) for (let pageSize = pageBytesMin; pageSize <= pageBytesMax; pageSize *= 2) pageSizes.push(pageSize);
+  if (firstMeta === undefined)
+    for (let pageSize = pageBytesMin; pageSize <= pageBytesMax; pageSize *= 2) pageSizes.push(pageSize);
   let newestMeta = firstMeta;
   for (const pageSize of pageSizes) {
     const secondMeta = await readMetaAt(file, pageSize, bytes);
     if (secondMeta?.pageBytes !== pageSize) continue;
-    if (newestMeta === undefined || secondMeta.transactionId > newestMeta.transactionId) newestMeta = secondMeta;
+    if (newestMeta === undefined || secondMeta.transactionId > newestMeta.transactionId)
+      newestMeta = secondMeta;
   }
   if (newestMeta === undefined)
     throw new BoltError(`${file.path} is no bbolt database, or its beginning is damaged`);
@@ -127,14 +129,16 @@ export class BoltReader {
       yield this.#parseLeaf(bytes, header);
       return;
     }
-    if (header.kind !== pageKinds.branch) throw this.#corruptionError(`page ${page} is of kind ${header.kind}`);
+    if (header.kind !== pageKinds.branch)
+      throw this.#corruptionError(`page ${page} is of kind ${header.kind}`);
     this.#checkElements(bytes, header);
     for (let index = 0; index < header.elementCount; index += 1)
       yield* this.#walkLeaves(readUint64(bytes, pageHeaderBytes + index * elementBytes + 8), depth + 1);
   }
 
   #parseLeaf(bytes: Buffer, header: PageHeader): readonly LeafElement[] {
-    if (header.kind !== pageKinds.leaf) throw this.#corruptionError(`page ${header.page} is of kind ${header.kind}`);
+    if (header.kind !== pageKinds.leaf)
+      throw this.#corruptionError(`page ${header.page} is of kind ${header.kind}`);
     this.#checkElements(bytes, header);
     const elements: LeafElement[] = [];
     for (let index = 0; index < header.elementCount; index += 1) {
@@ -142,7 +146,8 @@ export class BoltReader {
       const key = elementOffset + bytes.readUInt32LE(elementOffset + 4);
       const value = key + bytes.readUInt32LE(elementOffset + 8);
       const valueEnd = value + bytes.readUInt32LE(elementOffset + 12);
-      if (valueEnd > bytes.byteLength) throw this.#corruptionError(`an entry goes beyond page ${header.page}`);
+      if (valueEnd > bytes.byteLength)
+        throw this.#corruptionError(`an entry goes beyond page ${header.page}`);
       const isBucket = (bytes.readUInt32LE(elementOffset) & bucketFlag) !== 0;
       elements.push({ key: bytes.subarray(key, value), value: bytes.subarray(value, valueEnd), isBucket });
     }
@@ -162,7 +167,9 @@ export class BoltReader {
     const header = readPageHeader(firstPage);
     const bytes = (header.overflowPages + 1) * pageBytes;
     if (header.page !== page || page + header.overflowPages >= pageCount || bytes > nodeBytesMax)
-      throw this.#corruptionError(`page ${page} has the head of page ${header.page} and ${header.overflowPages} more`);
+      throw this.#corruptionError(
+        `page ${page} has the head of page ${header.page} and ${header.overflowPages} more`,
+      );
     return header.overflowPages === 0 ? firstPage : this.#read(page * pageBytes, bytes);
   }
 
@@ -172,7 +179,8 @@ export class BoltReader {
     const offset = position - windowStart;
     if (offset >= 0 && offset + bytes <= window.byteLength) return window.subarray(offset, offset + bytes);
     const buffer = asBuffer(await this.#file.read(position, Math.max(bytes, windowBytes)));
-    if (buffer.byteLength < bytes) throw this.#corruptionError(`cut off at byte ${position + buffer.byteLength}`);
+    if (buffer.byteLength < bytes)
+      throw this.#corruptionError(`cut off at byte ${position + buffer.byteLength}`);
     this.#window = { position, bytes: buffer };
     return buffer.subarray(0, bytes);
   }

@@ -30,7 +30,10 @@ export interface SavedState {
  * Encodes the current state as an etcd database, without the hash at its end. Later changes of the state do
  * not affect the result. It needs memory for one chunk, and about 40 bytes per page.
  */
-export async function saveState(state: StoreState, yieldToEventLoop: () => Promise<void>): Promise<SavedState> {
+export async function saveState(
+  state: StoreState,
+  yieldToEventLoop: () => Promise<void>,
+): Promise<SavedState> {
   const view = state.store.openView();
   try {
     const plan = await planBolt(buildBuckets(state, view), yieldToEventLoop);
@@ -77,7 +80,8 @@ function releasingIterator(
 
 function buildBuckets(state: StoreState, view: StoreView): readonly BoltBucket[] {
   const { compactRevision, appliedIndex } = view.state;
-  const compactionKeys = compactRevision === 0 ? [] : [metaKeys.scheduledCompaction, metaKeys.finishedCompaction];
+  const compactionKeys =
+    compactRevision === 0 ? [] : [metaKeys.scheduledCompaction, metaKeys.finishedCompaction];
   const { auth } = state;
   return [
     { name: bucketNames.keys, batches: view.segments.map((piece) => new VersionBatch(piece, view)) },
@@ -133,9 +137,17 @@ function roleEntries({ auth }: StoreState): readonly Entry[] {
 function memberEntries(state: StoreState): readonly Entry[] {
   return state.members.list.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
     const numericId = BigInt(`0x${id}`);
-    const otherFields = { peerURLs: peerUrls, ...(isLearner ? { isLearner } : {}), name, clientURLs: clientUrls };
+    const otherFields = {
+      peerURLs: peerUrls,
+      ...(isLearner ? { isLearner } : {}),
+      name,
+      clientURLs: clientUrls,
+    };
     // Write the id by hand, because it is too large for JSON.stringify() to write exactly.
-    return [numericId.toString(16), Buffer.from(`{"id":${numericId},${JSON.stringify(otherFields).slice(1)}`)];
+    return [
+      numericId.toString(16),
+      Buffer.from(`{"id":${numericId},${JSON.stringify(otherFields).slice(1)}`),
+    ];
   });
 }
 
@@ -210,7 +222,9 @@ class VersionBatch implements EntryBatch {
   #dropCompacted(): readonly Version[] {
     const { compactRevision } = this.#view.state;
     const isCompacted = (version: Version) => version.isCompactedAt(compactRevision);
-    return this.#allVersions.some(isCompacted) ? this.#allVersions.filter((version) => !isCompacted(version)) : this.#allVersions;
+    return this.#allVersions.some(isCompacted)
+      ? this.#allVersions.filter((version) => !isCompacted(version))
+      : this.#allVersions;
   }
 
   #versionAt(index: number): Version {

@@ -16,9 +16,9 @@ import {
   type BoltBucket,
   type BucketLayout,
   BucketPlanner,
+  countPages,
   type EntryBatch,
   LeafPacker,
-  countPages,
 } from './layout.js';
 
 const chunkBytes = 64 * pageBytes;
@@ -39,7 +39,10 @@ export interface BoltPlan {
   readonly buckets: readonly PlannedBucket[];
 }
 
-/** Plans the layout of the file without reading any values. Calls `yieldToEventLoop` after each batch of entries. */
+/**
+ * Plans the layout of the file without reading any values. Calls `yieldToEventLoop` after each batch of
+ * entries.
+ */
 export async function planBolt(
   buckets: readonly BoltBucket[],
   yieldToEventLoop: () => Promise<void>,
@@ -85,11 +88,21 @@ export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefine
 function encodeReservedPages({ root, pages: pageCount }: BoltPlan): Buffer {
   const target = Buffer.alloc(reservedPages * pageBytes);
   for (const page of [0, 1]) {
-    writePageHeader(target, page * pageBytes, { page, kind: pageKinds.meta, elementCount: 0, overflowPages: 0 });
+    writePageHeader(target, page * pageBytes, {
+      page,
+      kind: pageKinds.meta,
+      elementCount: 0,
+      overflowPages: 0,
+    });
     const meta = { pageBytes, root, freelist: 2, pageCount, transactionId: page };
     writeMeta(target, page * pageBytes + pageHeaderBytes, meta);
   }
-  writePageHeader(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elementCount: 0, overflowPages: 0 });
+  writePageHeader(target, 2 * pageBytes, {
+    page: 2,
+    kind: pageKinds.freelist,
+    elementCount: 0,
+    overflowPages: 0,
+  });
   return target;
 }
 
@@ -174,7 +187,12 @@ function writeBranch(
   { from, to, page, pageCount }: Branch,
 ): void {
   const elementCount = to - from;
-  writePageHeader(target, start, { page, kind: pageKinds.branch, elementCount, overflowPages: pageCount - 1 });
+  writePageHeader(target, start, {
+    page,
+    kind: pageKinds.branch,
+    elementCount,
+    overflowPages: pageCount - 1,
+  });
   let elementOffset = start + pageHeaderBytes;
   let dataOffset = elementOffset + elementCount * elementBytes;
   for (let at = from; at < to; at += 1) {

@@ -137,7 +137,8 @@ function registerStream(grpcServer: Server, handler: StreamGrpcHandler, context:
         () => grpcCall.end(),
         (error: unknown) => {
           // If the client has disconnected, reading fails too, and nobody can receive a status.
-          if (!caller.signal.aborted) grpcCall.emit('error', toErrorStatus(handler.path, error, caller, context));
+          if (!caller.signal.aborted)
+            grpcCall.emit('error', toErrorStatus(handler.path, error, caller, context));
         },
       )
       .finally(() => {
@@ -156,7 +157,11 @@ function beginCall(
   path: string,
   grpcCall: AnyCall,
   { shutdown, telemetry }: Context,
-): { readonly caller: Caller; readonly cleanup: () => void; readonly abortCall: (reason: StoreError) => void } {
+): {
+  readonly caller: Caller;
+  readonly cleanup: () => void;
+  readonly abortCall: (reason: StoreError) => void;
+} {
   const callController = new AbortController();
   const abortCall = (reason: StoreError) => callController.abort(reason);
   const onShutdown = () => abortCall(serverStopped());
@@ -202,7 +207,10 @@ function identityOf(grpcCall: AnyCall): Identity | undefined {
   if (subject === undefined) return undefined;
   // Despite Node's types, several values of one kind are returned as a list.
   const subjectFields: Readonly<Record<string, string | readonly string[] | undefined>> = { ...subject };
-  return { commonName: [subjectFields.CN ?? ''].flat()[0] ?? '', organizations: [subjectFields.O ?? []].flat() };
+  return {
+    commonName: [subjectFields.CN ?? ''].flat()[0] ?? '',
+    organizations: [subjectFields.O ?? []].flat(),
+  };
 }
 
 function recordMessage(path: string, bytes: number, caller: Caller, { telemetry, world }: Context): void {
@@ -223,7 +231,12 @@ function serverStopped(): StoreError {
 }
 
 /** Unexpected errors are logged in full; the client gets only their message. */
-function toErrorStatus(path: string, error: unknown, caller: Caller, { telemetry, shutdown }: Context): GrpcStatus {
+function toErrorStatus(
+  path: string,
+  error: unknown,
+  caller: Caller,
+  { telemetry, shutdown }: Context,
+): GrpcStatus {
   if (shutdown.signal.aborted && !(error instanceof StoreError)) return toGrpcStatus(serverStopped());
   if (!(error instanceof StoreError) && !caller.signal.aborted)
     telemetry.log.warn({ error, path, trace: caller.trace }, 'a gRPC call failed with an unexpected error');

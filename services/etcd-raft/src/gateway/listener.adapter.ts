@@ -25,7 +25,9 @@ export async function serveGateway(server: EtcdServer, options: GatewayOptions):
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
     socket.on('error', (error) => log.debug({ error }, 'a gRPC connection failed'));
-    grpcServer ??= import('./gateway.adapter.js').then(({ createGrpcServer }) => createGrpcServer(server, options));
+    grpcServer ??= import('./gateway.adapter.js').then(({ createGrpcServer }) =>
+      createGrpcServer(server, options),
+    );
     (await grpcServer).accept(socket);
   });
   await once(listener.listen({ host, port }), 'listening').catch((cause: unknown) => {
@@ -34,7 +36,10 @@ export async function serveGateway(server: EtcdServer, options: GatewayOptions):
   });
   const boundAddress = listener.address();
   return {
-    address: { host, port: typeof boundAddress === 'object' && boundAddress !== null ? boundAddress.port : port },
+    address: {
+      host,
+      port: typeof boundAddress === 'object' && boundAddress !== null ? boundAddress.port : port,
+    },
     close: async () => {
       listener.close();
       await (await grpcServer)?.close();

@@ -35,7 +35,11 @@ export function createHashFilter(options: {
 /**
  * Computes the hash. Yields after each segment of the version log, so that the caller can let other work run.
  */
-export function* hashVersions({ segments, isIncluded, readBody }: HashedVersions): Generator<void, number, undefined> {
+export function* hashVersions({
+  segments,
+  isIncluded,
+  readBody,
+}: HashedVersions): Generator<void, number, undefined> {
   let crc = crc32c(Buffer.from('key'));
   let scratch = Buffer.allocUnsafe(4096);
   for (const segment of segments) {

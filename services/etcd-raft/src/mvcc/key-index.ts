@@ -201,7 +201,9 @@ export class KeyIndex {
   #endIndexIn(leafIndex: number, leaf: Leaf, high: KeyName | undefined): number {
     if (high === undefined) return leaf.names.length;
     const nextLeafStart = this.#firstNames[leafIndex + 1];
-    return nextLeafStart !== undefined && nextLeafStart <= high ? leaf.names.length : lowerBound(leaf.names, high);
+    return nextLeafStart !== undefined && nextLeafStart <= high
+      ? leaf.names.length
+      : lowerBound(leaf.names, high);
   }
 
   /**

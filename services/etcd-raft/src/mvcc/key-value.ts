@@ -35,7 +35,14 @@ export function writeRevisionKey(target: Buffer, offset: number, { main, sub, de
 /**
  * A tag is the field's number times 8, plus the wire type: 0 for a number, 2 for bytes. Each takes one byte.
  */
-const fieldTags = { key: 0x0a, createRevision: 0x10, modRevision: 0x18, version: 0x20, value: 0x2a, lease: 0x30 };
+const fieldTags = {
+  key: 0x0a,
+  createRevision: 0x10,
+  modRevision: 0x18,
+  version: 0x20,
+  value: 0x2a,
+  lease: 0x30,
+};
 
 export function keyValueBytes(version: Version): number {
   const { name, valueLength, createRevision, main, lease } = version;

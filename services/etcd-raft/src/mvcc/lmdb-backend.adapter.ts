@@ -68,7 +68,14 @@ interface WriteBatch {
 }
 
 function emptyBatch(): WriteBatch {
-  return { state: undefined, addedVersions: new Set(), removedVersions: [], meta: new Map(), clearsDatabase: false, bytes: 0 };
+  return {
+    state: undefined,
+    addedVersions: new Set(),
+    removedVersions: [],
+    meta: new Map(),
+    clearsDatabase: false,
+    bytes: 0,
+  };
 }
 
 /**
@@ -324,7 +331,12 @@ export class LmdbBackend implements Backend {
         const { slab, bodyLength } = version;
         // A compaction has removed this version meanwhile.
         if (slab === undefined) continue;
-        writeRecord(records, offset, version, slab.bytes.subarray(version.offset, version.offset + bodyLength));
+        writeRecord(
+          records,
+          offset,
+          version,
+          slab.bytes.subarray(version.offset, version.offset + bodyLength),
+        );
         const end = offset + recordBytes(version);
         database.put(versionKey(version), records.subarray(offset, end));
         offset = end;
@@ -411,7 +423,8 @@ function encodeState({ revision, compactRevision, appliedIndex }: BackendState):
 
 function decodeState(path: string, bytes: Buffer): BackendState {
   const format = bytes.readUInt8(0);
-  if (format > formatVersion) throw new NewerFormatError(path, { foundFormat: format, supportedFormat: formatVersion });
+  if (format > formatVersion)
+    throw new NewerFormatError(path, { foundFormat: format, supportedFormat: formatVersion });
   if (format < formatVersion) throw new Error(`${path} is damaged: its format is ${format}`);
   return {
     revision: bytes.readDoubleBE(1),

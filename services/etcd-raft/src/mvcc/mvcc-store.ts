@@ -12,16 +12,12 @@ import {
 import type { Traceparent } from '@kubelab/telemetry';
 import type { Timers } from '@kubelab/world';
 import type { Backend, BackendMeta, BackendState } from './backend.js';
-import { type HashedVersions, hashMeta, hashVersions, createHashFilter } from './hash.js';
+import { createHashFilter, type HashedVersions, hashMeta, hashVersions } from './hash.js';
 import { KeyIndex, nameBounds, now } from './key-index.js';
 import { type RangeResult, readRange } from './range.js';
 import { ReaderTracker } from './readers.js';
 import { readSnapshot, type SnapshotOptions, writeSnapshot } from './snapshot.js';
 import { Sweeper } from './sweeper.js';
-import { validateRange } from './txn.js';
-import { toKeyValue, type Version } from './version.js';
-import { VersionLog } from './version-log.js';
-import { WatchHub } from './watch-hub.js';
 import {
   type Leases,
   runTxn,
@@ -30,6 +26,10 @@ import {
   type TxnResult,
   type TxnTarget,
 } from './transaction.js';
+import { validateRange } from './txn.js';
+import { toKeyValue, type Version } from './version.js';
+import { VersionLog } from './version-log.js';
+import { WatchHub } from './watch-hub.js';
 
 export interface MvccStoreOptions {
   readonly backend: Backend;
@@ -99,7 +99,10 @@ export class MvccStore {
         this.#addToIndexAndLog(version);
       },
     };
-    this.#txnReader = { checkRange: (range) => this.#checkRange(range), read: (range) => this.#readRange(range) };
+    this.#txnReader = {
+      checkRange: (range) => this.#checkRange(range),
+      read: (range) => this.#readRange(range),
+    };
     const { state, versions } = options.backend.load();
     for (const version of versions) this.#addToIndexAndLog(version);
     this.#revision = state.revision;
@@ -215,7 +218,10 @@ export class MvccStore {
 
   range(request: RangeRequest): RangeResult | StoreError {
     return (
-      this.#checkNotRestoring() ?? validateRange(request) ?? this.#checkRange(request) ?? this.#readRange(request)
+      this.#checkNotRestoring() ??
+      validateRange(request) ??
+      this.#checkRange(request) ??
+      this.#readRange(request)
     );
   }
 
@@ -268,7 +274,11 @@ export class MvccStore {
    */
   snapshot(options?: SnapshotOptions): IterableIterator<Uint8Array> {
     const readBody = (version: Version) => this.#readBody(version);
-    const parts = { state: this.#currentState(), meta: this.meta.entries(''), segments: this.#versionLog.segments() };
+    const parts = {
+      state: this.#currentState(),
+      meta: this.meta.entries(''),
+      segments: this.#versionLog.segments(),
+    };
     const chunks = writeSnapshot(parts, readBody, options);
     return this.#readers.holdWhileIterating(chunks);
   }
@@ -410,7 +420,9 @@ export class MvccStore {
 
   #readBody(version: Version): Uint8Array {
     const { slab, offset, bodyLength } = version;
-    return slab === undefined ? this.#backend.readBody(version) : slab.bytes.subarray(offset, offset + bodyLength);
+    return slab === undefined
+      ? this.#backend.readBody(version)
+      : slab.bytes.subarray(offset, offset + bodyLength);
   }
 
   readonly #toKv = (version: Version): KeyValue => {
@@ -438,8 +450,16 @@ export class MvccStore {
     readonly result: Omit<HashResult, 'hash'>;
   } {
     const compactRevision = this.#compactRevision;
-    const isIncluded = createHashFilter({ revision, compactRevision, isEmpty: !this.#keyIndex.hasKeysAt(revision) });
-    const hashInput = { segments: this.#versionLog.segments(), isIncluded, readBody: (version: Version) => this.#readBody(version) };
+    const isIncluded = createHashFilter({
+      revision,
+      compactRevision,
+      isEmpty: !this.#keyIndex.hasKeysAt(revision),
+    });
+    const hashInput = {
+      segments: this.#versionLog.segments(),
+      isIncluded,
+      readBody: (version: Version) => this.#readBody(version),
+    };
     return { hashInput, result: { revision, compactRevision } };
   }
 }

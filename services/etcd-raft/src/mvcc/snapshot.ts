@@ -154,7 +154,10 @@ class SnapshotReader {
         throw new SnapshotError('not a kubelab snapshot');
       const format = bytes.readUInt8(magic.byteLength);
       if (format > formatVersion)
-        throw new NewerFormatError("the snapshot's state", { foundFormat: format, supportedFormat: formatVersion });
+        throw new NewerFormatError("the snapshot's state", {
+          foundFormat: format,
+          supportedFormat: formatVersion,
+        });
       if (format < formatVersion) throw new SnapshotError(`the snapshot has the unknown format ${format}`);
       offset = magic.byteLength + 1;
       this.#hasReadHeader = true;
@@ -210,7 +213,10 @@ class SnapshotReader {
       const record = payload.subarray(offset + 4, recordEnd);
       const version = readRecord(record);
       const { main, sub } = version;
-      if (main < this.#lastRevision.main || (main === this.#lastRevision.main && sub <= this.#lastRevision.sub))
+      if (
+        main < this.#lastRevision.main ||
+        (main === this.#lastRevision.main && sub <= this.#lastRevision.sub)
+      )
         throw new SnapshotError(`version ${main}.${sub} is out of order`);
       this.#lastRevision = { main, sub };
       this.#target.addVersion(version, record.subarray(record.byteLength - version.bodyLength));

@@ -61,7 +61,8 @@ export class Sweeper {
       const step = steps.next();
       if (step.done === true) break;
       if (step.value.length > 0) backend.remove(step.value);
-      for (const name of new Set(step.value.map((version) => version.name))) index.compact(name, compactRevision);
+      for (const name of new Set(step.value.map((version) => version.name)))
+        index.compact(name, compactRevision);
       await readers.nextTurn();
     }
     await this.drainSparseSlabs();

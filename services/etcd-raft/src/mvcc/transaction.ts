@@ -260,5 +260,8 @@ function execute(
         return operation satisfies never;
     }
   };
-  return { succeeded: branches.get(request) === true, responses: takenBranch(request, branches).map(runOperation) };
+  return {
+    succeeded: branches.get(request) === true,
+    responses: takenBranch(request, branches).map(runOperation),
+  };
 }

@@ -45,8 +45,8 @@ export class VersionLog {
   }
 
   /**
-   * Removes the versions that `shouldDrop` selects, up to main revision `throughRevision`. Each step processes one chunk
-   * and returns the removed versions. Other methods may be called between steps.
+   * Removes the versions that `shouldDrop` selects, up to main revision `throughRevision`. Each step
+   * processes one chunk and returns the removed versions. Other methods may be called between steps.
    */
   *compact(
     throughRevision: number,
@@ -90,8 +90,8 @@ export class VersionLog {
   }
 
   /**
-   * Finds the chunk that holds the first version at or after revision `fromRevision`. During a compaction, chunks may
-   * be empty.
+   * Finds the chunk that holds the first version at or after revision `fromRevision`. During a compaction,
+   * chunks may be empty.
    */
   #findChunk(fromRevision: number): number {
     let low = 0;

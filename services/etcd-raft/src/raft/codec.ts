@@ -179,7 +179,10 @@ export function describeMessage(fields: Uint8Array): { kind: string; key: string
       const entryCount = reader.uint();
       return {
         kind,
-        key: entryCount === 0 ? `${termLabel} commit ${commit}` : `${termLabel} idx ${prevIndex + 1}..${prevIndex + entryCount}`,
+        key:
+          entryCount === 0
+            ? `${termLabel} commit ${commit}`
+            : `${termLabel} idx ${prevIndex + 1}..${prevIndex + entryCount}`,
       };
     }
     case 'commit':

@@ -33,7 +33,11 @@ export class Core {
 
   constructor(
     config: RaftConfig,
-    savedState: { readonly hardState: HardState; readonly log: RaftLog; readonly configuration: Configuration },
+    savedState: {
+      readonly hardState: HardState;
+      readonly log: RaftLog;
+      readonly configuration: Configuration;
+    },
   ) {
     this.config = config;
     this.log = savedState.log;

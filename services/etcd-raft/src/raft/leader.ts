@@ -146,7 +146,8 @@ export class Leader {
     if (this.#pendingConfigIndex > log.applied || isJoint(configuration)) return 'changing';
     const next = changed(configuration, changes);
     const learnerLags = changes.some(
-      ({ type, id }) => type === 'promote' && log.lastIndex - this.#matchIndexOf(id) > config.learnerReadyEntries,
+      ({ type, id }) =>
+        type === 'promote' && log.lastIndex - this.#matchIndexOf(id) > config.learnerReadyEntries,
     );
     if (learnerLags) return 'learnerNotReady';
     if (this.#risksQuorum(changes, next)) return 'unhealthy';
@@ -160,7 +161,8 @@ export class Leader {
    */
   #risksQuorum(changes: readonly MembershipChange[], next: Configuration): boolean {
     const { id, configuration } = this.#core;
-    const isResponsive = (member: MemberId) => member === id || this.#progress.get(member)?.isResponsive === true;
+    const isResponsive = (member: MemberId) =>
+      member === id || this.#progress.get(member)?.isResponsive === true;
     if (changes.some(({ type }) => type === 'addVoter'))
       return configuration.voters.some((member) => next.voters.includes(member) && !isResponsive(member));
     const affectsQuorum = changes.some(
@@ -303,7 +305,10 @@ export class Leader {
     const index = quorum.majorityValue((member) => (member === id ? log.stable : this.#matchIndexOf(member)));
     if (index <= log.commit) return;
     if (log.termAt(index) !== term) return;
-    this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - sizeOf(log.entriesBetween(log.commit + 1, index)));
+    this.#uncommittedBytes = Math.max(
+      0,
+      this.#uncommittedBytes - sizeOf(log.entriesBetween(log.commit + 1, index)),
+    );
     log.commit = index;
     this.releaseReads();
     for (const [member, progress] of this.#progress) this.#sendCommit(member, progress);

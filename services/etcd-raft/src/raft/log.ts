@@ -174,7 +174,8 @@ export class RaftLog {
    */
   lastIndexNotAfter(index: number, term: number): number {
     let candidateIndex = Math.min(index, this.lastIndex);
-    while (candidateIndex > this.#snapshot.index && (this.termAt(candidateIndex) ?? 0) > term) candidateIndex -= 1;
+    while (candidateIndex > this.#snapshot.index && (this.termAt(candidateIndex) ?? 0) > term)
+      candidateIndex -= 1;
     return candidateIndex;
   }
 

@@ -110,7 +110,8 @@ export class Progress {
    */
   recordHeartbeatAck(): void {
     this.#isProbeSent = false;
-    if (this.state === 'replicate' && this.isPaused) this.#inflightBytes -= this.#inflightAppends.shift()?.bytes ?? 0;
+    if (this.state === 'replicate' && this.isPaused)
+      this.#inflightBytes -= this.#inflightAppends.shift()?.bytes ?? 0;
   }
 
   becomeProbe(next: number): void {

@@ -33,7 +33,10 @@ function majorityValueOf(voters: readonly MemberId[], valueOfMember: (member: Me
   return values[Math.floor(voters.length / 2)] ?? 0;
 }
 
-function tallyVotes(voters: readonly MemberId[], voteOf: (member: MemberId) => boolean | undefined): VoteOutcome {
+function tallyVotes(
+  voters: readonly MemberId[],
+  voteOf: (member: MemberId) => boolean | undefined,
+): VoteOutcome {
   const votesNeeded = Math.floor(voters.length / 2) + 1;
   const grantedCount = voters.filter((member) => voteOf(member) === true).length;
   const refusedCount = voters.filter((member) => voteOf(member) === false).length;

@@ -5,10 +5,10 @@ import { isVoter } from './configuration.js';
 import { Core } from './core.js';
 import { ElectionTimer } from './election-timer.js';
 import { Follower } from './follower.js';
-import { ReadyTracker } from './ready-tracker.js';
 import { Leader, type MembershipOutcome, type ProposalOutcome } from './leader.js';
 import { assertRaft, type RaftLog } from './log.js';
 import type { Progress } from './progress.js';
+import { ReadyTracker } from './ready-tracker.js';
 import { replyToOutdated, replyToPreVote, replyToVote } from './replies.js';
 import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata } from './types.js';
 
@@ -37,7 +37,11 @@ export class Raft {
 
   constructor(
     config: RaftConfig,
-    savedState: { readonly hardState: HardState; readonly log: RaftLog; readonly configuration: Configuration },
+    savedState: {
+      readonly hardState: HardState;
+      readonly log: RaftLog;
+      readonly configuration: Configuration;
+    },
   ) {
     this.#core = new Core(config, savedState);
     this.#electionTimer = new ElectionTimer(this.#core);
@@ -101,7 +105,10 @@ export class Raft {
   get ticksUntilDue(): number {
     const { electionTicks } = this.#core;
     if (this.#leaderState !== undefined)
-      return Math.max(1, Math.min(electionTicks - this.#electionTimer.elapsedTicks, this.#leaderState.ticksUntilDue));
+      return Math.max(
+        1,
+        Math.min(electionTicks - this.#electionTimer.elapsedTicks, this.#leaderState.ticksUntilDue),
+      );
     const { remainingTicks } = this.#electionTimer;
     return remainingTicks > 0 ? remainingTicks : this.#mayCampaign() ? 1 : electionTicks;
   }
@@ -301,8 +308,11 @@ export class Raft {
    * Ready is being written; then the result has nothing to write and no `messagesAfterPersist`.
    */
   takeReady(isDiskIdle: boolean): Ready {
-    const { messages, messagesAfterPersist, readStates, snapshotsWanted } = this.#core.outbox.take(isDiskIdle);
-    const { hardState, entries } = isDiskIdle ? this.#readyTracker.takeToPersist(this.hardState) : nothingToPersist;
+    const { messages, messagesAfterPersist, readStates, snapshotsWanted } =
+      this.#core.outbox.take(isDiskIdle);
+    const { hardState, entries } = isDiskIdle
+      ? this.#readyTracker.takeToPersist(this.hardState)
+      : nothingToPersist;
     const committed = this.#readyTracker.takeCommitted();
     return { messages, hardState, entries, messagesAfterPersist, committed, readStates, snapshotsWanted };
   }
@@ -322,7 +332,8 @@ export class Raft {
         // still hear from (dissertation, 4.2.3), unless that leader requested the election (3.10).
         const isTransfer = message.type === 'requestVote' && message.transfer;
         const hasHeardLeader = this.leader !== undefined || this.#mayHaveHeardLeader;
-        if (hasHeardLeader && !isTransfer && this.#electionTimer.elapsedTicks < this.#core.electionTicks) return false;
+        if (hasHeardLeader && !isTransfer && this.#electionTimer.elapsedTicks < this.#core.electionTicks)
+          return false;
         if (message.type === 'requestVote') this.#becomeFollower(message.term, undefined);
         else replyToPreVote(this.#core, message);
         return message.type === 'requestVote';

@@ -68,7 +68,9 @@ export class ReadyTracker {
   }
 
   takeToPersist(hardState: HardState): Pick<Ready, 'hardState' | 'entries'> {
-    const entries = this.#isRestoring ? [] : this.#log.entriesBetween(this.#writingIndex + 1, this.#log.lastIndex);
+    const entries = this.#isRestoring
+      ? []
+      : this.#log.entriesBetween(this.#writingIndex + 1, this.#log.lastIndex);
     // A new commit index alone is not worth a sync; it is written with the next entries.
     const hasChanged = entries.length > 0 || this.#hasChanged(hardState);
     this.#hardState = hardState;

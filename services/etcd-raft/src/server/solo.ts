@@ -67,7 +67,10 @@ export function openSoloServer(
   world: World,
   telemetry: Telemetry,
 ): { readonly server: EtcdServer; readonly snapshots: SoloSnapshots; close(): Promise<void> } {
-  const memberRecord = createMemberRecord({ name: 'solo', initialCluster: { solo: { host: world.host, port: 1 } } });
+  const memberRecord = createMemberRecord({
+    name: 'solo',
+    initialCluster: { solo: { host: world.host, port: 1 } },
+  });
   const { state, header, trackStatus } = openState(world, memberRecord, new MemoryBackend());
   const node = new SoloNode(memberRecord.id, state);
   const bootstrap = bootstrapOf(memberRecord);

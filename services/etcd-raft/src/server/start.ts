@@ -3,8 +3,8 @@ import type { MemberId } from '@kubelab/store';
 import { serveWire, type WireContext, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
-import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
 import { createBootstrapService } from '../backup/bootstrap-state.js';
+import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
 import { snapshotService } from '../backup/snapshot-service.js';
 import type { RaftNode } from '../contract.js';
 import type { EtcdServer } from '../etcd-server.js';
@@ -20,11 +20,11 @@ import {
   readMemberRecord,
 } from './bootstrap/data-directory.js';
 import {
-  parsePeerUrl,
   bootstrapOf,
   clientAddress,
-  type NewClusterOptions,
   createMemberRecord,
+  type NewClusterOptions,
+  parsePeerUrl,
   urlOf,
 } from './bootstrap/new-cluster.js';
 import { openState, serverDefaults } from './bootstrap/open-state.js';
@@ -162,7 +162,19 @@ export async function startMember(
   const debugRaft = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peers) });
   /** Additional services for the member's listener. */
   const extraServices = [debugRaft, ...services];
-  return serveMember({ context, config, record, state, node, receiver, etcd, peers, leader, extraServices, failed });
+  return serveMember({
+    context,
+    config,
+    record,
+    state,
+    node,
+    receiver,
+    etcd,
+    peers,
+    leader,
+    extraServices,
+    failed,
+  });
 }
 
 interface StartedMember {

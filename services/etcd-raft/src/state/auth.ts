@@ -160,7 +160,9 @@ export class AuthStore {
   #permissionsOf(user: User): RangePermissions {
     const cachedPermissions = this.#permissionsByUser.get(user.name);
     if (cachedPermissions !== undefined) return cachedPermissions;
-    const mergedPermissions = mergePermissions(user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []));
+    const mergedPermissions = mergePermissions(
+      user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []),
+    );
     this.#permissionsByUser.set(user.name, mergedPermissions);
     return mergedPermissions;
   }

@@ -12,7 +12,8 @@ const traceLength = 55;
  */
 export function sampledTraceOf(data: Uint8Array): Traceparent | undefined {
   if (data.byteLength < traceOffset + traceLength) return undefined;
-  if (((data[flagsOffset] ?? 0) & traceFlag) === 0 || data[traceLengthOffset] !== traceLength) return undefined;
+  if (((data[flagsOffset] ?? 0) & traceFlag) === 0 || data[traceLengthOffset] !== traceLength)
+    return undefined;
   // The sampled flag is the lowest bit of the last hex digit. Return early for '0' (0x30), the common case,
   // to avoid creating a string.
   const lastDigit = data[traceOffset + traceLength - 1] ?? 0;

@@ -209,7 +209,11 @@ export class Lessor {
 
   /** Returns the remaining times of long leases that need a checkpoint. */
   takeCheckpoints(nowMs: number): readonly LeaseCheckpoint[] {
-    const dueIds = this.#checkpointQueue.take(nowMs, leaseLimits.checkpointsMax, leaseLimits.checkpointIntervalMs);
+    const dueIds = this.#checkpointQueue.take(
+      nowMs,
+      leaseLimits.checkpointsMax,
+      leaseLimits.checkpointIntervalMs,
+    );
     return dueIds.flatMap((id) => {
       const remainingTtl = Math.ceil((this.remainingMs(id, nowMs) ?? 0) / 1000);
       return remainingTtl === 0 ? [] : [{ id, remainingTtl }];

@@ -4,9 +4,9 @@ import type { Configuration } from '../contract.js';
 import type { Member } from '../etcd-server.js';
 import type { BackendMeta } from '../mvcc/backend.js';
 import {
+  emptyConfiguration,
   isVoter,
   membersOf,
-  emptyConfiguration,
   readConfiguration,
   writeConfiguration,
 } from '../raft/configuration.js';
@@ -93,12 +93,20 @@ export class MemberTable {
     for (const [key, value] of meta.entries(memberPrefix)) {
       const reader = new ByteReader(value);
       const id = key.slice(memberPrefix.length);
-      const member = { id, name: reader.text(), peerUrls: readStrings(reader), clientUrls: readStrings(reader) };
+      const member = {
+        id,
+        name: reader.text(),
+        peerUrls: readStrings(reader),
+        clientUrls: readStrings(reader),
+      };
       this.#members.set(id, member);
     }
     for (const [key] of meta.entries(removedPrefix)) this.#removedIds.add(key.slice(removedPrefix.length));
     const storedConfiguration = meta.get(configurationKey);
-    this.#configuration = storedConfiguration === undefined ? emptyConfiguration : readConfiguration(new ByteReader(storedConfiguration));
+    this.#configuration =
+      storedConfiguration === undefined
+        ? emptyConfiguration
+        : readConfiguration(new ByteReader(storedConfiguration));
   }
 
   get configuration(): Configuration {

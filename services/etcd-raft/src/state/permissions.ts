@@ -54,7 +54,8 @@ function mergeIntervals(intervals: readonly Interval[]): readonly Interval[] {
   const mergedIntervals: { begin: Key; end: Key | undefined }[] = [];
   for (const { begin, end } of [...intervals].sort((a, b) => compareKeys(a.begin, b.begin))) {
     const lastInterval = mergedIntervals.at(-1);
-    if (lastInterval === undefined || compareEnds(lastInterval.end, begin) < 0) mergedIntervals.push({ begin, end });
+    if (lastInterval === undefined || compareEnds(lastInterval.end, begin) < 0)
+      mergedIntervals.push({ begin, end });
     else if (compareEnds(lastInterval.end, end) < 0) lastInterval.end = end;
   }
   return mergedIntervals;

@@ -51,9 +51,13 @@ export class Tokens {
     const user = this.#auth.getUser(claims.user);
     if (user === undefined || user.passwordRevision !== claims.passwordRevision) return undefined;
     this.#verifiedTokens.delete(token);
-    this.#verifiedTokens.set(token, { ...claims, expiresAtMs: Math.max(claims.expiresAtMs, nowMs + tokenTtlMs) });
+    this.#verifiedTokens.set(token, {
+      ...claims,
+      expiresAtMs: Math.max(claims.expiresAtMs, nowMs + tokenTtlMs),
+    });
     const [oldestToken] = this.#verifiedTokens.keys();
-    if (oldestToken !== undefined && this.#verifiedTokens.size > cachedTokensMax) this.#verifiedTokens.delete(oldestToken);
+    if (oldestToken !== undefined && this.#verifiedTokens.size > cachedTokensMax)
+      this.#verifiedTokens.delete(oldestToken);
     return claims.user;
   }
 
@@ -63,7 +67,11 @@ export class Tokens {
     const payload = `${user}.${passwordRevision}.${expiresAtMs}`;
     const actualSignature = Buffer.from(signature, 'base64url');
     const expectedSignature = this.#sign(payload);
-    if (actualSignature.byteLength !== expectedSignature.byteLength || !timingSafeEqual(actualSignature, expectedSignature)) return undefined;
+    if (
+      actualSignature.byteLength !== expectedSignature.byteLength ||
+      !timingSafeEqual(actualSignature, expectedSignature)
+    )
+      return undefined;
     return {
       user: Buffer.from(user, 'base64url').toString(),
       passwordRevision: Number(passwordRevision),

@@ -140,7 +140,8 @@ export class SnapshotStore {
     await this.#disk.makeDirectory(this.#directory);
     const partialName = `${toHex(offer.index)}-${offer.bytes}-${offer.checksum}.part`;
     for (const name of await this.#disk.list(this.#directory))
-      if (name.endsWith('.part') && name !== partialName) await this.#disk.remove(`${this.#directory}/${name}`);
+      if (name.endsWith('.part') && name !== partialName)
+        await this.#disk.remove(`${this.#directory}/${name}`);
     const path = `${this.#directory}/${partialName}`;
     const offset = (await this.#disk.exists(path)) ? (await verifyFile(this.#disk, path)).validBytes : 0;
     const file = await this.#disk.open(path, { create: true });
@@ -150,7 +151,11 @@ export class SnapshotStore {
 
   async #accept(partialPath: string, offer: SnapshotOffer): Promise<SnapshotFile> {
     const { verifiedFile } = await verifyFile(this.#disk, partialPath);
-    if (verifiedFile === undefined || verifiedFile.metadata.index !== offer.index || verifiedFile.checksum !== offer.checksum) {
+    if (
+      verifiedFile === undefined ||
+      verifiedFile.metadata.index !== offer.index ||
+      verifiedFile.checksum !== offer.checksum
+    ) {
       await this.#disk.remove(partialPath);
       throw new BytesError('the snapshot that arrived does not match its checksum');
     }
@@ -349,7 +354,8 @@ function decodeMetadata(path: string, payload: Uint8Array): SnapshotMetadata | u
     const reader = new ByteReader(payload);
     if (reader.uint() !== magic) return undefined;
     const foundFormat = reader.uint();
-    if (foundFormat > formatVersion) throw new NewerFormatError(path, { foundFormat, supportedFormat: formatVersion });
+    if (foundFormat > formatVersion)
+      throw new NewerFormatError(path, { foundFormat, supportedFormat: formatVersion });
     if (foundFormat < formatVersion) return undefined;
     return { index: reader.uint(), term: reader.uint(), configuration: readConfiguration(reader) };
   } catch (error) {

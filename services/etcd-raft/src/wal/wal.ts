@@ -187,7 +187,10 @@ export class Wal {
     const { header, size } = encodeHeader(this.#position, parts);
     const end = this.#position + headerBytes + size;
     const mustGrow = end > this.#fileSize;
-    await this.#file.write(this.#position, mustGrow ? [header, ...parts, preallocatedZeros] : [header, ...parts]);
+    await this.#file.write(
+      this.#position,
+      mustGrow ? [header, ...parts, preallocatedZeros] : [header, ...parts],
+    );
     await this.#file.sync();
     this.#position = end;
     if (mustGrow) this.#fileSize = end + preallocatedZeros.byteLength;
@@ -202,7 +205,11 @@ export class Wal {
     // Remove the preallocated zeros, because every segment except the last must end with a complete frame.
     await this.#file.truncate(this.#position);
     await this.#file.sync();
-    const { segment, file } = await createSegment(this.#disk, this.#directory, (previousSegment?.sequence ?? 0) + 1);
+    const { segment, file } = await createSegment(
+      this.#disk,
+      this.#directory,
+      (previousSegment?.sequence ?? 0) + 1,
+    );
     await this.#file.close();
     this.#file = file;
     this.#position = 0;
@@ -273,8 +280,10 @@ function decodeRecord(path: string, bytes: Uint8Array, isSegmentHead: boolean): 
     throw new BytesError('it is of format 1, which is no longer read');
   if ((flags & recordFlags.segmentHead) !== 0) {
     const foundFormat = reader.uint();
-    if (foundFormat > formatVersion) throw new NewerFormatError(path, { foundFormat, supportedFormat: formatVersion });
-    if (foundFormat < formatVersion) throw new BytesError(`it is of format ${foundFormat}, which is no longer read`);
+    if (foundFormat > formatVersion)
+      throw new NewerFormatError(path, { foundFormat, supportedFormat: formatVersion });
+    if (foundFormat < formatVersion)
+      throw new BytesError(`it is of format ${foundFormat}, which is no longer read`);
   }
   if ((flags & ~(recordFlags.hardState | recordFlags.snapshot | recordFlags.segmentHead)) !== 0)
     throw new BytesError(`a record has the unknown flags ${flags}`);
@@ -368,7 +377,11 @@ function hasLaterHeader(bytes: Uint8Array, from: number): boolean {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const pattern = Buffer.alloc(4);
   pattern.writeUInt32LE(magic);
-  for (let offset = buffer.indexOf(pattern, from); offset >= 0; offset = buffer.indexOf(pattern, offset + 1)) {
+  for (
+    let offset = buffer.indexOf(pattern, from);
+    offset >= 0;
+    offset = buffer.indexOf(pattern, offset + 1)
+  ) {
     if (headerAt(bytes, offset) !== undefined) return true;
   }
   return false;

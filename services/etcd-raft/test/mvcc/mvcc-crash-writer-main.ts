@@ -1,4 +1,4 @@
-import { bytes, nextTurn, openLmdb, put, txnRequest, text } from './mvcc-stores.js';
+import { bytes, nextTurn, openLmdb, put, text, txnRequest } from './mvcc-stores.js';
 
 /**
  * The process that mvcc.crash.test.ts kills. It commits continuously to an LMDB store in the given directory,

@@ -228,7 +228,9 @@ function sortedRange(state: State, range: KeyRange): KeyValue[] {
 function allComparesHold(request: TxnRequest, state: State): boolean {
   return request.compare.every((compare) => {
     const matches = sortedRange(state, compare);
-    return matches.length === 0 ? compareHolds(compare, undefined) : matches.every((kv) => compareHolds(compare, kv));
+    return matches.length === 0
+      ? compareHolds(compare, undefined)
+      : matches.every((kv) => compareHolds(compare, kv));
   });
 }
 

@@ -17,7 +17,9 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
   const directory = mkdtempSync(join(tmpdir(), 'mvcc-crash-'));
   let previousIndex = 0;
   for (let round = 0; round < 6; round += 1) {
-    const child = spawn(process.execPath, [writerScript, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(process.execPath, [writerScript, directory], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     let reportedIndex = 0;
     child.stdout.on('data', (data: Buffer) => {
       reportedIndex = Number(data.toString().trim().split('\n').at(-1));
@@ -36,7 +38,11 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
     };
     t.equal(readNumber('n'), appliedIndex);
     t.equal(readNumber('sum'), (appliedIndex * (appliedIndex + 1)) / 2);
-    t.equal(Number(text(store.meta.get('n') ?? bytes(''))), appliedIndex, 'the metadata is from the same commit');
+    t.equal(
+      Number(text(store.meta.get('n') ?? bytes(''))),
+      appliedIndex,
+      'the metadata is from the same commit',
+    );
     t.equal(store.revision, 1 + 2 * appliedIndex);
     await store.waitForCompaction();
     previousIndex = appliedIndex;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import { crc32c } from '../../src/mvcc/crc32c.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import { bytes, backendKinds, put, remove, txnRequest } from './mvcc-stores.js';
+import { backendKinds, bytes, put, remove, txnRequest } from './mvcc-stores.js';
 
 t.test('CRC-32C matches the RFC 3720 test vectors, and can be computed incrementally', async (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);
@@ -23,7 +23,10 @@ for (const kind of backendKinds)
   t.test(`${kind.name}: hashKv matches etcd, also after compaction and when empty`, async (t) => {
     const { store, dispose } = kind.open();
     for (let index = 0; index < 200; index += 1)
-      store.txn(txnRequest(put(`key-${index % 40}`, 'v'.repeat(index), index % 3 === 0 ? 7n : 0n)), undefined);
+      store.txn(
+        txnRequest(put(`key-${index % 40}`, 'v'.repeat(index), index % 3 === 0 ? 7n : 0n)),
+        undefined,
+      );
     store.commit(1);
     t.strictSame([await hashKv(store, 0), await hashKv(store, 1)], [2240409651, 1084519789]);
     store.txn(txnRequest(remove('key-1', 'key-3'), put('key-0', '')), undefined);

@@ -7,7 +7,7 @@ import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { validateTxn } from '../../src/mvcc/txn.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model } from './mvcc-model.js';
-import { type BackendKind, bytes, allKeys, backendKinds, type TestStore, text } from './mvcc-stores.js';
+import { allKeys, type BackendKind, backendKinds, bytes, type TestStore, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -24,7 +24,8 @@ function normalize(value: unknown): unknown {
 
 function assertSame(actual: unknown, expected: unknown, label: string): void {
   const [actualJson, expectedJson] = [actual, expected].map((value) => JSON.stringify(normalize(value)));
-  if (actualJson !== expectedJson) throw new Error(`${label}:\n  found  ${actualJson}\n  wanted ${expectedJson}`);
+  if (actualJson !== expectedJson)
+    throw new Error(`${label}:\n  found  ${actualJson}\n  wanted ${expectedJson}`);
 }
 
 function readRange(store: MvccStore, request: RangeRequest) {
@@ -89,7 +90,7 @@ async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Pro
     assertSameHistory(fixture, model);
     fixture.store.commit(steps.length + 1);
     const hash = fixture.store.hashSync();
-    assertSame(await fixture.store.hash(), hash, "asynchronous hash");
+    assertSame(await fixture.store.hash(), hash, 'asynchronous hash');
     await fixture.store.waitForCompaction();
     assertSame(fixture.store.hashSync(), hash, 'hash after the physical compaction');
     assertSameHistory(fixture, model);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
-import { bytes, allKeys, backendKinds, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { allKeys, backendKinds, bytes, put, remove, text, txnRequest } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -16,47 +16,53 @@ function applyStep(store: MvccStore, action: Step): void {
 /** Splits a snapshot into chunks of another size, as a network transfer might. */
 function* rechunk(chunks: Iterable<Uint8Array>, chunkBytes: number): Generator<Uint8Array> {
   const snapshotBytes = Buffer.concat([...chunks]);
-  for (let index = 0; index < snapshotBytes.byteLength; index += chunkBytes) yield snapshotBytes.subarray(index, index + chunkBytes);
+  for (let index = 0; index < snapshotBytes.byteLength; index += chunkBytes)
+    yield snapshotBytes.subarray(index, index + chunkBytes);
 }
 
 for (const sourceKind of backendKinds)
   for (const targetKind of backendKinds)
-    t.test(`${sourceKind.name} to ${targetKind.name}: a snapshot is not affected by writes while it is read`, async (t) => {
-      const steps = fc.array(stepArbitrary, { maxLength: 40 });
-      const property = fc.asyncProperty(
-        steps,
-        steps,
-        fc.integer({ min: 1, max: 500 }),
-        async (initialSteps, laterSteps, chunkBytes) => {
-          const source = sourceKind.open();
-          let target = targetKind.open();
-          for (const action of initialSteps) applyStep(source.store, action);
-          source.store.meta.put('member/1', bytes('me'));
-          source.store.commit(initialSteps.length + 1);
-          const hash = source.store.hashSync();
-          const snapshot = source.store.snapshot();
-          // The restore must remove everything that the target contained.
-          for (const action of laterSteps) applyStep(target.store, action);
-          target.store.meta.put('member/2', bytes('you'));
-          target.store.commit(1000);
-          for (const action of laterSteps) applyStep(source.store, action);
-          source.store.meta.put('member/1', bytes('other'));
-          source.store.commit(initialSteps.length + 2);
-          await target.store.restore(rechunk(snapshot, chunkBytes));
-          const restoredStore = target.store;
-          if (JSON.stringify(restoredStore.hashSync()) !== JSON.stringify(hash)) throw new Error('another state');
-          if (restoredStore.appliedIndex !== initialSteps.length + 1) throw new Error('another applied index');
-          if (targetKind.isDurable) {
-            target = await target.reopen();
-            if (JSON.stringify(target.store.hashSync()) !== JSON.stringify(hash))
-              throw new Error('another state after reopening');
-          }
-          await Promise.all([source.dispose(), target.dispose()]);
-        },
-      );
-      const numRuns = sourceKind.isDurable || targetKind.isDurable ? 12 : 100;
-      await t.resolves(fc.assert(property, { numRuns }));
-    });
+    t.test(
+      `${sourceKind.name} to ${targetKind.name}: a snapshot is not affected by writes while it is read`,
+      async (t) => {
+        const steps = fc.array(stepArbitrary, { maxLength: 40 });
+        const property = fc.asyncProperty(
+          steps,
+          steps,
+          fc.integer({ min: 1, max: 500 }),
+          async (initialSteps, laterSteps, chunkBytes) => {
+            const source = sourceKind.open();
+            let target = targetKind.open();
+            for (const action of initialSteps) applyStep(source.store, action);
+            source.store.meta.put('member/1', bytes('me'));
+            source.store.commit(initialSteps.length + 1);
+            const hash = source.store.hashSync();
+            const snapshot = source.store.snapshot();
+            // The restore must remove everything that the target contained.
+            for (const action of laterSteps) applyStep(target.store, action);
+            target.store.meta.put('member/2', bytes('you'));
+            target.store.commit(1000);
+            for (const action of laterSteps) applyStep(source.store, action);
+            source.store.meta.put('member/1', bytes('other'));
+            source.store.commit(initialSteps.length + 2);
+            await target.store.restore(rechunk(snapshot, chunkBytes));
+            const restoredStore = target.store;
+            if (JSON.stringify(restoredStore.hashSync()) !== JSON.stringify(hash))
+              throw new Error('another state');
+            if (restoredStore.appliedIndex !== initialSteps.length + 1)
+              throw new Error('another applied index');
+            if (targetKind.isDurable) {
+              target = await target.reopen();
+              if (JSON.stringify(target.store.hashSync()) !== JSON.stringify(hash))
+                throw new Error('another state after reopening');
+            }
+            await Promise.all([source.dispose(), target.dispose()]);
+          },
+        );
+        const numRuns = sourceKind.isDurable || targetKind.isDurable ? 12 : 100;
+        await t.resolves(fc.assert(property, { numRuns }));
+      },
+    );
 
 for (const kind of backendKinds)
   t.test(
@@ -101,7 +107,8 @@ for (const kind of backendKinds)
     `${kind.name}: a damaged, truncated or foreign snapshot is refused, and leaves an empty store`,
     async (t) => {
       const source = kind.open();
-      for (let index = 0; index < 50; index += 1) source.store.txn(txnRequest(put(`k${index}`, `${index}`)), undefined);
+      for (let index = 0; index < 50; index += 1)
+        source.store.txn(txnRequest(put(`k${index}`, `${index}`)), undefined);
       source.store.meta.put('a', bytes('b'));
       source.store.commit(1);
       const snapshotBytes = Buffer.concat([...source.store.snapshot()]);
@@ -124,7 +131,9 @@ for (const kind of backendKinds)
         fixture.store.commit(5);
         // Byte 12 is the format version, so flipping a bit there makes the snapshot look newer.
         const name =
-          invalidSnapshot[12] === snapshotBytes[12] || invalidSnapshot.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
+          invalidSnapshot[12] === snapshotBytes[12] || invalidSnapshot.byteLength < 13
+            ? 'SnapshotError'
+            : 'NewerFormatError';
         await t.rejects(fixture.store.restore([invalidSnapshot]), { name });
         t.match(
           fixture.store.range(allKeys),
@@ -142,7 +151,8 @@ for (const kind of backendKinds)
 for (const kind of backendKinds)
   t.test(`${kind.name}: defragmentation releases the space that compaction freed`, async (t) => {
     const { store, dispose } = kind.open();
-    for (let index = 0; index < 6000; index += 1) store.txn(txnRequest(put(`k${index % 30}`, 'v'.repeat(1000))), undefined);
+    for (let index = 0; index < 6000; index += 1)
+      store.txn(txnRequest(put(`k${index % 30}`, 'v'.repeat(1000))), undefined);
     store.commit(1);
     store.compact(store.revision);
     store.commit(2);

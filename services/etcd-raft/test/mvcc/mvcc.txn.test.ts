@@ -1,12 +1,15 @@
 import { type Operation, StoreError, type TxnRequest } from '@kubelab/store';
 import t from 'tap';
 import { validateTxn } from '../../src/mvcc/txn.js';
-import { bytes, allKeys, backendKinds, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { allKeys, backendKinds, bytes, put, remove, text, txnRequest } from './mvcc-stores.js';
 
 const [memoryBackend] = backendKinds;
 if (memoryBackend === undefined) throw new Error('there is no backend in memory');
 
-const nestedTxn = (...success: readonly Operation[]): Operation => ({ type: 'txn', ...txnRequest(...success) });
+const nestedTxn = (...success: readonly Operation[]): Operation => ({
+  type: 'txn',
+  ...txnRequest(...success),
+});
 const withFailureBranch = (...failure: readonly Operation[]): TxnRequest => ({
   compare: [],
   success: [],
@@ -54,7 +57,10 @@ t.test("invalid arguments get etcd's error messages", async (t) => {
     [{ type: 'put', key: bytes('a'), value: bytes(''), lease: 1n, ignoreLease: true }, 'lease is provided'],
   ];
   for (const [operation, message] of invalidOperations)
-    t.match(validateTxn(txnRequest(operation)), { code: 'invalidArgument', message: `etcdserver: ${message}` });
+    t.match(validateTxn(txnRequest(operation)), {
+      code: 'invalidArgument',
+      message: `etcdserver: ${message}`,
+    });
 });
 
 t.test('refused requests change nothing, not even the revision', async (t) => {

@@ -6,7 +6,7 @@ import { type Interval, IntervalIndex } from '../../src/mvcc/interval-index.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { range, type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
-import { bytes, allKeys, backendKinds, nextTurn, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { allKeys, backendKinds, bytes, nextTurn, put, remove, text, txnRequest } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -107,12 +107,16 @@ const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
 
 function shouldReceive({ request: watchRequest, firstRevision }: TestWatch, event: ModelEvent): boolean {
   const { key, rangeEnd, filters = [] } = watchRequest;
-  if (event.revision < firstRevision || filters.includes(event.type === 'put' ? 'noPut' : 'noDelete')) return false;
+  if (event.revision < firstRevision || filters.includes(event.type === 'put' ? 'noPut' : 'noDelete'))
+    return false;
   if (rangeEnd === undefined) return event.key === text(key);
   return event.key >= text(key) && (text(rangeEnd) === '\0' || event.key < text(rangeEnd));
 }
 
-function startWatch(store: MvccStore, action: { readonly watch: WatchRequest; readonly revisionsBack: number }) {
+function startWatch(
+  store: MvccStore,
+  action: { readonly watch: WatchRequest; readonly revisionsBack: number },
+) {
   const from = Math.max(0, store.revision + 1 - action.revisionsBack);
   const reader = new Reader();
   const watchRequest = { ...action.watch, startRevision: from };
@@ -166,7 +170,9 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
   const { reader } = testWatch;
   const expectedEvents = model.events.filter((event) => shouldReceive(testWatch, event));
   const receivedLines = reader.eventLines.map((line) => line.replace(/ was .*/s, ''));
-  const allLines = expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
+  const allLines = expectedEvents.map(
+    ({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`,
+  );
   // A canceled watch received everything up to some point, and a compaction removed the next event.
   const [reason] = reader.cancelReasons;
   const expectedLines = reason === undefined ? allLines : allLines.slice(0, receivedLines.length);
@@ -276,8 +282,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
 
 t.test('a watch from before the compacted revision is cancelled with that revision', async (t) => {
   const { store, dispose } = memoryBackend.open();
-  for (let i = 1; i <= 9; i += 1)
-    store.txn(txnRequest(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
+  for (let i = 1; i <= 9; i += 1) store.txn(txnRequest(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
   store.compact(6);
   store.commit(1);
   await store.waitForCompaction();
@@ -410,15 +415,22 @@ t.test('an interval index finds the same intervals as a full scan', async (t) =>
     const index = new IntervalIndex<Interval>();
     const intervals: Interval[] = [];
     for (const action of steps) {
-      if (typeof action === 'number') for (const removedInterval of intervals.splice(action, 1)) index.delete(removedInterval);
+      if (typeof action === 'number')
+        for (const removedInterval of intervals.splice(action, 1)) index.delete(removedInterval);
       else if (typeof action !== 'string') {
         intervals.push(action);
         index.add(action);
       } else {
         const foundIntervals = new Set<Interval>();
         index.visit(action, (interval) => foundIntervals.add(interval));
-        const expectedIntervals = intervals.filter(({ low, high }) => low <= action && (high === undefined || action < high));
-        if (foundIntervals.size !== expectedIntervals.length || expectedIntervals.some((interval) => !foundIntervals.has(interval))) return false;
+        const expectedIntervals = intervals.filter(
+          ({ low, high }) => low <= action && (high === undefined || action < high),
+        );
+        if (
+          foundIntervals.size !== expectedIntervals.length ||
+          expectedIntervals.some((interval) => !foundIntervals.has(interval))
+        )
+          return false;
       }
     }
     return true;

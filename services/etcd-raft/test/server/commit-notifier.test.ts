@@ -15,8 +15,8 @@ const appendMessage = (index: number): RaftMessage => ({
 });
 
 /**
- * Creates a CommitNotifier, which delays a Raft leader's commit messages during bursts of writes. `sentMessages`
- * records each message as `TYPE COMMIT_INDEX at MS`.
+ * Creates a CommitNotifier, which delays a Raft leader's commit messages during bursts of writes.
+ * `sentMessages` records each message as `TYPE COMMIT_INDEX at MS`.
  */
 function setUp() {
   const simulation = createSimulation({ seed: 1 });
@@ -32,7 +32,11 @@ function setUp() {
 t.test('the commit of a single write is sent immediately', async (t) => {
   const { notifier, sentMessages, runUntil } = setUp();
   notifier.send(commitMessage(1));
-  t.strictSame(sentMessages, [], 'the message waits for the next event loop turn, so that client responses go first');
+  t.strictSame(
+    sentMessages,
+    [],
+    'the message waits for the next event loop turn, so that client responses go first',
+  );
   await runUntil(100);
   t.strictSame(sentMessages, ['commit 1 at 0']);
 });

@@ -21,7 +21,12 @@ t.test('a member refuses the data of another member or cluster', async (t) => {
 t.test('a damaged member record is reported and left unchanged', async (t) => {
   const directory = t.testdir();
   const path = `${directory}/member.json`;
-  for (const content of ['', '{"name":"fir', '{}', JSON.stringify({ ...memberRecord, initialMembers: [{}] })]) {
+  for (const content of [
+    '',
+    '{"name":"fir',
+    '{}',
+    JSON.stringify({ ...memberRecord, initialMembers: [{}] }),
+  ]) {
     writeFileSync(path, content);
     await t.rejects(readMemberRecord(world, directory), /member\.json is damaged/);
     await t.rejects(claimDataDirectory(world, directory, memberRecord), /member\.json is damaged/);
@@ -31,5 +36,8 @@ t.test('a damaged member record is reported and left unchanged', async (t) => {
 
 t.test('a data directory whose parent is a file fails with advice to change --data-dir', async (t) => {
   const directory = `${t.testdir({ file: '' })}/file/data`;
-  await t.rejects(claimDataDirectory(world, directory, memberRecord), /not a directory; choose another --data-dir/);
+  await t.rejects(
+    claimDataDirectory(world, directory, memberRecord),
+    /not a directory; choose another --data-dir/,
+  );
 });

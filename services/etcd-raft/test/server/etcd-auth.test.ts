@@ -1,9 +1,11 @@
 import t from 'tap';
-import { bytes, caller, EtcdCluster, readValue, put, rejectionMessage, txnOf } from './etcd-cluster.js';
+import { bytes, caller, EtcdCluster, put, readValue, rejectionMessage, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
-async function startWithAuth(seed: number): Promise<{ readonly cluster: EtcdCluster; readonly rootToken: string }> {
+async function startWithAuth(
+  seed: number,
+): Promise<{ readonly cluster: EtcdCluster; readonly rootToken: string }> {
   const cluster = new EtcdCluster(seed);
   const rootToken = await cluster.run(async () => {
     await cluster.startAll(memberNames);
@@ -30,12 +32,16 @@ t.test('with authentication, users can only do what was granted, at any member',
     const deniedMessage = 'etcdserver: permission denied';
     for (const name of memberNames) {
       const server = cluster.server(name);
-      const tryWrite = (keyName: string) => rejectionMessage(server.txn(txnOf(put(keyName, '1')), caller(token)));
+      const tryWrite = (keyName: string) =>
+        rejectionMessage(server.txn(txnOf(put(keyName, '1')), caller(token)));
       t.equal(await tryWrite('app/1'), 'it was not refused');
       t.equal(await tryWrite('other'), deniedMessage);
       t.equal(await readValue(server, 'app/1', token), '1');
       t.equal(await rejectionMessage(readValue(server, 'other', token)), deniedMessage);
-      t.equal(await rejectionMessage(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))), deniedMessage);
+      t.equal(
+        await rejectionMessage(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))),
+        deniedMessage,
+      );
       const wideDelete = { type: 'deleteRange', key: bytes('a'), rangeEnd: bytes('b') } as const;
       t.equal(await rejectionMessage(server.txn(txnOf(wideDelete), caller(token))), deniedMessage);
       const sink = { deliver: () => true, writable: async () => undefined, onCanceled: () => undefined };
@@ -44,7 +50,9 @@ t.test('with authentication, users can only do what was granted, at any member',
       t.equal(await rejectionMessage(server.auth.userList(caller(token))), deniedMessage);
       t.strictSame((await server.auth.userGet('alice', caller(token))).roles, ['app']);
       t.equal(
-        await rejectionMessage(server.memberAdd({ peerUrls: ['https://d:1'], isLearner: true }, caller(token))),
+        await rejectionMessage(
+          server.memberAdd({ peerUrls: ['https://d:1'], isLearner: true }, caller(token)),
+        ),
         deniedMessage,
       );
       t.equal(await rejectionMessage(server.hash(caller(token))), deniedMessage);
@@ -75,7 +83,10 @@ t.test('leases do not bypass permissions', async (t) => {
     t.equal(await rejectionMessage(server.leaseTimeToLive({ id, keys: true }, alice)), deniedMessage);
     t.equal(await rejectionMessage(server.txn(txnOf(put('mine', '1', id)), alice)), deniedMessage);
     const aliceLease = await server.leaseGrant({ id: 0n, ttl: 60 }, alice);
-    t.equal(await rejectionMessage(server.txn(txnOf(put('mine', '1', aliceLease.id)), alice)), 'it was not refused');
+    t.equal(
+      await rejectionMessage(server.txn(txnOf(put('mine', '1', aliceLease.id)), alice)),
+      'it was not refused',
+    );
     t.equal(await rejectionMessage(server.leaseRevoke(aliceLease.id, alice)), 'it was not refused');
     const loginFailure = 'etcdserver: authentication failed, invalid user ID or password';
     t.equal(await rejectionMessage(server.auth.authenticate('alice', '', caller())), loginFailure);
@@ -105,6 +116,9 @@ t.test('logins check the password, a new password revokes tokens, and auth can b
       await rejectionMessage(auth.authenticate('root', 'other', caller())),
       'etcdserver: authentication is not enabled',
     );
-    t.equal(await rejectionMessage(cluster.leader().txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+    t.equal(
+      await rejectionMessage(cluster.leader().txn(txnOf(put('k', '1')), caller())),
+      'it was not refused',
+    );
   });
 });

@@ -195,7 +195,11 @@ export async function rejectionMessage(work: Promise<unknown>): Promise<string> 
   return 'it was not refused';
 }
 
-export async function readValue(server: EtcdServer, key: string, token?: string): Promise<string | undefined> {
+export async function readValue(
+  server: EtcdServer,
+  key: string,
+  token?: string,
+): Promise<string | undefined> {
   const { kvs } = await server.range({ key: bytes(key) }, caller(token));
   return kvs[0] === undefined ? undefined : text(kvs[0].value);
 }

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { caller, EtcdCluster, readValue, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
+import { caller, EtcdCluster, put, readValue, rejectionMessage, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 300;
@@ -17,7 +17,9 @@ async function startCluster(seed: number, config = {}): Promise<EtcdCluster> {
 
 /** Resolves to the time when the key has disappeared. */
 async function waitForDeletion(cluster: EtcdCluster, key: string): Promise<number> {
-  await cluster.waitUntil(async () => (await readValue(cluster.leader(), key).catch(() => 'unknown')) === undefined);
+  await cluster.waitUntil(
+    async () => (await readValue(cluster.leader(), key).catch(() => 'unknown')) === undefined,
+  );
   return cluster.simulation.nowMs;
 }
 
@@ -29,7 +31,10 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
     t.equal(shortLease.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
     t.ok(shortLease.id > 0n && shortLease.id < 2n ** 63n);
     const { id } = await server.leaseGrant({ id: 7n, ttl: 4 }, caller());
-    t.equal(await rejectionMessage(server.leaseGrant({ id, ttl: 4 }, caller())), 'etcdserver: lease already exists');
+    t.equal(
+      await rejectionMessage(server.leaseGrant({ id, ttl: 4 }, caller())),
+      'etcdserver: lease already exists',
+    );
     const { header } = await server.txn(txnOf(put('x', '1', id), put('y', '1', id), put('z', '1')), caller());
     for (let renewal = 0; renewal < 3; renewal += 1) {
       await cluster.wait(3_000);
@@ -41,7 +46,10 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
     t.strictSame((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
     const renewedAtMs = cluster.simulation.nowMs;
     const deletedAtMs = await waitForDeletion(cluster, 'x');
-    t.ok(deletedAtMs - renewedAtMs >= 4_000 && deletedAtMs - renewedAtMs < 4_000 + revokeDelayMs, `${deletedAtMs - renewedAtMs}`);
+    t.ok(
+      deletedAtMs - renewedAtMs >= 4_000 && deletedAtMs - renewedAtMs < 4_000 + revokeDelayMs,
+      `${deletedAtMs - renewedAtMs}`,
+    );
     const { kvs, header: laterHeader } = await server.range({ key: Buffer.from('z') }, caller());
     t.equal(kvs.length, 1);
     t.equal(laterHeader.revision, header.revision + 1);
@@ -67,7 +75,10 @@ t.test('the response to a renewal has a revision from before the renewal', async
     const renewal = server.leaseKeepAlive(id, caller());
     await server.txn(txnOf(put('x', '2')), caller());
     t.equal((await renewal).header.revision, firstWrite.header.revision);
-    t.ok(cluster.simulation.nowMs - startedAtMs >= 1_000, 'the renewal was delayed until after the second write');
+    t.ok(
+      cluster.simulation.nowMs - startedAtMs >= 1_000,
+      'the renewal was delayed until after the second write',
+    );
   });
 });
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { clientAddress } from '../../src/server/bootstrap/new-cluster.js';
-import { caller, EtcdCluster, readValue, put, rejectionMessage, txnOf } from './etcd-cluster.js';
+import { caller, EtcdCluster, put, readValue, rejectionMessage, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const peerUrlsOf = (host: string) => [`https://${host}:2380`];
@@ -65,11 +65,17 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
   await cluster.run(async () => {
     for (let i = 0; i < 100; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, 'x')), caller());
     const follower = cluster.follower();
-    const { member, members } = await follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, caller());
+    const { member, members } = await follower.memberAdd(
+      { peerUrls: peerUrlsOf('d'), isLearner: true },
+      caller(),
+    );
     t.match(member, { name: '', isLearner: true });
     t.equal(members.length, 4);
     const duplicateMessage = 'etcdserver: Peer URLs already exists';
-    t.equal(await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, caller())), duplicateMessage);
+    t.equal(
+      await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, caller())),
+      duplicateMessage,
+    );
     t.equal(
       await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: true }, caller())),
       'etcdserver: too many learner members in cluster',
@@ -80,10 +86,14 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     );
     await cluster.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
     await cluster.waitUntil(
-      async () => (await rejectionMessage(follower.memberPromote(member.id, caller()))) === 'it was not refused',
+      async () =>
+        (await rejectionMessage(follower.memberPromote(member.id, caller()))) === 'it was not refused',
     );
     t.equal(await readValue(cluster.server('d'), 'k99'), 'x');
-    t.equal((await listMembers(cluster, cluster.server('d'))).find(({ id }) => id === member.id)?.isLearner, false);
+    t.equal(
+      (await listMembers(cluster, cluster.server('d'))).find(({ id }) => id === member.id)?.isLearner,
+      false,
+    );
     await cluster.waitUntil(async () => (await listMembers(cluster)).some(({ name }) => name === 'd'));
     t.equal(
       await rejectionMessage(follower.memberPromote(member.id, caller())),
@@ -95,7 +105,10 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     cluster.crash(oldLeader);
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     t.equal((await listMembers(cluster)).length, 3);
-    t.equal(await rejectionMessage(cluster.server('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
+    t.equal(
+      await rejectionMessage(cluster.server('d').txn(txnOf(put('after', '1')), caller())),
+      'it was not refused',
+    );
     cluster.crash('d');
     await cluster.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
     t.equal(await readValue(cluster.server('d'), 'after'), '1');
@@ -109,7 +122,10 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
     const server = cluster.follower();
     const unknownId = '1'.repeat(16);
     t.equal(await rejectionMessage(server.memberRemove(unknownId, caller())), 'etcdserver: member not found');
-    t.equal(await rejectionMessage(server.memberPromote(unknownId, caller())), 'etcdserver: member not found');
+    t.equal(
+      await rejectionMessage(server.memberPromote(unknownId, caller())),
+      'etcdserver: member not found',
+    );
     t.equal(
       await rejectionMessage(server.memberUpdate({ id: unknownId, peerUrls: peerUrlsOf('x') }, caller())),
       'etcdserver: member not found',
@@ -139,7 +155,10 @@ t.test('while a member is down, no voter is added, and only that member can be r
   const cluster = await startCluster(6);
   await cluster.run(async () => {
     const [crashedName = '', runningName = ''] = memberNames.filter((name) => name !== cluster.leaderName());
-    const ids = { down: await findMemberId(cluster, crashedName), up: await findMemberId(cluster, runningName) };
+    const ids = {
+      down: await findMemberId(cluster, crashedName),
+      up: await findMemberId(cluster, runningName),
+    };
     cluster.crash(crashedName);
     const tryAddMember = (host: string, isLearner: boolean) =>
       rejectionMessage(cluster.leader().memberAdd({ peerUrls: peerUrlsOf(host), isLearner }, caller()));
@@ -160,7 +179,10 @@ t.test('leadership is transferred to the named member', async (t) => {
     const transferee = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
     await cluster.leader().moveLeader(await findMemberId(cluster, transferee), caller());
     await cluster.waitUntil(() => cluster.leaderName() === transferee);
-    t.equal(await rejectionMessage(cluster.server(transferee).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+    t.equal(
+      await rejectionMessage(cluster.server(transferee).txn(txnOf(put('k', '1')), caller())),
+      'it was not refused',
+    );
   });
 });
 

@@ -4,7 +4,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import type { EtcdServer, WatchSink } from '../../src/etcd-server.js';
 import { restoreSnapshot } from '../../src/server/bootstrap/restore-snapshot.js';
-import { bytes, caller, EtcdCluster, readValue, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
+import { bytes, caller, EtcdCluster, put, readValue, rejectionMessage, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
@@ -111,8 +111,14 @@ t.test('without a majority a write is refused, and certainly not executed', asyn
     // A request that was in flight when the leader died may have been committed.
     // Later ones were certainly refused.
     await cluster.wait(1_000);
-    t.equal(await rejectionMessage(cluster.server(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
-    t.equal(await rejectionMessage(cluster.server(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
+    t.equal(
+      await rejectionMessage(cluster.server(survivor).txn(txnOf(put('k', '1')), caller())),
+      'etcdserver: no leader',
+    );
+    t.equal(
+      await rejectionMessage(cluster.server(survivor).range({ key: bytes('k') }, caller())),
+      'etcdserver: no leader',
+    );
     const { kvs } = await cluster.server(survivor).range({ key: bytes('k'), serializable: true }, caller());
     t.strictSame(kvs, []);
     t.match(await cluster.server(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
@@ -241,8 +247,14 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
       .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
     t.match(alarms, [{ alarm: 'noSpace' }]);
     for (const name of memberNames) {
-      t.equal(await rejectionMessage(cluster.server(name).txn(txnOf(put('small', '1')), caller())), noSpaceMessage);
-      t.equal(await rejectionMessage(cluster.server(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), noSpaceMessage);
+      t.equal(
+        await rejectionMessage(cluster.server(name).txn(txnOf(put('small', '1')), caller())),
+        noSpaceMessage,
+      );
+      t.equal(
+        await rejectionMessage(cluster.server(name).leaseGrant({ id: 0n, ttl: 10 }, caller())),
+        noSpaceMessage,
+      );
       t.match((await cluster.server(name).status(caller())).errors[0], / alarm:NOSPACE /);
     }
     const deletion = await cluster.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
@@ -251,7 +263,10 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
     await cluster.wait(1_000);
     for (const name of memberNames) await cluster.server(name).defragment(caller());
     await cluster.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
-    t.equal(await rejectionMessage(cluster.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
+    t.equal(
+      await rejectionMessage(cluster.leader().txn(txnOf(put('small', '1')), caller())),
+      'it was not refused',
+    );
   });
 });
 

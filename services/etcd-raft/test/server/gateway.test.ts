@@ -138,8 +138,13 @@ t.test('integers above 2^53 are handled, and unknown enum values are rejected', 
     else t.match(await response, expected, name);
   }
   const { grant } = leaseMethods;
-  const oversizedGrant = { ...grant, request: { ...grant.request, encode: () => encodeInt64Fields({ 1: int64Max }) } };
-  await t.rejects(member.request(oversizedGrant, {}), { message: /OUT_OF_RANGE: etcdserver: too large lease TTL/ });
+  const oversizedGrant = {
+    ...grant,
+    request: { ...grant.request, encode: () => encodeInt64Fields({ 1: int64Max }) },
+  };
+  await t.rejects(member.request(oversizedGrant, {}), {
+    message: /OUT_OF_RANGE: etcdserver: too large lease TTL/,
+  });
 });
 
 t.test('watches handle an int64 id and a negative start revision, and ignore unknown filters', async (t) => {
@@ -158,7 +163,11 @@ t.test('watches handle an int64 id and a negative start revision, and ignore unk
     { watchId: 5, canceled: true, compactRevision: 1, cancelReason: /has been compacted/ },
   ]);
   await member.server.txn(txnOf(put('id', '1')), caller());
-  t.match(await takeResponses(1), [{ watchId: int64Max, events: { length: 1 } }], 'the other watch continues');
+  t.match(
+    await takeResponses(1),
+    [{ watchId: int64Max, events: { length: 1 } }],
+    'the other watch continues',
+  );
   stream.write({ cancel: { watchId: int64Max } });
   t.match(await takeResponses(1), [{ watchId: int64Max, canceled: true }]);
   // A create request with the filters 9 (unknown) and 1 (NODELETE).
@@ -174,6 +183,8 @@ t.test("the gateway's message size limit follows maxRequestBytes", async (t) => 
   const { put: method } = etcdServices.kvMethods;
   await t.rejects(member.request(method, largePut), { code: grpcCodes.resourceExhausted });
   // The message passed the gateway and reached the server, which has its own limit.
-  await t.rejects(largeLimitMember.request(method, largePut), { message: /etcdserver: request is too large/ });
+  await t.rejects(largeLimitMember.request(method, largePut), {
+    message: /etcdserver: request is too large/,
+  });
   await largeLimitMember.close();
 });

@@ -65,7 +65,8 @@ export async function startGrpcMember(
   return {
     server,
     ...connect(tls),
-    connectAs: async (commonName, ...organizations) => connect(await issueCertificate(commonName, organizations)),
+    connectAs: async (commonName, ...organizations) =>
+      connect(await issueCertificate(commonName, organizations)),
     close: async () => {
       for (const client of clients) client.close();
       await gateway.close();

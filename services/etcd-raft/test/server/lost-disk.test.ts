@@ -8,12 +8,13 @@ import t from 'tap';
 import { backupMethods } from '../../src/backup/contract.js';
 import { MemberFolder } from '../../src/backup/member-folder.js';
 import { appendHash } from '../../src/bolt/with-hash.js';
-import { bytes, caller, EtcdCluster, readValue, put, tlsOf, txnOf } from './etcd-cluster.js';
+import { bytes, caller, EtcdCluster, put, readValue, tlsOf, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const members = Object.fromEntries(memberNames.map((host) => [host, { host, port: 2380 }]));
 
-const writeKey = (cluster: EtcdCluster, key: string) => cluster.leader().txn(txnOf(put(key, 'yes')), caller());
+const writeKey = (cluster: EtcdCluster, key: string) =>
+  cluster.leader().txn(txnOf(put(key, 'yes')), caller());
 
 async function startWithData(cluster: EtcdCluster): Promise<void> {
   await cluster.startAll(memberNames);
@@ -48,7 +49,10 @@ t.test('a copy that was corrupted in transit is refused before the old data is r
       for await (const chunk of appendHash((await cluster.leader().snapshot(caller())).chunks))
         yield chunk.fill(255, 0, 1);
     }
-    await t.rejects(folderOf(cluster, 'a').stage('id', corruptedChunks()), /the copy of the backup is damaged/);
+    await t.rejects(
+      folderOf(cluster, 'a').stage('id', corruptedChunks()),
+      /the copy of the backup is damaged/,
+    );
     t.not((await cluster.simulation.world('a').disk.list('/data/wal')).length, 0, 'the log is kept');
   });
 });

@@ -18,10 +18,16 @@ t.test("snapshot chunks are not overwritten while they wait in the stream's send
     };
     const serveSnapshot = snapshotService(cluster.leader()).stream?.[backupMethods.snapshot];
     const { identity: peer, signal } = caller();
-    await serveSnapshot?.(stream as WireStream, { head: {}, payload: noBytes }, { peer, signal } as RequestContext);
+    await serveSnapshot?.(stream as WireStream, { head: {}, payload: noBytes }, {
+      peer,
+      signal,
+    } as RequestContext);
   });
   // The last 32 bytes of a snapshot are the SHA-256 hash of the rest.
   const snapshotBytes = Buffer.concat(queuedChunks);
   t.ok(snapshotBytes.length > 1_600_000);
-  t.strictSame(createHash('sha256').update(snapshotBytes.subarray(0, -32)).digest(), snapshotBytes.subarray(-32));
+  t.strictSame(
+    createHash('sha256').update(snapshotBytes.subarray(0, -32)).digest(),
+    snapshotBytes.subarray(-32),
+  );
 });

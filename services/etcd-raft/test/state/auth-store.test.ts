@@ -132,7 +132,9 @@ t.test('adjacent permission ranges cover a request that spans both; ranges with 
   t.ok(coversRange(read, { key: key('m'), rangeEnd: key('q') }));
   t.notOk(coversRange(read, { key: key('g'), rangeEnd: key('n') }));
   t.notOk(coversRange(read, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
-  const openEndedAccess = mergePermissions([{ type: 'readWrite', key: key('a'), rangeEnd: new Uint8Array([0]) }]);
+  const openEndedAccess = mergePermissions([
+    { type: 'readWrite', key: key('a'), rangeEnd: new Uint8Array([0]) },
+  ]);
   t.ok(coversRange(openEndedAccess.write, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
 });
 

@@ -41,7 +41,11 @@ t.test('leases and checkpoints survive a restart, and only the leader expires le
   t.strictSame(restartedLessor.takeExpired(6_499), []);
   t.strictSame(restartedLessor.takeExpired(6_500), [2n]);
   t.strictSame(restartedLessor.takeExpired(6_500 + leaseLimits.revokeRetryMs - 1), [], 'no early retry');
-  t.strictSame(restartedLessor.takeExpired(6_500 + leaseLimits.revokeRetryMs), [2n], 'the revocation is retried');
+  t.strictSame(
+    restartedLessor.takeExpired(6_500 + leaseLimits.revokeRetryMs),
+    [2n],
+    'the revocation is retried',
+  );
   t.strictSame(restartedLessor.takeExpired(201_500), [2n, 0x7fffffffffffffffn]);
 });
 

@@ -44,7 +44,9 @@ function randomCommands(seed: number, count: number): readonly Command[] {
   const randomKey = () => bytes(`k${randomInt(12)}`);
   const randomTxn = (): TxnRequest => ({
     compare: [{ key: randomKey(), target: 'version', result: 'greater', number: randomInt(3) }],
-    success: [{ type: 'put', key: randomKey(), value: bytes(`${randomInt(1_000)}`), lease: BigInt(randomInt(4)) }],
+    success: [
+      { type: 'put', key: randomKey(), value: bytes(`${randomInt(1_000)}`), lease: BigInt(randomInt(4)) },
+    ],
     failure:
       randomInt(3) === 0
         ? [{ type: 'deleteRange', key: randomKey(), rangeEnd: new Uint8Array([0]) }]
@@ -59,7 +61,10 @@ function randomCommands(seed: number, count: number): readonly Command[] {
       case 1:
         return { type: 'leaseRevoke', id: BigInt(randomInt(4)) };
       case 2:
-        return { type: 'leaseCheckpoint', checkpoints: [{ id: BigInt(randomInt(4)), remainingTtl: randomInt(100) }] };
+        return {
+          type: 'leaseCheckpoint',
+          checkpoints: [{ id: BigInt(randomInt(4)), remainingTtl: randomInt(100) }],
+        };
       case 3:
         return { type: 'compact', revision: Math.max(0, offset - 20) };
       case 4:
@@ -69,7 +74,11 @@ function randomCommands(seed: number, count: number): readonly Command[] {
       case 6:
         return {
           type: 'auth',
-          operation: { type: 'roleGrantPermission', role: randomRole(), permission: { type: 'read', key: randomKey() } },
+          operation: {
+            type: 'roleGrantPermission',
+            role: randomRole(),
+            permission: { type: 'read', key: randomKey() },
+          },
         };
       case 7:
         return { type: 'auth', operation: { type: 'userAdd', user: `u${randomInt(3)}`, passwordHash: '' } };
@@ -92,10 +101,16 @@ function bootstrap(state: StoreState): void {
   state.finishBatch(1);
 }
 
-function applyAll(state: StoreState, commands: readonly Command[], firstIndex: number, batchSize: number): void {
+function applyAll(
+  state: StoreState,
+  commands: readonly Command[],
+  firstIndex: number,
+  batchSize: number,
+): void {
   commands.forEach((command, offset) => {
     state.apply(firstIndex + offset, encodeEntry(command, anonymousOrigin));
-    if (offset % batchSize === batchSize - 1 || offset === commands.length - 1) state.finishBatch(firstIndex + offset);
+    if (offset % batchSize === batchSize - 1 || offset === commands.length - 1)
+      state.finishBatch(firstIndex + offset);
   });
 }
 
@@ -164,7 +179,10 @@ t.test('alarms block the affected operations until they are deactivated', async 
       failure: [],
     }),
   });
-  const alarmCommand = (action: 'activate' | 'deactivate', type: 'noSpace' | 'corrupt' | 'none'): Command => ({
+  const alarmCommand = (
+    action: 'activate' | 'deactivate',
+    type: 'noSpace' | 'corrupt' | 'none',
+  ): Command => ({
     type: 'alarm',
     action,
     alarm: type,
@@ -173,7 +191,10 @@ t.test('alarms block the affected operations until they are deactivated', async 
   t.equal(applyCommand(2, put('a')), 'txn');
   applyCommand(3, alarmCommand('activate', 'noSpace'));
   t.equal(applyCommand(4, put('a')), 'etcdserver: mvcc: database space exceeded');
-  t.equal(applyCommand(5, { type: 'leaseGrant', id: 1n, ttl: 5 }), 'etcdserver: mvcc: database space exceeded');
+  t.equal(
+    applyCommand(5, { type: 'leaseGrant', id: 1n, ttl: 5 }),
+    'etcdserver: mvcc: database space exceeded',
+  );
   t.equal(applyCommand(6, { type: 'compact', revision: 2 }), 'done');
   applyCommand(7, alarmCommand('activate', 'corrupt'));
   t.equal(applyCommand(8, { type: 'compact', revision: 3 }), 'etcdserver: corrupt cluster');

@@ -46,7 +46,10 @@ export async function listRollouts(log: ChangeLog, query: Query): Promise<Rollou
 /** Lists the objects that were created, updated or deleted between the etcd revisions `from` and `to`. */
 export async function listDifferences(log: ChangeLog, query: Query): Promise<DifferenceList> {
   const [fromRevision, toRevision] = [readRevision(query.fields, 'from'), readRevision(query.fields, 'to')];
-  const search = { afterRevision: Math.min(fromRevision, toRevision), untilRevision: Math.max(fromRevision, toRevision) };
+  const search = {
+    afterRevision: Math.min(fromRevision, toRevision),
+    untilRevision: Math.max(fromRevision, toRevision),
+  };
   const firstAndLastByKey = new Map<string, { first: Change; last: Change }>();
   for await (const change of matchingChanges(log, query, search)) {
     const key = `${change.group}/${change.resource}/${change.namespace}/${change.name}`;
@@ -66,10 +69,17 @@ export async function listDifferences(log: ChangeLog, query: Query): Promise<Dif
     .flatMap(([, { first, last }]): DifferenceList['differences'] => {
       const { group, resource, namespace, name } = last;
       const existsBeforeAndAfter = [first.type !== 'created', last.type !== 'deleted'];
-      const [existsAtFrom, existsAtTo] = fromRevision <= toRevision ? existsBeforeAndAfter : existsBeforeAndAfter.reverse();
+      const [existsAtFrom, existsAtTo] =
+        fromRevision <= toRevision ? existsBeforeAndAfter : existsBeforeAndAfter.reverse();
       if (!existsAtFrom && !existsAtTo) return [];
       return [
-        { group, resource, namespace, name, type: existsAtFrom ? (existsAtTo ? 'updated' : 'deleted') : 'created' },
+        {
+          group,
+          resource,
+          namespace,
+          name,
+          type: existsAtFrom ? (existsAtTo ? 'updated' : 'deleted') : 'created',
+        },
       ];
     });
   return { differences };

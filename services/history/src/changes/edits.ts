@@ -44,7 +44,11 @@ export async function findEdits(
   // Search cluster-scoped objects by a single tag, because Node heartbeat records are tagged only with the
   // Node's name.
   const requiredTags = namespace === '' ? [tag] : [tag, tags.resource(resource), tags.namespace(namespace)];
-  for await (const storedChange of log.search({ requiredTags, cutoffMs: () => newestRecords.cutoffMs, signal })) {
+  for await (const storedChange of log.search({
+    requiredTags,
+    cutoffMs: () => newestRecords.cutoffMs,
+    signal,
+  })) {
     const { change, line } = storedChange;
     if (change.group !== group || change.resource !== resource || change.namespace !== namespace) continue;
     if ((name ?? change.name) === change.name)

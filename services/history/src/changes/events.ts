@@ -31,7 +31,9 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
     const record = parseFullRecord(storedChange);
     const involvedObject = involvedObjectOf(record);
     if (
-      Object.entries(objectFilter).some(([field, value]) => value !== undefined && involvedObject[field] !== value)
+      Object.entries(objectFilter).some(
+        ([field, value]) => value !== undefined && involvedObject[field] !== value,
+      )
     )
       continue;
     if (!(await isVisible(change))) continue;

@@ -38,7 +38,10 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
       // Contact with the apiserver was lost, so its last writes may not have been recorded. Take new
       // snapshots.
       snapshots.invalidate();
-      contactLostAtMs = Math.max(contactLostAtMs, lastContactAtMs(event === 'silent' ? limits.silenceMaxMs : 0));
+      contactLostAtMs = Math.max(
+        contactLostAtMs,
+        lastContactAtMs(event === 'silent' ? limits.silenceMaxMs : 0),
+      );
     });
     await waitForAbort(source.stopSignal);
     unsubscribe();
@@ -56,8 +59,13 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
         const query = { group, resource, namespace: namespace || undefined };
         await reader.require({ verb: 'list', ...query });
         const snapshot = snapshots.get(query);
-        const connectedApiservers = sources.list().filter((source) => isApiserver(source) && source.client.connected);
-        const contactAtMs = Math.max(contactLostAtMs, ...connectedApiservers.map(({ client }) => lastContactAtMs(client.silentMs)));
+        const connectedApiservers = sources
+          .list()
+          .filter((source) => isApiserver(source) && source.client.connected);
+        const contactAtMs = Math.max(
+          contactLostAtMs,
+          ...connectedApiservers.map(({ client }) => lastContactAtMs(client.silentMs)),
+        );
         return {
           items: await replayChanges(changes, snapshot, query, signal),
           asOfMs: contactAtMs || changes.log.newestMs,
@@ -77,7 +85,9 @@ type Version = Pick<Change, 'revision' | 'timeMs'>;
 function isNewer(version: Version, other: Version | undefined): boolean {
   if (other === undefined) return true;
   const differenceMs = version.timeMs - other.timeMs;
-  return Math.abs(differenceMs) > revisionOrderWindowMs ? differenceMs > 0 : version.revision > other.revision;
+  return Math.abs(differenceMs) > revisionOrderWindowMs
+    ? differenceMs > 0
+    : version.revision > other.revision;
 }
 
 async function replayChanges(
@@ -114,7 +124,8 @@ async function replayChanges(
     );
   }
   for (const object of snapshot ? decodeObjects(snapshot) : []) {
-    if (!versions.has(keyOf(object)) && (!namespace || object.metadata.namespace === namespace)) addObject(object);
+    if (!versions.has(keyOf(object)) && (!namespace || object.metadata.namespace === namespace))
+      addObject(object);
   }
   return [...objects].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, object]) => object);
 }

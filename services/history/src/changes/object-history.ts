@@ -62,7 +62,8 @@ async function findLatestRecords(
   for await (const storedChange of log.search(search)) {
     const { change, line } = storedChange;
     if (!isSameObject(change, location)) continue;
-    if (change.heartbeats === undefined) newestRecords.add(parseFullRecord(storedChange), change.timeMs, Buffer.byteLength(line));
+    if (change.heartbeats === undefined)
+      newestRecords.add(parseFullRecord(storedChange), change.timeMs, Buffer.byteLength(line));
     else if (heartbeats.length < heartbeatsMax) heartbeats.push(change);
   }
   const changes = newestRecords.finish();
@@ -84,7 +85,12 @@ function mergeHeartbeats(records: readonly ChangeRecord[]): ChangeRecord[] {
       lastRecord.revision !== record.previous
     )
       mergedRecords.push(record);
-    else mergedRecords.splice(-1, 1, { ...record, previous: lastRecord.previous, heartbeats: lastRecord.heartbeats + 1 });
+    else
+      mergedRecords.splice(-1, 1, {
+        ...record,
+        previous: lastRecord.previous,
+        heartbeats: lastRecord.heartbeats + 1,
+      });
   }
   return mergedRecords;
 }

@@ -64,10 +64,13 @@ export class Snapshots {
     this.#changes = changes;
     const delayMs = Math.min(refreshDelayMs, context.folder.limits.ageMaxMs / 2);
     changes.onChange(({ change: { group, resource, revision, heartbeats } }) => {
-      const kind = listedKinds.find((candidate) => candidate.resource === resource && candidate.group === group);
+      const kind = listedKinds.find(
+        (candidate) => candidate.resource === resource && candidate.group === group,
+      );
       if (kind === undefined || heartbeats !== undefined) return;
       this.#lastRevisions.set(qualifiedResource(kind), revision);
-      if (!this.#refreshAtMs.has(kind)) this.#refreshAtMs.set(kind, context.world.clock.monotonicMs() + delayMs);
+      if (!this.#refreshAtMs.has(kind))
+        this.#refreshAtMs.set(kind, context.world.clock.monotonicMs() + delayMs);
     });
   }
 
@@ -130,7 +133,12 @@ export class Snapshots {
       bytes += page.length;
       continueToken = metadata.continue;
       if (continueToken && bytes < snapshotBytesMax) continue;
-      return { revision: Number(metadata.resourceVersion), position, pages, isTruncated: Boolean(continueToken) };
+      return {
+        revision: Number(metadata.resourceVersion),
+        position,
+        pages,
+        isTruncated: Boolean(continueToken),
+      };
     }
   }
 

@@ -42,7 +42,10 @@ export class SpanLog implements LaneSink {
     const [notableCursor, routineCursor] = [this.notable.cursor(source), this.routine.cursor(source)];
     if (notableCursor === undefined || routineCursor === undefined) return notableCursor ?? routineCursor;
     // Return the later cursor: compare the source's runs first, and then the positions within a run.
-    return (Number(notableCursor.run) - Number(routineCursor.run) || notableCursor.last - routineCursor.last) > 0 ? notableCursor : routineCursor;
+    return (Number(notableCursor.run) - Number(routineCursor.run) ||
+      notableCursor.last - routineCursor.last) > 0
+      ? notableCursor
+      : routineCursor;
   }
 
   async append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {

@@ -80,7 +80,8 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     const anyOfHashes = search.tags && new Set(tagHashes(search.tags));
     const requiredHashes = tagHashes(search.requiredTags ?? []);
     const matchesTags = ({ tags }: TaggedHead) =>
-      (!anyOfHashes || tags.some((tag) => anyOfHashes.has(tag))) && requiredHashes.every((tag) => tags.includes(tag));
+      (!anyOfHashes || tags.some((tag) => anyOfHashes.has(tag))) &&
+      requiredHashes.every((tag) => tags.includes(tag));
     const isInPeriod = ({ fromMs, toMs }: BlockHead) =>
       fromMs <= untilMs && toMs >= Math.max(sinceMs, cutoffMs?.() ?? 0);
     let yieldedAtMs = clock.monotonicMs();

@@ -59,8 +59,12 @@ export function addSummary(summaries: Map<string, TraceSummary>, partialSummary:
   }
   // Break ties by depth, because in a simulation a span and its children have the same start time.
   const isEarlier =
-    (partialSummary.startMs - existingSummary.startMs || depthOf(partialSummary) - depthOf(existingSummary) || existingSummary.lastMs - partialSummary.lastMs) < 0;
-  const [earlierPart, laterPart] = isEarlier ? [partialSummary, existingSummary] : [existingSummary, partialSummary];
+    (partialSummary.startMs - existingSummary.startMs ||
+      depthOf(partialSummary) - depthOf(existingSummary) ||
+      existingSummary.lastMs - partialSummary.lastMs) < 0;
+  const [earlierPart, laterPart] = isEarlier
+    ? [partialSummary, existingSummary]
+    : [existingSummary, partialSummary];
   const union = (a: readonly string[] = [], b: readonly string[] = []) =>
     [...new Set([...a, ...b])].slice(0, namesMax);
   summaries.set(partialSummary.traceId, {
@@ -107,7 +111,15 @@ export function createTraceFilter(search: string, onlyFailed: boolean): (trace: 
     const hasFailed = error !== undefined || (request?.code ?? 0) >= 400;
     if (onlyFailed && !hasFailed) return false;
     const failure = hasFailed ? `failed ${request?.code ?? ''} ${error ?? ''}` : '';
-    const searchableText = [first.name, first.about, first.user, request?.action, failure, ...components, ...mentions]
+    const searchableText = [
+      first.name,
+      first.about,
+      first.user,
+      request?.action,
+      failure,
+      ...components,
+      ...mentions,
+    ]
       .join(' ')
       .toLowerCase();
     const objects = mentions.map((mention) => mention.toLowerCase().split(/[ /]/));

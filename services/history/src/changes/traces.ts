@@ -50,7 +50,8 @@ async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query
   const search = { sinceMs: sinceMs - marginMs, untilMs: untilMs + marginMs, cutoffMs, signal };
   for await (const { head } of log.search(search)) {
     for (const partialSummary of head.traces) {
-      if (!summaries.has(partialSummary.traceId) && matchesQuery(partialSummary)) newestStarts.add(undefined, partialSummary.startMs, 0);
+      if (!summaries.has(partialSummary.traceId) && matchesQuery(partialSummary))
+        newestStarts.add(undefined, partialSummary.startMs, 0);
       addSummary(summaries, partialSummary);
     }
     if (summaries.size >= summariesMax) break;

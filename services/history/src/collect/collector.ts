@@ -1,7 +1,7 @@
 import { type JournalHead, journalMethod } from '@kubelab/component';
 import { type Lane, lanes } from '@kubelab/telemetry';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
-import { waitForAbort, type World } from '@kubelab/world';
+import { type World, waitForAbort } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { LaneSink, Source } from '../recorder.js';
 import type { DataFolder } from '../storage/data-folder.js';

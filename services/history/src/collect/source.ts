@@ -1,5 +1,5 @@
 import { dialWire, type MaybeLive, ResourceMap, type WireContext } from '@kubelab/wire';
-import { type Address, waitForAbort, type TlsMaterial } from '@kubelab/world';
+import { type Address, type TlsMaterial, waitForAbort } from '@kubelab/world';
 import type { Source, Sources } from '../recorder.js';
 
 type Listener = Parameters<Source['onConnectionChange']>[0];

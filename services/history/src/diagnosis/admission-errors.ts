@@ -111,7 +111,8 @@ export async function blameAdmissionError(
 async function blameUnreachableWebhook(evidence: Evidence, webhookName: string): Promise<ObjectChange[]> {
   const configChange = (await blame(evidence, ...webhookSuspects(webhookName))).at(-1);
   if (configChange === undefined) return [];
-  const serviceRef = findWebhook((await evidence.edits(configChange)).at(-1)?.after, webhookName)?.clientConfig.service;
+  const serviceRef = findWebhook((await evidence.edits(configChange)).at(-1)?.after, webhookName)
+    ?.clientConfig.service;
   if (serviceRef === undefined) return [configChange];
   const service = await get(evidence, 'Service', serviceRef);
   const laterEditFilter = {

@@ -30,13 +30,18 @@ export interface Suspect extends Scope {
 }
 
 /** Matches an edit if `test` was false before the edit and is true after it. */
-export function becameTrue(test: (object: KubeObject | undefined) => boolean): NonNullable<Suspect['matchesEdit']> {
+export function becameTrue(
+  test: (object: KubeObject | undefined) => boolean,
+): NonNullable<Suspect['matchesEdit']> {
   return (before, after) => !test(before) && test(after);
 }
 
 /** Matches the edit that deleted an object or marked it for deletion. */
 export function deletionOf(scope: Scope): Suspect {
-  return { ...scope, matchesEdit: becameTrue((object) => !object || Boolean(object.metadata.deletionTimestamp)) };
+  return {
+    ...scope,
+    matchesEdit: becameTrue((object) => !object || Boolean(object.metadata.deletionTimestamp)),
+  };
 }
 
 /** Returns the changes that match the suspects, oldest first. */
@@ -46,9 +51,12 @@ export async function blame(evidence: Evidence, ...suspects: readonly Suspect[])
   for (const suspect of suspects) {
     const [latestChange, ...earlierChanges] = matchingChanges(await evidence.edits(suspect), suspect);
     if (latestChange === undefined) continue;
-    (latestChange.type === 'created' && suspect.creation !== 'counts' ? creations : changes).push(latestChange);
+    (latestChange.type === 'created' && suspect.creation !== 'counts' ? creations : changes).push(
+      latestChange,
+    );
     // If a workload never worked after several edits, any of them can be the cause.
-    if (suspect.isInferred) changes.push(...earlierChanges.filter((change) => isStillInEffect(change, latestChange)));
+    if (suspect.isInferred)
+      changes.push(...earlierChanges.filter((change) => isStillInEffect(change, latestChange)));
   }
   return (changes.length > 0 ? changes : creations).sort((a, b) => a.timeMs - b.timeMs).slice(-changesMax);
 }
@@ -79,13 +87,19 @@ export function mentionsChange(output: string, { field, new: value = '' }: Field
 
 function isStillInEffect({ type, fields }: ObjectChange, latestChange: ObjectChange): boolean {
   return (
-    type === 'updated' && fields.some(({ field }) => latestChange.fields.every((laterField) => laterField.field !== field))
+    type === 'updated' &&
+    fields.some(({ field }) => latestChange.fields.every((laterField) => laterField.field !== field))
   );
 }
 
 /** Returns the edits that match the suspect, latest first. */
 function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
-  const { fields: fieldPattern = /./, matchesField = () => true, matchesEdit = () => true, isInferred = false } = suspect;
+  const {
+    fields: fieldPattern = /./,
+    matchesField = () => true,
+    matchesEdit = () => true,
+    isInferred = false,
+  } = suspect;
   const changes: ObjectChange[] = [];
   for (const edit of edits.toReversed()) {
     const { kind, namespace, name, type, user, manager, timeMs } = edit.change;

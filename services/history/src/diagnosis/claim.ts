@@ -2,10 +2,10 @@ import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { claimChainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, createFinding, get, refOf, latestWarning, mostSevere } from './findings.js';
+import { createFinding, get, latestWarning, mostSevere, prependSymptom, refOf } from './findings.js';
+import { kubectlArgsOf } from './formatting.js';
 import { diagnoseMissing, referenceTo } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
-import { kubectlArgsOf } from './formatting.js';
 
 /**
  * Explains why a PVC is not usable. If the PVC was created from a StatefulSet's volumeClaimTemplates, blames
@@ -14,7 +14,11 @@ import { kubectlArgsOf } from './formatting.js';
 export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeClaim): Promise<Finding> {
   const diagnosis = await diagnoseBinding(evidence, claim);
   const lastChange = diagnosis.changes.at(-1);
-  if (lastChange?.kind !== claim.kind || lastChange.type !== 'created' || !lastChange.manager.endsWith('controller-manager'))
+  if (
+    lastChange?.kind !== claim.kind ||
+    lastChange.type !== 'created' ||
+    !lastChange.manager.endsWith('controller-manager')
+  )
     return diagnosis;
   const statefulSet = (await evidence.list('StatefulSet', lastChange.namespace)).find(({ metadata, spec }) =>
     spec?.volumeClaimTemplates?.some(
@@ -45,7 +49,8 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
       'is being deleted, so no new pod can use it',
       await blame(evidence, deletionOf(ref)),
     );
-  if (claim.status?.phase === 'Bound') return createFinding('works', ref, `is bound to the volume ${volumeName}`);
+  if (claim.status?.phase === 'Bound')
+    return createFinding('works', ref, `is bound to the volume ${volumeName}`);
   const kind = volumeName === '' ? 'StorageClass' : 'PersistentVolume';
   const dependencyRef = { kind, namespace: '', name: volumeName || storageClassName };
   const classOrVolume = await get(evidence, kind, dependencyRef);

@@ -1,8 +1,8 @@
 import type { Pod } from '@kubelab/api';
 import { blame, type Suspect } from './blame.js';
+import { configEditSuspects } from './config-edit-suspects.js';
 import type { Evidence, ObjectChange } from './contract.js';
 import { refOf } from './findings.js';
-import { configEditSuspects } from './config-edit-suspects.js';
 import { nameOf } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
@@ -13,10 +13,7 @@ const objectsMax = 20;
  * first, as possible causes of a failure. A change is included even if the pods were ready after it, because
  * a misconfigured program often stays ready.
  */
-export async function findConfigChanges(
-  evidence: Evidence,
-  pods: readonly Pod[],
-): Promise<ObjectChange[]> {
+export async function findConfigChanges(evidence: Evidence, pods: readonly Pod[]): Promise<ObjectChange[]> {
   const suspectsByName = new Map<string, Suspect>();
   for (const pod of pods) {
     const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
@@ -30,14 +27,16 @@ export async function findConfigChanges(
     ])
       suspectsByName.set(nameOf(suspect), suspect);
   }
-  const suspects = [...suspectsByName.values()].slice(0, objectsMax).map(async (suspect): Promise<Suspect> => {
-    // The creation of a ConfigMap or Secret counts as a change only if the object was deleted and recreated.
-    const isRecreated =
-      /^(ConfigMap|Secret)$/.test(suspect.kind) &&
-      (await evidence.edits(suspect)).some(({ change }) => change.type === 'deleted');
-    const creation = isRecreated ? 'counts' : 'never';
-    return { ...suspect, creation, ruledOutAfterMs: Number.POSITIVE_INFINITY, isInferred: true };
-  });
+  const suspects = [...suspectsByName.values()]
+    .slice(0, objectsMax)
+    .map(async (suspect): Promise<Suspect> => {
+      // The creation of a ConfigMap or Secret counts as a change only if the object was deleted and recreated.
+      const isRecreated =
+        /^(ConfigMap|Secret)$/.test(suspect.kind) &&
+        (await evidence.edits(suspect)).some(({ change }) => change.type === 'deleted');
+      const creation = isRecreated ? 'counts' : 'never';
+      return { ...suspect, creation, ruledOutAfterMs: Number.POSITIVE_INFINITY, isInferred: true };
+    });
   const changes = await blame(evidence, ...(await Promise.all(suspects)));
   return changes.map((change) => ({ ...change, isCircumstantial: true }));
 }

@@ -1,13 +1,21 @@
 import type { Probe } from '@kubelab/api';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
+import { configEditSuspects } from './config-edit-suspects.js';
 import type { Finding } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, latestWarning } from './findings.js';
+import {
+  conditionOf,
+  createFinding,
+  latestWarning,
+  markExpected,
+  prependSymptom,
+  refOf,
+  timeOf,
+} from './findings.js';
 import { checkListening } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
 import { startupGraceMs } from './on-time.js';
 import { targetPortOf } from './ports.js';
 import { type ContainerCase, explainProgramFailure } from './program-failure.js';
-import { configEditSuspects } from './config-edit-suspects.js';
 import { controllerOf } from './workload-state.js';
 
 /**
@@ -127,7 +135,10 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
       'ran out of memory (OOMKilled)',
       inferredSuspect(`resources.limits.memory|${programFields}`),
     );
-    return { ...oomFinding, changes: markCircumstantial(oomFinding.changes, ({ field }) => !field.includes('.env')) };
+    return {
+      ...oomFinding,
+      changes: markCircumstantial(oomFinding.changes, ({ field }) => !field.includes('.env')),
+    };
   }
   const warning = await findProbeWarning(context, /^(Liveness|Startup)/);
   if (warning !== undefined && timeOf(warning.lastTimestamp) >= sinceMs) {
@@ -137,7 +148,10 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
       stableReadyMs + probeFailureBudgetMs(container.livenessProbe) + graceMs,
     );
     const restartFinding = await failureFinding(`was restarted by the kubelet: ${warning.message}`, suspect);
-    return explainProgramFailure(context, restartFinding, { output: `${warning.message} ${output}`, sinceMs });
+    return explainProgramFailure(context, restartFinding, {
+      output: `${warning.message} ${output}`,
+      sinceMs,
+    });
   }
   const exitFinding = await failureFinding(
     `terminated with exit code ${exitCode}`,

@@ -102,7 +102,10 @@ export interface Evidence {
   /** Redacts a log line of the pod. The messages in lists of Pods and Events are already redacted. */
   redactOutput(pod: api.Pod, text: string): Promise<string>;
   /** Without a namespace, lists all namespaces. For Events, returns only warnings. */
-  list<Kind extends keyof ObjectsByKind>(kind: Kind, namespace?: string): Promise<readonly ObjectsByKind[Kind][]>;
+  list<Kind extends keyof ObjectsByKind>(
+    kind: Kind,
+    namespace?: string,
+  ): Promise<readonly ObjectsByKind[Kind][]>;
   /** Oldest first, without credentials. Empty if the history has none. */
   edits(scope: Scope): Promise<readonly Edit[]>;
   traffic(service: string): Promise<Traffic>;

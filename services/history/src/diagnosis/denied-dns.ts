@@ -2,8 +2,8 @@ import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Evidence, FailedConnection, Finding } from './contract.js';
-import { prependSymptom, createFinding, appendProbableCause, refOf, timeOf } from './findings.js';
-import { timingToleranceMs, getSocketSample, trafficAgeMaxMs } from './observed-traffic.js';
+import { appendProbableCause, createFinding, prependSymptom, refOf, timeOf } from './findings.js';
+import { getSocketSample, timingToleranceMs, trafficAgeMaxMs } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 
 /** Limit of the pods that are examined at a time. One NetworkPolicy often blocks many pods. */
@@ -85,7 +85,10 @@ export async function diagnoseLostClients(
     const change = cause?.changes.at(-1);
     if (cause === undefined || change === undefined) continue;
     if (Math.abs(change.timeMs - succeededMs) < timingToleranceMs)
-      return appendProbableCause(createFinding('doubtful', refOf(service), 'no longer receives connections'), cause);
+      return appendProbableCause(
+        createFinding('doubtful', refOf(service), 'no longer receives connections'),
+        cause,
+      );
   }
   return undefined;
 }

@@ -5,9 +5,9 @@ import { blame } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { countReadyEndpoints } from './endpoints.js';
 import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
-import { timingToleranceMs, getSocketSample } from './observed-traffic.js';
-import { diagnoseDenial } from './policies.js';
 import { kubectlArgsOf, nameOf } from './formatting.js';
+import { getSocketSample, timingToleranceMs } from './observed-traffic.js';
+import { diagnoseDenial } from './policies.js';
 import { isKind, selects } from './workload-state.js';
 
 const dependenciesMax = 10;
@@ -32,7 +32,9 @@ export async function diagnoseDependencies(
   const failedConnections = (await evidence.failedConnections()).filter(
     ({ clientPod, timeMs }) => clientPod === keyOf(pod) && timeMs >= sinceMs,
   );
-  const stalledFlows = ((await getSocketSample(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
+  const stalledFlows = ((await getSocketSample(evidence, pod))?.flows ?? []).filter(
+    (flow) => flow.stalled > 0,
+  );
   const hosts = extractHostNames(client.container, output);
   const mentionedServices = (await evidence.list('Service'))
     .filter((candidate) => matchesHost(candidate, pod, hosts))
@@ -82,7 +84,9 @@ async function diagnoseDeletedService(
     sinceMs: failingSinceMs - deletionWindowMs,
     untilMs: failingSinceMs + timingToleranceMs,
   });
-  return deletion && createFinding('broken', refOf(pod), `uses ${nameOf(deletion)}, which was deleted`, [deletion]);
+  return (
+    deletion && createFinding('broken', refOf(pod), `uses ${nameOf(deletion)}, which was deleted`, [deletion])
+  );
 }
 
 /** Returns the Services whose names appear in a pod's commands or environment variables. */
@@ -94,7 +98,9 @@ export async function servicesNamedBy(evidence: Evidence, pod: Pod): Promise<Ser
 /** Returns the words in the container's settings or output that may be host names. */
 function extractHostNames(container: Container, output: string): Set<string> {
   const { command = [], args = [], env = [], readinessProbe, livenessProbe, startupProbe } = container;
-  const probeCommands = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe?.exec?.command ?? []);
+  const probeCommands = [readinessProbe, livenessProbe, startupProbe].flatMap(
+    (probe) => probe?.exec?.command ?? [],
+  );
   const text = [output, ...command, ...args, ...probeCommands, ...env.map(({ value }) => value)].join(' ');
   // A slash begins a host name only in a URL, so /srv/db does not name the Service db.
   const words = text.replaceAll('://', ' ').split(/[^\w./-]+/);
@@ -116,7 +122,8 @@ async function diagnoseNoEndpoints(
 ): Promise<Finding | undefined> {
   const ref = refOf(service);
   const slices = await evidence.list('EndpointSlice', ref.namespace);
-  if (service.spec?.type === 'ExternalName' || countReadyEndpoints(keyOf(service), slices) > 0) return undefined;
+  if (service.spec?.type === 'ExternalName' || countReadyEndpoints(keyOf(service), slices) > 0)
+    return undefined;
   const workloads = [
     ...(await evidence.list('Deployment', ref.namespace)),
     ...(await evidence.list('StatefulSet', ref.namespace)),
@@ -129,7 +136,12 @@ async function diagnoseNoEndpoints(
     ...zeroReplicaWorkloads.map((workload) => ({ ...refOf(workload), fields: /^spec.replicas/ })),
   );
   return {
-    ...createFinding('broken', refOf(pod), `uses Service ${keyOf(service)}, which has no ready endpoint`, changes),
+    ...createFinding(
+      'broken',
+      refOf(pod),
+      `uses Service ${keyOf(service)}, which has no ready endpoint`,
+      changes,
+    ),
     remedy: changes.length === 0 ? followUpAdvice(service) : undefined,
   };
 }

@@ -1,7 +1,7 @@
 import { deepEqual, isKubeObject, type KubeObject } from '@kubelab/api';
 import type { ChangeRecord, Edit } from '@kubelab/history/changes';
 import { timeOf } from './findings.js';
-import { podCountsOf, isKind, isRolloutComplete, isReady, isWorkload } from './workload-state.js';
+import { isKind, isReady, isRolloutComplete, isWorkload, podCountsOf } from './workload-state.js';
 
 /**
  * Converts recorded writes to edits, skipping status updates and heartbeats. Each edit has the object before

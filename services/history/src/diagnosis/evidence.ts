@@ -82,7 +82,9 @@ export function gatherEvidence(
           namespace: namespace || undefined,
           fieldSelector: kind === 'Event' ? 'type=Warning' : undefined,
         };
-        const { items } = await client.for<ObjectsByKind[Kind]>(lookUpKind(kind)).list(options, { deadlineMs });
+        const { items } = await client
+          .for<ObjectsByKind[Kind]>(lookUpKind(kind))
+          .list(options, { deadlineMs });
         return items;
       }),
     edits: ({ kind, namespace, name }) => {

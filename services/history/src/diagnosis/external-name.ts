@@ -1,7 +1,7 @@
 import type { Service } from '@kubelab/api';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { prependSymptom, createFinding, get, refOf } from './findings.js';
+import { createFinding, get, prependSymptom, refOf } from './findings.js';
 
 /**
  * Diagnoses a Service of type ExternalName. If it points to another Service in the cluster, checks that the

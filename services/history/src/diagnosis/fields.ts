@@ -23,7 +23,11 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
     const [oldChildren, newChildren] = [childrenOf(oldValue), childrenOf(newValue)];
     if (oldChildren !== undefined && newChildren !== undefined && !atomicFields.test(field)) {
       for (const pathSegment of new Set([...oldChildren.keys(), ...newChildren.keys()]))
-        visit(field === '' ? pathSegment.slice(1) : `${field}${pathSegment}`, oldChildren.get(pathSegment), newChildren.get(pathSegment));
+        visit(
+          field === '' ? pathSegment.slice(1) : `${field}${pathSegment}`,
+          oldChildren.get(pathSegment),
+          newChildren.get(pathSegment),
+        );
     } else if (!field.endsWith('].name')) {
       const isSecret = isHiddenInReports(change.kind, field, [oldValue, newValue]);
       const displayValue = (value: unknown) =>

@@ -97,7 +97,9 @@ export async function latestWarning(
   matches: (event: Event) => boolean = () => true,
 ): Promise<Event | undefined> {
   return (await evidence.list('Event', metadata.namespace))
-    .filter(({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && reasonPattern.test(reason))
+    .filter(
+      ({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && reasonPattern.test(reason),
+    )
     .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
     .findLast(matches);
 }

@@ -34,7 +34,8 @@ export function withStuckPodAdvice(
   pods: readonly Pod[],
 ): Finding {
   const podLink = diagnosis.links.find((candidate) => candidate.kind === 'Pod');
-  if (kind !== 'StatefulSet' || spec?.podManagementPolicy === 'Parallel' || podLink === undefined) return diagnosis;
+  if (kind !== 'StatefulSet' || spec?.podManagementPolicy === 'Parallel' || podLink === undefined)
+    return diagnosis;
   const isTemplateChange = diagnosis.changes
     .at(-1)
     ?.fields.some(({ field }) => field.startsWith('spec.template'));

@@ -17,19 +17,34 @@ export { servicesNamedBy } from './dependencies.js';
 export { diagnose, diagnosedKinds, findLastChange, type Target } from './diagnose.js';
 export { countReadyEndpoints, serviceKeyOf } from './endpoints.js';
 export { gatherEvidence, type RecordedEvidence } from './evidence.js';
-export { prependSymptom, createFinding, get, isProblem, appendProbableCause, refOf, mostSevere } from './findings.js';
+export {
+  appendProbableCause,
+  createFinding,
+  get,
+  isProblem,
+  mostSevere,
+  prependSymptom,
+  refOf,
+} from './findings.js';
+export {
+  formatAction,
+  formatFieldChanges,
+  kubectlArgsOf,
+  nameOf,
+  pluralize,
+  suggestRemedy,
+} from './formatting.js';
+export { backendsOf, findBackendPort, hasOtherController } from './ingress-backends.js';
 export { checkListening } from './listening.js';
 export { diagnoseNotReady } from './node.js';
 export {
   acceptsConnections,
-  respondsToClients,
   getSocketSample,
+  respondsToClients,
   trafficAgeMaxMs,
   trafficOfPort,
 } from './observed-traffic.js';
 export { diagnoseDenial } from './policies.js';
 export { hasOldValue } from './program-failure.js';
-export { backendsOf, hasOtherController, findBackendPort } from './ingress-backends.js';
 export { withStrandedClients } from './stranded-clients.js';
-export { formatAction, pluralize, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from './formatting.js';
-export { controllerOf, isKind, selects, findSpecOwner } from './workload-state.js';
+export { controllerOf, findSpecOwner, isKind, selects } from './workload-state.js';

@@ -7,7 +7,10 @@ export function backendsOf({ spec: { defaultBackend, rules = [] } = {} }: Ingres
   return [...new Map(backends.map((backend) => [JSON.stringify(backend), backend])).values()];
 }
 
-export function findBackendPort({ spec }: Service, { port = {} }: IngressServiceBackend): ServicePort | undefined {
+export function findBackendPort(
+  { spec }: Service,
+  { port = {} }: IngressServiceBackend,
+): ServicePort | undefined {
   const nameOrNumber = port.name || port.number;
   const matchingPorts = (spec?.ports ?? []).filter(
     (candidate) => candidate.name === nameOrNumber || candidate.port === nameOrNumber,

@@ -1,9 +1,9 @@
 import type { Ingress, IngressServiceBackend } from '@kubelab/api';
 import { blame } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, createFinding, get, refOf } from './findings.js';
+import { createFinding, get, prependSymptom, refOf } from './findings.js';
+import { backendsOf, findBackendPort, hasOtherController, hasPort } from './ingress-backends.js';
 import { diagnoseMissing } from './missing.js';
-import { backendsOf, hasOtherController, hasPort, findBackendPort } from './ingress-backends.js';
 import { diagnoseService } from './service.js';
 
 /** A controller has this long to publish the address of an Ingress that has moved to its class. */
@@ -26,7 +26,9 @@ export async function diagnoseIngress(evidence: Evidence, ingress: Ingress): Pro
     const cause = await diagnoseCertificate(evidence, ingress, { ...ref, kind: 'Secret', name });
     if (cause !== undefined) findings.push(prependSymptom(ref, 'cannot serve its TLS certificate', cause));
   }
-  return findings.length > 0 ? findings : [createFinding('works', ref, 'has ready endpoints for all its backends')];
+  return findings.length > 0
+    ? findings
+    : [createFinding('works', ref, 'has ready endpoints for all its backends')];
 }
 
 async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Finding | undefined> {
@@ -45,7 +47,12 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
   const [change] = await blame(evidence, { ...classSuspect, creation: 'never', isInferred: true });
   if (change === undefined) return undefined;
   const text = `names the controller ${controller}, which has not published an address for the Ingress`;
-  return createFinding(evidence.nowMs - change.timeMs > addressTimeoutMs ? 'broken' : 'waiting', classRef, text, [change]);
+  return createFinding(
+    evidence.nowMs - change.timeMs > addressTimeoutMs ? 'broken' : 'waiting',
+    classRef,
+    text,
+    [change],
+  );
 }
 
 async function diagnoseCertificate(
@@ -73,7 +80,11 @@ async function diagnoseBackend(
   const backendPort = backend.port?.name || backend.port?.number;
   const changes = await blame(
     evidence,
-    { ...ingress, fields: /service\.port/, matchesField: (change) => change.new === JSON.stringify(backendPort) },
+    {
+      ...ingress,
+      fields: /service\.port/,
+      matchesField: (change) => change.new === JSON.stringify(backendPort),
+    },
     {
       ...ref,
       fields: /\.port$/,

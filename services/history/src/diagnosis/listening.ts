@@ -31,7 +31,8 @@ export async function checkListening(
     (socket) => ports.includes(socket.port) && socket.protocol === protocol,
   );
   const reachableAddresses = ['0.0.0.0', '::', ...sample.addresses];
-  if (socketsOnPort.some(({ address }) => reachableAddresses.includes(address))) return { state: 'listening' };
+  if (socketsOnPort.some(({ address }) => reachableAddresses.includes(address)))
+    return { state: 'listening' };
   // Ignore a sample from before the pod's last readiness change, because the pod may have opened the port
   // since. The extra second allows for the rounded timestamp.
   if (sample.timeMs < timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) + 1_000)

@@ -1,6 +1,6 @@
 import { isKubeObject, type Service } from '@kubelab/api';
 import type { Evidence, Finding, ObjectChange } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, get, refOf, timeOf } from './findings.js';
+import { conditionOf, createFinding, get, prependSymptom, refOf, timeOf } from './findings.js';
 import { diagnoseNotReady } from './node.js';
 import { diagnosePod } from './pod.js';
 import { controllerOf, isKind, selects } from './workload-state.js';

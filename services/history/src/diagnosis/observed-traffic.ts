@@ -38,7 +38,9 @@ export function acceptsConnections(
   period: { nowMs: number; sinceMs: number },
 ): boolean {
   const afterMs = Math.max(period.sinceMs, failures?.fromMs ?? 0) + timingToleranceMs / 2;
-  return succeededMs > Math.max(afterMs, period.nowMs - trafficAgeMaxMs, (failures?.toMs ?? 0) - timingToleranceMs);
+  return (
+    succeededMs > Math.max(afterMs, period.nowMs - trafficAgeMaxMs, (failures?.toMs ?? 0) - timingToleranceMs)
+  );
 }
 
 /** Returns undefined if the pod's sockets are not observed. */

@@ -1,7 +1,7 @@
-import { type KubeObject, type Pod, compileRequiredAffinity, tolerates } from '@kubelab/api';
+import { compileRequiredAffinity, type KubeObject, type Pod, tolerates } from '@kubelab/api';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, markExpected, refOf } from './findings.js';
+import { conditionOf, createFinding, markExpected, prependSymptom, refOf } from './findings.js';
 import { customTaints, diagnoseNotReady } from './node.js';
 import { isRecentlyCreated } from './on-time.js';
 import { isKind } from './workload-state.js';
@@ -44,8 +44,11 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
       text,
       await blame(evidence, { ...source, fields: /schedulerName$/, matchesField }),
     );
-    const usesDefaultScheduler = reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
-    return usesDefaultScheduler ? { ...markExpected(waitingFinding, isRecentlyCreated(pod, evidence.nowMs)), waitsFor: 'scheduler' } : waitingFinding;
+    const usesDefaultScheduler =
+      reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
+    return usesDefaultScheduler
+      ? { ...markExpected(waitingFinding, isRecentlyCreated(pod, evidence.nowMs)), waitsFor: 'scheduler' }
+      : waitingFinding;
   }
   const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
   if (pod.status?.nominatedNodeName) return createFinding('waiting', ref, text);
@@ -61,7 +64,9 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   const [nodeFinding] = nodes.filter(isEligibleNode).flatMap((node) => diagnoseNotReady(node) ?? []);
   // The pod might fit on the node that has failed, so no change is blamed.
   if (nodeFinding !== undefined) return prependSymptom(ref, text, nodeFinding);
-  const fieldPattern = fieldsByReason.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
+  const fieldPattern = fieldsByReason
+    .flatMap(([pattern, field]) => (pattern.test(text) ? [field] : []))
+    .join('|');
   const workloadChanges =
     fieldPattern === ''
       ? []

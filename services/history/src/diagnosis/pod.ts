@@ -2,12 +2,21 @@ import type { Pod } from '@kubelab/api';
 import { diagnoseClaims } from './claim.js';
 import { diagnoseContainer } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, get, markExpected, refOf, latestWarning, mostSevere } from './findings.js';
+import {
+  conditionOf,
+  createFinding,
+  get,
+  latestWarning,
+  markExpected,
+  mostSevere,
+  prependSymptom,
+  refOf,
+} from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
 import { diagnoseNotReady } from './node.js';
 import { isRecentlyCreated, isTerminatingOnTime } from './on-time.js';
 import { diagnosePlacement } from './placement.js';
-import { controllerOf, isReady, findSpecOwner } from './workload-state.js';
+import { controllerOf, findSpecOwner, isReady } from './workload-state.js';
 
 /** Limit of the pods that are examined for one workload or Service. */
 const podsMax = 5;
@@ -37,10 +46,15 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   if (spec?.nodeName) {
     const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
     const node = await get(evidence, 'Node', nodeRef);
-    const nodeFinding = node === undefined ? await diagnoseMissing(evidence, nodeRef, specOwner) : diagnoseNotReady(node);
+    const nodeFinding =
+      node === undefined ? await diagnoseMissing(evidence, nodeRef, specOwner) : diagnoseNotReady(node);
     const hasWrongNodeName = nodeFinding?.changes.some(({ kind }) => kind !== 'Node');
     if (nodeFinding !== undefined)
-      return prependSymptom(ref, `is on ${spec.nodeName}`, hasWrongNodeName ? nodeFinding : { ...nodeFinding, isFault: true });
+      return prependSymptom(
+        ref,
+        `is on ${spec.nodeName}`,
+        hasWrongNodeName ? nodeFinding : { ...nodeFinding, isFault: true },
+      );
   }
   if (metadata.deletionTimestamp)
     return createFinding(
@@ -63,7 +77,9 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
       prependSymptom(ref, 'is waiting for a volume', pvcFinding),
       pvcFinding.state === 'waiting' && isRecentlyCreated(pod, evidence.nowMs),
     );
-  return spec?.nodeName ? diagnoseOnNode(evidence, pod, specOwner) : diagnosePlacement(evidence, pod, specOwner);
+  return spec?.nodeName
+    ? diagnoseOnNode(evidence, pod, specOwner)
+    : diagnosePlacement(evidence, pod, specOwner);
 }
 
 async function diagnoseOnNode(evidence: Evidence, pod: Pod, specOwner: Ref): Promise<Finding> {
@@ -78,10 +94,12 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, specOwner: Ref): Pro
   }
   const containerFinding = mostSevere(findings);
   if (containerFinding !== undefined) return containerFinding;
-  const startingFinding = (text: string) => markExpected(createFinding('waiting', ref, text), isRecentlyCreated(pod, evidence.nowMs));
+  const startingFinding = (text: string) =>
+    markExpected(createFinding('waiting', ref, text), isRecentlyCreated(pod, evidence.nowMs));
   if (pod.status?.phase === 'Running')
     return startingFinding(`is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
-  const { message } = (await latestWarning(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
+  const { message } =
+    (await latestWarning(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
   if (message === undefined) return startingFinding(`is starting on ${pod.spec?.nodeName}`);
   const configFinding = await diagnoseConfigError(evidence, message, specOwner);
   return configFinding

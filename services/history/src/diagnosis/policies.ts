@@ -102,17 +102,25 @@ async function diagnoseDeniedClients(
   const clients = (await evidence.failedConnections())
     .filter(
       (connection) =>
-        connection.service === keyOf(service) && connection.backend?.result === 'denied' && connection.timeMs >= deniedSinceMs,
+        connection.service === keyOf(service) &&
+        connection.backend?.result === 'denied' &&
+        connection.timeMs >= deniedSinceMs,
     )
     .flatMap((connection) => index.pods.find((candidate) => keyOf(candidate) === connection.clientPod) ?? []);
   // If kube-proxy could not identify the clients, treat every pod as a possible client.
   const findDeniedClients = (direction: 'ingress' | 'egress') =>
     (clients.length > 0 ? clients : index.pods).filter((clientPod) =>
-      ports.some((port) => !allowed(index, { from: { pod: clientPod }, to: { pod }, ...port })[direction].allowed),
+      ports.some(
+        (port) => !allowed(index, { from: { pod: clientPod }, to: { pod }, ...port })[direction].allowed,
+      ),
     );
   const egressBlockedPods = findDeniedClients('egress').slice(0, blockedPodsMax);
-  const ingressPolicies = clients.length === 0 || findDeniedClients('ingress').length > 0 ? policyNamesOf(pod, 'ingress') : [];
-  const denyingPolicies = new Set([...ingressPolicies, ...egressBlockedPods.flatMap((clientPod) => policyNamesOf(clientPod, 'egress'))]);
+  const ingressPolicies =
+    clients.length === 0 || findDeniedClients('ingress').length > 0 ? policyNamesOf(pod, 'ingress') : [];
+  const denyingPolicies = new Set([
+    ...ingressPolicies,
+    ...egressBlockedPods.flatMap((clientPod) => policyNamesOf(clientPod, 'egress')),
+  ]);
   if (denyingPolicies.size === 0) return undefined;
   const sinceMs = succeededMs && Math.min(succeededMs, deniedSinceMs) - denialWindowMs;
   const suspects = [
@@ -127,9 +135,11 @@ async function diagnoseDeniedClients(
   // Denying some clients while serving others is normally intended. Report it only if a policy change blocked
   // pods that already existed.
   const changedAtMs = changes.at(-1)?.timeMs ?? 0;
-  const predatesChange = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + timingToleranceMs < changedAtMs;
+  const predatesChange = ({ metadata }: Pod) =>
+    timeOf(metadata.creationTimestamp) + timingToleranceMs < changedAtMs;
   const blocksExistingClients = clients.length === 0 ? predatesChange(pod) : clients.some(predatesChange);
-  if (!blocksExistingClients && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 })) return undefined;
+  if (!blocksExistingClients && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 }))
+    return undefined;
   const [client] = clients.map(keyOf);
   const text = `has clients${client ? `, such as ${client},` : ''} that no rule of NetworkPolicy ${[...denyingPolicies].join(', ')} allows`;
   return {
@@ -199,7 +209,8 @@ export async function diagnoseDenial(
       ),
   );
   const [firstAttempt] = attempts;
-  if (firstAttempt === undefined || attempts.some((attempt) => allowed(index, attempt).allowed)) return undefined;
+  if (firstAttempt === undefined || attempts.some((attempt) => allowed(index, attempt).allowed))
+    return undefined;
   const verdict = allowed(index, firstAttempt);
   const suspect =
     verdict.egress.allowed && 'pod' in firstAttempt.to

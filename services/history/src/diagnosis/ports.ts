@@ -4,8 +4,9 @@
 import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
+import { configEditSuspects } from './config-edit-suspects.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, refOf, timeOf } from './findings.js';
+import { conditionOf, createFinding, prependSymptom, refOf, timeOf } from './findings.js';
 import { checkListening } from './listening.js';
 import {
   acceptsConnections,
@@ -14,8 +15,7 @@ import {
   trafficAgeMaxMs,
   trafficOfPort,
 } from './observed-traffic.js';
-import { configEditSuspects } from './config-edit-suspects.js';
-import { isKind, findSpecOwner } from './workload-state.js';
+import { findSpecOwner, isKind } from './workload-state.js';
 
 /**
  * The time that a change may need to take effect. If connections still worked this long after a change, the
@@ -106,7 +106,13 @@ export async function diagnoseTargetPort(
   const traffic = trafficOfPort(serviceCase.traffic, port);
   const { failures, succeededMs = 0 } = traffic;
   const isRefused = failures !== undefined && failures.count > failures.denied;
-  const portCase = { ...serviceCase, traffic, port, pod, refusedSinceMs: isRefused ? failures.fromMs : undefined };
+  const portCase = {
+    ...serviceCase,
+    traffic,
+    port,
+    pod,
+    refusedSinceMs: isRefused ? failures.fromMs : undefined,
+  };
   const mismatchText = `${targetText(port)}, but ${declarationText(portCase)}`;
   if (pods.every((candidate) => targetPortOf(port, candidate) === undefined))
     return createFinding(
@@ -230,7 +236,9 @@ async function blameConfigEdit(
     values.some((value) => containsWord(change.new, value) && !containsWord(change.old, value));
   const suspects = (pod.spec?.containers ?? []).flatMap((container) => configEditSuspects(pod, container));
   const untilMs = readySinceMs(pod) + timingToleranceMs;
-  return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, matchesField, untilMs })))).slice(-1);
+  return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, matchesField, untilMs })))).slice(
+    -1,
+  );
 }
 
 /** Explains failed connections when the pods' listening sockets show no cause. */
@@ -303,7 +311,8 @@ async function blamePort(portCase: PortCase, isUndeclared: boolean): Promise<Obj
   const workloadSuspect = { ...(await workloadEditSuspect(portCase)), sinceMs: lastWorkedAtMs - rolloutMs };
   const suspects: Suspect[] = [];
   if (isUndeclared) {
-    if (refusedSinceMs !== undefined) suspects.push(delayedEditSuspect(service, pod, lastWorkedAtMs - rolloutMs));
+    if (refusedSinceMs !== undefined)
+      suspects.push(delayedEditSuspect(service, pod, lastWorkedAtMs - rolloutMs));
     suspects.push(serviceSuspect, { ...workloadSuspect, fields: /\.ports\[/, isInferred: false });
   } else {
     suspects.push({ ...serviceSuspect, isInferred: true, ...(succeededMs > 0 && { creation: 'never' }) });

@@ -2,7 +2,7 @@ import type { Container, ContainerStatus, Pod } from '@kubelab/api';
 import { blame, markCircumstantial, mentionsChange } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
-import { createFinding, appendProbableCause, refOf, timeOf } from './findings.js';
+import { appendProbableCause, createFinding, refOf, timeOf } from './findings.js';
 import { kubectlArgsOf, nameOf } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
@@ -58,7 +58,12 @@ async function diagnoseServiceLink(
     const variable = `${ref.name.toUpperCase().replaceAll('-', '_')}_PORT`;
     const creation = await blame(evidence, { ...ref, matchesEdit: (before) => before === undefined });
     return {
-      ...createFinding('broken', ref, `sets the environment variable ${variable}=${value} in new pods`, creation),
+      ...createFinding(
+        'broken',
+        ref,
+        `sets the environment variable ${variable}=${value} in new pods`,
+        creation,
+      ),
       fix: `Set ${variable} explicitly, or set enableServiceLinks to false: 'kubectl edit ${kubectlArgsOf(source)}'.`,
     };
   }
@@ -115,7 +120,8 @@ export function hasOldValue({ metadata, spec, status }: Pod, change: ObjectChang
   return (
     !metadata.deletionTimestamp &&
     (spec?.containers ?? []).filter(readsAtStart).some(({ name }) => {
-      const runningState = status?.containerStatuses?.find((candidate) => candidate.name === name)?.state?.running;
+      const runningState = status?.containerStatuses?.find((candidate) => candidate.name === name)?.state
+        ?.running;
       // startedAt is rounded down to seconds.
       return timeOf(runningState?.startedAt) + 1_000 <= change.timeMs;
     })

@@ -10,7 +10,8 @@ export async function stillExceedsQuota(
   evidence: Evidence,
   { namespace, message }: { readonly namespace: string; readonly message: string },
 ): Promise<boolean> {
-  const [, name, requestedAmounts = ''] = /exceeded quota: ([^,]+), requested: (\S+), used/.exec(message) ?? [];
+  const [, name, requestedAmounts = ''] =
+    /exceeded quota: ([^,]+), requested: (\S+), used/.exec(message) ?? [];
   if (name === undefined) return false;
   const { hard = {}, used = {} } = (await get(evidence, 'ResourceQuota', { namespace, name }))?.status ?? {};
   return requestedAmounts.split(',').some((pair) => {

@@ -21,7 +21,8 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
     const secretValues: string[] = [];
     for (const name of secretNames(pod)) {
       const key = `${namespace}/${name}`;
-      if (!secretCache.has(key)) secretCache.set(key, readSecret(rawEvidence, secretClient, { namespace, name }));
+      if (!secretCache.has(key))
+        secretCache.set(key, readSecret(rawEvidence, secretClient, { namespace, name }));
       const secret = await secretCache.get(key);
       // If the Secret changed after the pod was created, the pod may print the previous value, which is
       // unknown and cannot be masked.
@@ -41,7 +42,9 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
     const events = await rawEvidence.list('Event', namespace);
     const pods = new Map((await rawEvidence.list('Pod', namespace)).map((pod) => [pod.metadata.uid, pod]));
     return Promise.all(
-      events.map(async (event) => redactMessages(event, await loadOutputSource(pods.get(event.involvedObject.uid)))),
+      events.map(async (event) =>
+        redactMessages(event, await loadOutputSource(pods.get(event.involvedObject.uid))),
+      ),
     );
   };
 
@@ -50,7 +53,8 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
     list: <Kind extends keyof ObjectsByKind>(kind: Kind, namespace?: string) => {
       if (kind !== 'Pod' && kind !== 'Event') return rawEvidence.list(kind, namespace);
       const key = `${kind} ${namespace ?? ''}`;
-      if (!listCache.has(key)) listCache.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
+      if (!listCache.has(key))
+        listCache.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
       return listCache.get(key) as Promise<readonly ObjectsByKind[Kind][]>;
     },
     redactOutput: async (pod, text) => redactOutput(text, await loadOutputSource(pod)),

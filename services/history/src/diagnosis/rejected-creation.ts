@@ -1,10 +1,10 @@
 import type { KubeObject, Pod } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
-import type { Evidence, Finding } from './contract.js';
-import { conditionOf, createFinding, refOf, timeOf, latestWarning } from './findings.js';
-import { stillExceedsQuota } from './quota.js';
 import { blameAdmissionError } from './admission-errors.js';
-import { controllerOf, podCountsOf, isKind, findSpecOwner, type Workload } from './workload-state.js';
+import type { Evidence, Finding } from './contract.js';
+import { conditionOf, createFinding, latestWarning, refOf, timeOf } from './findings.js';
+import { stillExceedsQuota } from './quota.js';
+import { controllerOf, findSpecOwner, isKind, podCountsOf, type Workload } from './workload-state.js';
 
 /** Explains why one of the controllers that own the pods cannot create more. */
 export async function diagnoseRejectedPods(
@@ -60,7 +60,9 @@ export async function diagnoseRejectedClaim(
     (await latestWarning(evidence, pod, /^FailedBinding$/, (event) =>
       `${event.message}`.includes(`"${claimName}"`),
     )) ?? {};
-  return message === undefined ? undefined : diagnoseRejection(evidence, pod, { objectLabel: 'its PVC', message });
+  return message === undefined
+    ? undefined
+    : diagnoseRejection(evidence, pod, { objectLabel: 'its PVC', message });
 }
 
 async function diagnoseRejection(

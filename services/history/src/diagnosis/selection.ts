@@ -2,7 +2,7 @@ import { type KubeObject, labelSelectorText, type Service } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { createFinding, markExpected, refOf, mostSevere } from './findings.js';
+import { createFinding, markExpected, mostSevere, refOf } from './findings.js';
 import { diagnoseLostPod } from './lost-pods.js';
 import { diagnosePods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
@@ -42,7 +42,9 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
   return diagnoseSelector(evidence, service, [...workloads, ...pods]);
 }
 
-/** Explains why the Service's selector matches none of `candidates`, the workloads and pods in its namespace. */
+/**
+ * Explains why the Service's selector matches none of `candidates`, the workloads and pods in its namespace.
+ */
 async function diagnoseSelector(
   evidence: Evidence,
   service: Service,
@@ -73,7 +75,8 @@ async function diagnoseSelector(
     }),
   );
   const removal = (await blame(evidence, ...removalSuspects)).at(-1);
-  const lostPodFinding = previousTarget === undefined ? await diagnoseLostPod(evidence, service, removal) : undefined;
+  const lostPodFinding =
+    previousTarget === undefined ? await diagnoseLostPod(evidence, service, removal) : undefined;
   if (lostPodFinding !== undefined) return [lostPodFinding];
   const text = `selects ${labelSelectorText({ matchLabels: selector })}, which matches no pod`;
   if (removal?.fields.every(({ field }) => field.endsWith('deletionTimestamp')))
@@ -83,7 +86,9 @@ async function diagnoseSelector(
   const similarObject =
     previousTarget ??
     candidates.find(({ metadata }) => metadata.name === ref.name) ??
-    candidates.find((candidate) => selectorEntries.some(([key, value]) => labelsOf(candidate)[key] === value));
+    candidates.find((candidate) =>
+      selectorEntries.some(([key, value]) => labelsOf(candidate)[key] === value),
+    );
   const unexposedObjects = candidates.filter(
     (candidate) =>
       !controllerOf(candidate) &&

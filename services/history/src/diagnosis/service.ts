@@ -1,11 +1,13 @@
 import type { Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { isFinished } from '@kubelab/network-policy';
-import { diagnoseExternalName } from './external-name.js';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { countReadyEndpoints, serviceKeyOf } from './endpoints.js';
-import { prependSymptom, createFinding, refOf } from './findings.js';
+import { diagnoseExternalName } from './external-name.js';
+import { createFinding, prependSymptom, refOf } from './findings.js';
+import { pluralize } from './formatting.js';
+import { backendsOf, findBackendPort, hasPort } from './ingress-backends.js';
 import {
   acceptsConnections,
   keepsFailing,
@@ -16,9 +18,7 @@ import {
 } from './observed-traffic.js';
 import { diagnosePolicies } from './policies.js';
 import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './ports.js';
-import { backendsOf, hasPort, findBackendPort } from './ingress-backends.js';
 import { diagnoseSelection } from './selection.js';
-import { pluralize } from './formatting.js';
 import { controllerOf, isKind, isReady, selects } from './workload-state.js';
 
 /**
@@ -36,7 +36,10 @@ export async function diagnoseService(
   const ref = refOf(service);
   const { type, selector = {}, ports = [] } = service.spec ?? {};
   if (type === 'ExternalName') return [await diagnoseExternalName(evidence, service)];
-  const readyEndpointCount = countReadyEndpoints(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
+  const readyEndpointCount = countReadyEndpoints(
+    keyOf(service),
+    await evidence.list('EndpointSlice', ref.namespace),
+  );
   const withNoPodSymptom = (cause: Finding): Finding => ({
     ...prependSymptom(ref, 'has no ready pod', cause),
     symptom: 'noPod',
@@ -50,13 +53,21 @@ export async function diagnoseService(
     (pod) => selects(service, pod) && !isFinished(pod),
   );
   const traffic = await getRelevantTraffic(evidence, fullService, usedPort);
-  const serviceCase = { evidence, service, pods: pods.filter(isReady), traffic: readyEndpointCount === 0 ? {} : traffic };
+  const serviceCase = {
+    evidence,
+    service,
+    pods: pods.filter(isReady),
+    traffic: readyEndpointCount === 0 ? {} : traffic,
+  };
   const portFindings = await Promise.all(ports.map((port) => diagnoseTargetPort(serviceCase, port)));
   const policyFinding = await diagnosePolicies(evidence, service, pods, traffic);
   if (readyEndpointCount === 0) {
     const wrongPort = portFindings.find((portFinding) => portFinding?.state === 'broken');
     const causes = wrongPort ? [wrongPort] : await diagnoseSelection(evidence, service);
-    return [...causes.map(withNoPodSymptom), ...(policyFinding ? [await withConnectionSymptom(serviceCase, policyFinding)] : [])];
+    return [
+      ...causes.map(withNoPodSymptom),
+      ...(policyFinding ? [await withConnectionSymptom(serviceCase, policyFinding)] : []),
+    ];
   }
   const findings: Finding[] = [];
   const closedPortFinding = usedPort ? undefined : await diagnoseClosedPort(evidence, service, traffic);
@@ -64,14 +75,19 @@ export async function diagnoseService(
     if (cause !== undefined) findings.push(await withConnectionSymptom(serviceCase, cause));
   }
   const localPolicyFinding = await diagnoseTrafficPolicy(serviceCase);
-  if (localPolicyFinding !== undefined) return [...findings, await withConnectionSymptom(serviceCase, localPolicyFinding)];
+  if (localPolicyFinding !== undefined)
+    return [...findings, await withConnectionSymptom(serviceCase, localPolicyFinding)];
   for (const [index, { port, protocol = 'TCP' }] of ports.entries()) {
     const cause = portFindings[index];
     if (cause === undefined) continue;
     if (fullService.spec?.ports?.length === 1) findings.push(await withConnectionSymptom(serviceCase, cause));
     else
       findings.push(
-        prependSymptom(ref, `${symptomText(cause, cause.isPartial === true)} on port ${port}/${protocol}`, cause),
+        prependSymptom(
+          ref,
+          `${symptomText(cause, cause.isPartial === true)} on port ${port}/${protocol}`,
+          cause,
+        ),
       );
   }
   if (findings.length > 0) return findings;
@@ -105,10 +121,16 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
   };
   // Skip controller-managed EndpointSlices, because they only mirror an edit of another object.
   const matchesEdit: Suspect['matchesEdit'] = (_before, after) =>
-    isKind('EndpointSlice', after) && serviceKeyOf(after) === keyOf(service) && controllerOf(after) === undefined;
+    isKind('EndpointSlice', after) &&
+    serviceKeyOf(after) === keyOf(service) &&
+    controllerOf(after) === undefined;
   const isManual = Object.keys(service.spec?.selector ?? {}).length === 0;
   return isManual
-    ? blame(evidence, { ...portEditFilter, kind: 'EndpointSlice', matchesEdit }, { ...portEditFilter, kind: 'Endpoints', name })
+    ? blame(
+        evidence,
+        { ...portEditFilter, kind: 'EndpointSlice', matchesEdit },
+        { ...portEditFilter, kind: 'Endpoints', name },
+      )
     : [];
 }
 
@@ -178,6 +200,10 @@ async function diagnoseTrafficPolicy({
     'broken',
     ref,
     text,
-    await blame(evidence, { ...ref, fields: /TrafficPolicy$/, matchesField: (change) => change.new === '"Local"' }),
+    await blame(evidence, {
+      ...ref,
+      fields: /TrafficPolicy$/,
+      matchesField: (change) => change.new === '"Local"',
+    }),
   );
 }

@@ -3,7 +3,7 @@ import { keyOf } from '@kubelab/client';
 import type { Evidence, Finding } from './contract.js';
 import type { Target } from './diagnose.js';
 import { countReadyEndpoints } from './endpoints.js';
-import { prependSymptom, get, markExpected, refOf, timeOf } from './findings.js';
+import { get, markExpected, prependSymptom, refOf, timeOf } from './findings.js';
 import { trafficAgeMaxMs } from './observed-traffic.js';
 import { selects } from './workload-state.js';
 
@@ -27,7 +27,11 @@ export async function withStrandedClients(
     if (!selects(service, object) || countReadyEndpoints(keyOf(service), slices) > 0) continue;
     const { succeededMs = 0, failedMs = 0 } = await evidence.traffic(keyOf(service));
     if (Math.max(succeededMs, failedMs) > sinceMs - trafficAgeMaxMs) {
-      return prependSymptom(refOf(service), 'was in use, and has no ready pod', markExpected(diagnosis, false));
+      return prependSymptom(
+        refOf(service),
+        'was in use, and has no ready pod',
+        markExpected(diagnosis, false),
+      );
     }
   }
   return diagnosis;

@@ -31,7 +31,10 @@ export interface Workload extends KubeObject {
     readonly suspend?: boolean;
   };
   readonly status?: Partial<
-    Omit<NonNullable<ObjectsByKind['StatefulSet']['status'] & ObjectsByKind['DaemonSet']['status']>, 'conditions'>
+    Omit<
+      NonNullable<ObjectsByKind['StatefulSet']['status'] & ObjectsByKind['DaemonSet']['status']>,
+      'conditions'
+    >
   > & { readonly ready?: number } & Parameters<typeof conditionOf>[0]['status'];
 }
 
@@ -91,7 +94,11 @@ export function controllerOf({ metadata }: KubeObject) {
 }
 
 /** Returns the object that defines a pod: its Deployment, for example, or the pod itself. */
-export async function findSpecOwner(evidence: Evidence, object: KubeObject, depthMax = 2): Promise<KubeObject> {
+export async function findSpecOwner(
+  evidence: Evidence,
+  object: KubeObject,
+  depthMax = 2,
+): Promise<KubeObject> {
   const { kind: ownerKind, name = '' } = controllerOf(object) ?? {};
   const kind = [...workloadKinds, 'CronJob' as const].find((candidate) => candidate === ownerKind);
   const owner =

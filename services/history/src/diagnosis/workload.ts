@@ -1,18 +1,26 @@
 import type { CronJob, KubeObject, Pod } from '@kubelab/api';
+import { blameAdmissionError } from './admission-errors.js';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, latestWarning } from './findings.js';
+import {
+  conditionOf,
+  createFinding,
+  latestWarning,
+  markExpected,
+  prependSymptom,
+  refOf,
+  timeOf,
+} from './findings.js';
 import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isRecentlyCreated } from './on-time.js';
 import { diagnosePods } from './pod.js';
-import { blameAdmissionError } from './admission-errors.js';
 import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
 import {
   controllerOf,
-  podCountsOf,
-  isRolloutComplete,
   isGenerationObserved,
   isRollingOut,
+  isRolloutComplete,
+  podCountsOf,
   type Workload,
 } from './workload-state.js';
 
@@ -31,7 +39,8 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     markExpected(createFinding('off', ref, text, await blame(evidence, { ...ref, fields })));
   if (workload.metadata.deletionTimestamp)
     return createFinding('off', ref, 'is being deleted', await blame(evidence, deletionOf(ref)));
-  if (conditionOf(workload, 'Complete')?.status === 'True') return createFinding('works', ref, 'has completed');
+  if (conditionOf(workload, 'Complete')?.status === 'True')
+    return createFinding('works', ref, 'has completed');
   if (workload.spec?.suspend === true) return offFinding('is suspended', /^spec.suspend/);
   if (workload.spec?.replicas === 0)
     return (await diagnoseAutoscaled(evidence, workload)) ?? offFinding('is scaled to 0', /^spec.replicas/);
@@ -71,13 +80,19 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const strategyFinding = cause === undefined ? diagnoseStrategy(workload) : undefined;
   if (strategyFinding !== undefined) return strategyFinding;
   const failedCondition = conditionOf(workload, 'Failed');
-  const jobText = failedCondition?.status === 'True' ? `has failed: ${failedCondition.message}` : 'has not completed';
-  const text = isJob ? jobText : isRollingOut(workload) ? `${readyText}, and its rollout is incomplete` : readyText;
+  const jobText =
+    failedCondition?.status === 'True' ? `has failed: ${failedCondition.message}` : 'has not completed';
+  const text = isJob
+    ? jobText
+    : isRollingOut(workload)
+      ? `${readyText}, and its rollout is incomplete`
+      : readyText;
   const diagnosis =
     cause === undefined
       ? controllerWaitFinding(
           text,
-          ready >= wanted || [workload, ...pods].some((candidate) => isRecentlyCreated(candidate, evidence.nowMs)),
+          ready >= wanted ||
+            [workload, ...pods].some((candidate) => isRecentlyCreated(candidate, evidence.nowMs)),
         )
       : withStuckPodAdvice(prependSymptom(ref, text, cause), workload, pods);
   if (
@@ -85,7 +100,9 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     conditionOf(workload, 'Progressing')?.reason === 'ProgressDeadlineExceeded'
   )
     return { ...diagnosis, state: 'broken', isExpected: undefined, waitsFor: cause?.waitsFor };
-  return awaitsTerminatingPods(diagnosis, pods, evidence.nowMs) ? markExpected({ ...diagnosis, state: 'waiting' }) : diagnosis;
+  return awaitsTerminatingPods(diagnosis, pods, evidence.nowMs)
+    ? markExpected({ ...diagnosis, state: 'waiting' })
+    : diagnosis;
 }
 
 async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
@@ -167,7 +184,11 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
     timeOf(lastFinishedJob && conditionOf(lastFinishedJob, 'Failed')?.lastTransitionTime);
   if (lastFinishedJob !== undefined && hasCondition(lastFinishedJob, 'Failed')) {
     if (!hasSucceeded)
-      return prependSymptom(ref, 'failed in its last finished run', await diagnoseWorkload(evidence, lastFinishedJob));
+      return prependSymptom(
+        ref,
+        'failed in its last finished run',
+        await diagnoseWorkload(evidence, lastFinishedJob),
+      );
     if (lastFinishedJob === job) return createFinding('works', ref, 'succeeded in its last run');
   }
   if (cause.state !== 'works') return prependSymptom(ref, 'has not completed its current run', cause);

@@ -7,7 +7,8 @@ import type { LogLimits } from '../storage/segment-log.js';
 /** The oldest incidents are removed beyond this number, because their summaries stay in memory. */
 const incidentsMax = 1_000;
 /**
- * A marker file that persists `#evictedUntilMs`, so that evicted incidents still count as expired after a restart.
+ * A marker file that persists `#evictedUntilMs`, so that evicted incidents still count as expired after a
+ * restart.
  */
 const evictedFile = 'evicted';
 
@@ -39,7 +40,10 @@ export class IncidentArchive implements Part {
   readonly #directory: string;
   readonly #limits: LogLimits;
   /** `unsaved` is an incident that has changed since its file was written. */
-  readonly #entries = new Map<number, ArchiveEntry & { bytes: number; unsaved?: StoredIncident | undefined }>();
+  readonly #entries = new Map<
+    number,
+    ArchiveEntry & { bytes: number; unsaved?: StoredIncident | undefined }
+  >();
   #lastId = 0;
   /** The end of the latest resolved incident that was removed because of the size or count limit. */
   #evictedUntilMs = 0;
@@ -122,7 +126,8 @@ export class IncidentArchive implements Part {
     const { steps: _steps, omitted: _omitted, ...summary } = incident;
     const existingEntry = this.#entries.get(incident.id);
     const isUnchanged =
-      JSON.stringify([existingEntry?.summary, existingEntry?.marks]) === JSON.stringify([summary, identity.marks]);
+      JSON.stringify([existingEntry?.summary, existingEntry?.marks]) ===
+      JSON.stringify([summary, identity.marks]);
     const unsaved = isUnchanged ? existingEntry?.unsaved : incident;
     this.#entries.set(incident.id, { summary, bytes: existingEntry?.bytes ?? 0, unsaved, ...identity });
   }

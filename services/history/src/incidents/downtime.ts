@@ -35,7 +35,11 @@ export class DowntimeDetector {
     if (this.#lastRun.wasGraceful) return;
     const { instance } = this.#context.telemetry;
     const text = 'goes down; the components buffer their records until it is back';
-    await this.#recordStep(instance, { ...this.inferExit(instance), text, timeMs: this.#estimateExitTimeMs() });
+    await this.#recordStep(instance, {
+      ...this.inferExit(instance),
+      text,
+      timeMs: this.#estimateExitTimeMs(),
+    });
   }
 
   /** Returns an inferred exit step for a component that is known to have exited before `detectedAtMs`. */
@@ -61,9 +65,14 @@ export class DowntimeDetector {
     const { lastHeartbeatAtMs, stoppedWithoutDownCommand } = this.#lastRun;
     if (startedAtMs === earlierRun || startedAtMs < (lastHeartbeatAtMs ?? 0)) {
       const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' } as const;
-      if (!this.hasClusterKeptRunning) void this.#recordStep(telemetry.instance, { kind: 'history.resumed', ...step });
+      if (!this.hasClusterKeptRunning)
+        void this.#recordStep(telemetry.instance, { kind: 'history.resumed', ...step });
       this.hasClusterKeptRunning = true;
-    } else if (earlierRun !== undefined && lastHeartbeatAtMs !== undefined && componentKindOf(name) !== undefined)
+    } else if (
+      earlierRun !== undefined &&
+      lastHeartbeatAtMs !== undefined &&
+      componentKindOf(name) !== undefined
+    )
       this.#pendingExits.set(name, this.inferExit(name, Math.min(startedAtMs, telemetry.journal.run)));
     if (!this.hasClusterKeptRunning && !this.#hasClusterStopped) {
       // Infer a whole-cluster crash only if `kubelab down` was not used and most components have restarted.
@@ -92,6 +101,9 @@ export class DowntimeDetector {
 
   #estimateExitTimeMs(): number {
     const { lastHeartbeatAtMs = Number.POSITIVE_INFINITY, wasGraceful } = this.#lastRun;
-    return Math.min(lastHeartbeatAtMs + (wasGraceful ? 0 : heartbeatIntervalMs / 2), this.#context.telemetry.journal.run - 1);
+    return Math.min(
+      lastHeartbeatAtMs + (wasGraceful ? 0 : heartbeatIntervalMs / 2),
+      this.#context.telemetry.journal.run - 1,
+    );
   }
 }

@@ -13,7 +13,7 @@ import { canOpenIncident } from './model/events.js';
 import type { Evidence } from './model/evidence.js';
 import { clipSpans, forever, intervalOf, mergeSpans, overlap, type Span } from './model/spans.js';
 import { longestTimeoutMs, settlingMaxMs } from './model/tolerances.js';
-import { type Report, buildReport } from './report/incident.js';
+import { buildReport, type Report } from './report/incident.js';
 
 const identityKeysMax = 20;
 const timelineIntervalsMax = 500;
@@ -43,9 +43,13 @@ export function explain(evidence: Evidence): readonly ExplainedIncident[] {
 }
 
 /**
- * Runs the whole analysis. `addOlderMeasurements` adds the measurements of periods that the evidence no longer covers.
+ * Runs the whole analysis. `addOlderMeasurements` adds the measurements of periods that the evidence no
+ * longer covers.
  */
-export function analyze(evidence: Evidence, addOlderMeasurements: (rawMeasurements: Measurements) => Measurements): Analysis {
+export function analyze(
+  evidence: Evidence,
+  addOlderMeasurements: (rawMeasurements: Measurements) => Measurements,
+): Analysis {
   const model = buildModel(evidence);
   const measured = addOlderMeasurements(measureAvailability(model));
   const measurements = {
@@ -111,7 +115,10 @@ export function availabilityIn(
   const futureSpan = { ...notObserved, fromMs: recordedSpan.toMs, toMs: forever };
   const timelineOf = (states: TargetStates) =>
     toTimeline(
-      clipStates({ ...states, spans: [expiredSpan, ...clipSpans(states.spans, recordedSpan), futureSpan] }, period),
+      clipStates(
+        { ...states, spans: [expiredSpan, ...clipSpans(states.spans, recordedSpan), futureSpan] },
+        period,
+      ),
       timelineIntervalsMax,
     );
   return {

@@ -87,7 +87,8 @@ export class IncidentUpdater {
   async append(cursor: Cursor, records: readonly StepRecord[], body: Uint8Array): Promise<void> {
     await this.#store.append(cursor, records, body);
     const fromMs = Math.min(...records.map(({ timeMs }) => timeMs));
-    if (records.some((record) => canOpenIncident(record) || indirectSymptoms.has(record.kind))) this.#markChanged(fromMs);
+    if (records.some((record) => canOpenIncident(record) || indirectSymptoms.has(record.kind)))
+      this.#markChanged(fromMs);
     else this.onEvidenceStored(fromMs);
   }
 
@@ -187,7 +188,11 @@ export class IncidentUpdater {
     this.#changedSinceMs = forever;
     const oldestMs = steps.status().oldestMs ?? 0;
     this.#tracker.expire(oldestMs);
-    const update = await this.#tracker.update({ changedSinceMs, quietAtMs: this.#findQuietTimeBefore(changedSinceMs), nowMs });
+    const update = await this.#tracker.update({
+      changedSinceMs,
+      quietAtMs: this.#findQuietTimeBefore(changedSinceMs),
+      nowMs,
+    });
     for (const { incident } of update.incidents) {
       // Throwing would make the history unreadable for as long as these steps are stored.
       const broken = violatedInvariants(incident);

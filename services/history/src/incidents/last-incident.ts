@@ -4,7 +4,8 @@ import { longestTimeoutMs, recurrenceMs } from './model/tolerances.js';
 
 /**
  * Returns the incident that the incident ID `last` refers to. That is the newest one, unless it is an
- * overload or an unexplained symptom that followed an identified failure. `incidents` is sorted by start time.
+ * overload or an unexplained symptom that followed an identified failure. `incidents` is sorted by start
+ * time.
  */
 export function resolveLastIncident(incidents: readonly IncidentSummary[]): IncidentSummary | undefined {
   const newest = incidents.at(-1);

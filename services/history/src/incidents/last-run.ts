@@ -54,14 +54,17 @@ export async function startRunTracking({ world, folder, telemetry, compose }: Re
     lastRun: {
       wasGraceful,
       lastHeartbeatAtMs: Number(heartbeatTime) || undefined,
-      stoppedWithoutDownCommand: compose?.container === undefined ? !wasGraceful : container === compose.container,
+      stoppedWithoutDownCommand:
+        compose?.container === undefined ? !wasGraceful : container === compose.container,
     },
     stop: async () => {
       timer.cancel();
       await pendingWrite;
       await heartbeatFile?.close();
       await folder.tryWrite(() => disk.remove(runningPath));
-      await folder.tryWrite(() => disk.writeFileAtomic(stoppedPath, `${formatNow()} ${compose?.container ?? ''}`));
+      await folder.tryWrite(() =>
+        disk.writeFileAtomic(stoppedPath, `${formatNow()} ${compose?.container ?? ''}`),
+      );
     },
   };
 }

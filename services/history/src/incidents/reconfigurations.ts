@@ -29,7 +29,8 @@ export async function recordReconfigurations(
   for (const name of componentNames)
     if (!previousNames.includes(name)) await recordStep(name, { ...createAddedStep(name), inferred: true });
   const serialize = createSerialQueue();
-  const save = () => serialize(() => folder.tryWrite(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
+  const save = () =>
+    serialize(() => folder.tryWrite(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
   await save();
   return async (name, change) => {
     if (componentNames.has(name) === (change === 'added')) return;

@@ -7,8 +7,8 @@ import { readNumber, readPeriod } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 import { IncidentArchive, isOpen } from './archive.js';
-import { IncidentUpdater } from './incident-updater.js';
 import { FreshnessMeter } from './freshness.js';
+import { IncidentUpdater } from './incident-updater.js';
 import { resolveLastIncident } from './last-incident.js';
 import { isComponentKind } from './model/names.js';
 import { intervalOf, overlap } from './model/spans.js';
@@ -94,10 +94,14 @@ export async function recordIncidents(
       },
       incident: async (query): Promise<Incident> => {
         const { allIncidents, freshness } = await loadCurrentIncidents(query);
-        const id = query.fields.id === 'last' ? resolveLastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
+        const id =
+          query.fields.id === 'last' ? resolveLastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
         const incident = id === undefined ? undefined : await archive.read(archive.resolveMergedId(id));
         if (incident === undefined)
-          throw new WireError('notFound', [notFoundMessage(id, allIncidents), ...freshnessWarnings(freshness)].join('. '));
+          throw new WireError(
+            'notFound',
+            [notFoundMessage(id, allIncidents), ...freshnessWarnings(freshness)].join('. '),
+          );
         const period = { sinceMs: incident.startMs, untilMs: incident.lastMs + 60_000 };
         return {
           ...incident,
@@ -128,7 +132,9 @@ function createEvidenceLoader(
   const { folder, gaps, sources } = context;
   return async (period) => ({
     services: [],
-    ...(await otherRecorders.find((recorder) => recorder.readServiceMeasurements)?.readServiceMeasurements?.(period)),
+    ...(await otherRecorders
+      .find((recorder) => recorder.readServiceMeasurements)
+      ?.readServiceMeasurements?.(period)),
     gaps: await gaps.find({ sinceMs: period.sinceMs }, ({ lane }) => lane === 'steps'),
     notStoringSinceMs: folder.notStoringSinceMs(),
     recordingSinceMs: folder.createdMs,
@@ -155,7 +161,10 @@ function notFoundMessage(id: number | undefined, allIncidents: readonly Incident
   return `there is no incident ${id}${wasUsed ? ': it has expired' : ''}`;
 }
 
-function findOverlapping(incident: IncidentSummary, allIncidents: readonly IncidentSummary[]): Incident['overlapping'] {
+function findOverlapping(
+  incident: IncidentSummary,
+  allIncidents: readonly IncidentSummary[],
+): Incident['overlapping'] {
   const spanOf = (summary: IncidentSummary) => ({
     fromMs: summary.startMs,
     toMs: isOpen(summary) ? Number.POSITIVE_INFINITY : (summary.repairedMs ?? summary.lastMs),

@@ -1,12 +1,12 @@
 import type { Step, StepCause, StepRecord, StepWithout, Subject } from '@kubelab/telemetry';
 import { limits } from '@kubelab/wire';
-import { waitForAbort, type Timer } from '@kubelab/world';
+import { type Timer, waitForAbort } from '@kubelab/world';
 import type { RecorderContext, Source } from '../recorder.js';
 import { DowntimeDetector, type ExitStep, type RecordStep } from './downtime.js';
+import { IsolationRecorder } from './isolation-recorder.js';
 import { startRunTracking } from './last-run.js';
 import { fallbackCause, signalCausesOf } from './model/fallback-causes.js';
 import { recordReconfigurations } from './reconfigurations.js';
-import { IsolationRecorder } from './isolation-recorder.js';
 
 /**
  * An unresponsive component is recorded after this delay, during which history-0 determines whether it is
@@ -88,7 +88,8 @@ export async function watchSources(
   return {
     onJournalOpened: (name, startedAtMs) => {
       const isAlreadyKnown = downtime.hasClusterKeptRunning && isExitKnown(name);
-      if (!runBySource.has(name) && name !== ownName && !isAlreadyKnown) downtime.onJournalOpened(name, startedAtMs, earlierRun(name));
+      if (!runBySource.has(name) && name !== ownName && !isAlreadyKnown)
+        downtime.onJournalOpened(name, startedAtMs, earlierRun(name));
       if (runBySource.has(name) && runBySource.get(name) !== startedAtMs)
         for (const watch of watches) if (watch.name === name) watch.onRestarted(startedAtMs);
       runBySource.set(name, startedAtMs);
@@ -96,7 +97,11 @@ export async function watchSources(
     stop: async () => {
       for (const timer of missingChecks) timer.cancel();
       await watchTask;
-      await record(ownName, { kind: 'history.stopped', subject, text: 'stops as part of a cluster shutdown' });
+      await record(ownName, {
+        kind: 'history.stopped',
+        subject,
+        text: 'stops as part of a cluster shutdown',
+      });
       await run.stop();
     },
   };

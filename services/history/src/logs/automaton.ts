@@ -50,7 +50,13 @@ export class Automaton {
 
   /** Implements Matcher (matcher.ts). */
   async search(body: Buffer, fromOffset: number, slicer: TimeSlicer): Promise<number[]> {
-    const scan: Scan = { body, matchStarts: [], lineStart: fromOffset, offset: fromOffset + linePrefixBytes, state: startState };
+    const scan: Scan = {
+      body,
+      matchStarts: [],
+      lineStart: fromOffset,
+      offset: fromOffset + linePrefixBytes,
+      state: startState,
+    };
     for (;;) {
       scanWithTable(this.#table, scan);
       if (scan.offset >= body.length) return scan.matchStarts;

@@ -17,7 +17,10 @@ export interface Allowance {
  */
 export class LogBudgets {
   readonly #allowances: readonly Allowance[];
-  readonly #budgetsByPod = new Map<string, { readonly timeMs: number; readonly balances: readonly number[] }>();
+  readonly #budgetsByPod = new Map<
+    string,
+    { readonly timeMs: number; readonly balances: readonly number[] }
+  >();
 
   /** `allowances` are in ascending order. */
   constructor(allowances: readonly Allowance[]) {

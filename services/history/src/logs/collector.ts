@@ -37,7 +37,12 @@ export async function collectContainerLogs(context: RecorderContext, store: LogS
  * Stores the lines of one stream. Fails the stream if a disk write fails. The lines stay in the node's files,
  * so the next stream gets them again.
  */
-async function receiveLogs({ folder, gaps }: RecorderContext, store: LogStore, node: string, stream: WireStream) {
+async function receiveLogs(
+  { folder, gaps }: RecorderContext,
+  store: LogStore,
+  node: string,
+  stream: WireStream,
+) {
   const respond = (head: HistoryMessage) => stream.send({ head, payload: noBytes });
   for await (const { head, payload } of stream) {
     // The head is not validated: the sender is an authenticated kubelet of a compatible version.

@@ -28,7 +28,9 @@ export async function readLinesAfter(
   { linesMax, bytesMax }: PageLimits,
 ): Promise<FollowResult> {
   const endOffsets = store.endOffsets();
-  const readers = store.parts.map((part, index) => readBlocks(part, scanner, afterOffsets[index], endOffsets[index]));
+  const readers = store.parts.map((part, index) =>
+    readBlocks(part, scanner, afterOffsets[index], endOffsets[index]),
+  );
   const nextBlocks: (BlockWithOffset | undefined)[] = [];
   for (const reader of readers) nextBlocks.push((await reader.next()).value);
   const lines: FollowResult['lines'][number][] = [];
@@ -58,9 +60,15 @@ async function* readBlocks(
   afterOffset: LogOffset | undefined,
   endOffset: LogOffset | undefined,
 ): AsyncGenerator<BlockWithOffset, undefined> {
-  if (afterOffset === undefined || endOffset === undefined || (selection.sourceType ?? sourceType) !== sourceType) return;
+  if (
+    afterOffset === undefined ||
+    endOffset === undefined ||
+    (selection.sourceType ?? sourceType) !== sourceType
+  )
+    return;
   // Segment numbering starts over after a part has been emptied.
-  const startOffset = afterOffset.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : afterOffset;
+  const startOffset =
+    afterOffset.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : afterOffset;
   for (const segment of log.segments(selection)) {
     const { number } = segment;
     if (number < startOffset.segment || number > endOffset.segment) continue;

@@ -37,7 +37,8 @@ export function kindOf(instance: string): string {
 /** Reads the time of the line that begins at `start`. */
 export function timeAt(body: Buffer, start: number): number {
   let timeMs = 0;
-  for (let at = start; at < start + timeDigits; at++) timeMs = timeMs * 10 + ((body[at] ?? zeroCharCode) - zeroCharCode);
+  for (let at = start; at < start + timeDigits; at++)
+    timeMs = timeMs * 10 + ((body[at] ?? zeroCharCode) - zeroCharCode);
   return timeMs;
 }
 

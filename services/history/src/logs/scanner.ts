@@ -1,7 +1,7 @@
 import type { Block } from '../storage/block.js';
 import { type LinesHead, newline, type Origin, timeAt } from './lines.js';
-import type { TimeSlicer } from './time-slicer.js';
 import type { Selection } from './selection.js';
+import type { TimeSlicer } from './time-slicer.js';
 
 /** The origin cache is cleared when its keys have this many characters in total. */
 const originCacheLengthMax = 2 ** 20;
@@ -37,17 +37,22 @@ export class Scanner {
     const originJson = body.toString('utf8', 0, firstLineStart);
     // Lines that the user may not read are not searched at all. Otherwise the duration of a search would
     // reveal their content.
-    const origin = this.#originCache.has(originJson) ? this.#originCache.get(originJson) : await this.#checkOrigin(originJson);
+    const origin = this.#originCache.has(originJson)
+      ? this.#originCache.get(originJson)
+      : await this.#checkOrigin(originJson);
     if (!origin) return undefined;
     let lineStarts = await matcher(body, Math.max(from, firstLineStart), this.#slicer);
     if (head.fromMs < sinceMs || head.toMs > untilMs)
-      lineStarts = lineStarts.filter((start) => timeAt(body, start) >= sinceMs && timeAt(body, start) <= untilMs);
+      lineStarts = lineStarts.filter(
+        (start) => timeAt(body, start) >= sinceMs && timeAt(body, start) <= untilMs,
+      );
     return lineStarts.length === 0 ? undefined : { origin, lineStarts };
   }
 
   async #checkOrigin(originJson: string): Promise<Origin | null> {
     const origin: Origin = JSON.parse(originJson);
-    const visibleOrigin = this.selection.selects(origin) && (await this.selection.mayRead(origin)) ? origin : null;
+    const visibleOrigin =
+      this.selection.selects(origin) && (await this.selection.mayRead(origin)) ? origin : null;
     if (this.#originCacheLength > originCacheLengthMax) {
       this.#originCache.clear();
       this.#originCacheLength = 0;

@@ -4,13 +4,13 @@ import { WireError } from '@kubelab/wire';
 import type { Query, RecorderContext } from '../recorder.js';
 import { readNumber, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
-import { readLinesAfter, formatPosition, parseNumbers, parsePosition } from './follow.js';
+import { formatPosition, parseNumbers, parsePosition, readLinesAfter } from './follow.js';
 import { type Origin, type PodOrigin, timeAt } from './lines.js';
 import { type LineKey, NewestLines } from './newest-lines.js';
-import { TimeSlicer } from './time-slicer.js';
 import { Scanner } from './scanner.js';
-import { type Selection, parseSelection } from './selection.js';
+import { parseSelection, type Selection } from './selection.js';
 import type { LogOffset, LogStore } from './store.js';
+import { TimeSlicer } from './time-slicer.js';
 
 const linesDefault = 1_000;
 const linesMax = 10_000;
@@ -107,7 +107,10 @@ function addToHistogram(
 
 async function findReadableGaps(gaps: Gaps, selection: Selection): Promise<Gap[]> {
   const originOf = ({ origin, source }: LogGap): Origin => origin ?? { component: source };
-  const matchingGaps = await gaps.find(selection, (gap) => gap.lane === 'logs' && selection.selects(originOf(gap)));
+  const matchingGaps = await gaps.find(
+    selection,
+    (gap) => gap.lane === 'logs' && selection.selects(originOf(gap)),
+  );
   const readableGaps: Gap[] = [];
   for (const gap of matchingGaps) {
     const { source, lane, count, timeMs } = gap;

@@ -5,7 +5,7 @@ import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import type { BlockFilter } from '../storage/block.js';
 import { findTraceId, kindOf, newline, type Origin, textAt } from './lines.js';
-import { matchAllLines, type Matcher, compileMatcher } from './matcher.js';
+import { compileMatcher, type Matcher, matchAllLines } from './matcher.js';
 import type { LogPart } from './store.js';
 
 const podFields = ['namespace', 'pod', 'container', 'node', 'owner', 'selector'] as const;
@@ -51,7 +51,8 @@ export async function parseSelection({ fields, reader }: Query): Promise<Selecti
   if (sourceType === 'components') reader.requireOperator('the logs of components');
   if (namespace !== undefined) await reader.require(permissionOf({ namespace, name: pod }));
   const instance = component !== undefined && kindOf(component) !== component ? component : undefined;
-  const matches = (filterValue: string | undefined, value: string) => filterValue === undefined || filterValue === value;
+  const matches = (filterValue: string | undefined, value: string) =>
+    filterValue === undefined || filterValue === value;
   return {
     sourceType: reader.isOperator ? sourceType : 'pods',
     sinceMs,
@@ -61,7 +62,8 @@ export async function parseSelection({ fields, reader }: Query): Promise<Selecti
     selects: (origin) => {
       if ('component' in origin)
         return (
-          sourceType !== 'pods' && (matches(component, origin.component) || component === kindOf(origin.component))
+          sourceType !== 'pods' &&
+          (matches(component, origin.component) || component === kindOf(origin.component))
         );
       return (
         sourceType !== 'components' &&
@@ -80,10 +82,14 @@ export async function parseSelection({ fields, reader }: Query): Promise<Selecti
 function createOriginFilter(name: string | undefined): BlockFilter | undefined {
   if (name === undefined) return undefined;
   const json = JSON.stringify(name);
-  return (data, bodyOffset) => data.toString('utf8', bodyOffset, data.indexOf(newline, bodyOffset)).includes(json);
+  return (data, bodyOffset) =>
+    data.toString('utf8', bodyOffset, data.indexOf(newline, bodyOffset)).includes(json);
 }
 
-function resolveSourceType(sourceType: string | undefined, isFilteredBy: Record<LogPart['sourceType'], boolean>): Selection['sourceType'] {
+function resolveSourceType(
+  sourceType: string | undefined,
+  isFilteredBy: Record<LogPart['sourceType'], boolean>,
+): Selection['sourceType'] {
   if (sourceType !== undefined && sourceType !== 'pods' && sourceType !== 'components')
     throw new WireError('invalidArgument', `'of' must be "pods" or "components"`);
   const types = (['pods', 'components'] as const).filter((type) => type === sourceType || isFilteredBy[type]);

@@ -1,5 +1,5 @@
 import type { StoredMessages } from '@kubelab/history/messages';
-import { matchesComponent, matchesKind, type MessageRecord } from '@kubelab/telemetry';
+import { type MessageRecord, matchesComponent, matchesKind } from '@kubelab/telemetry';
 import { linesOf, splitLines, type TaggedHead, TaggedLog } from '../changes/tagged-log.js';
 import type { LaneSink, Query, Recorder, RecorderContext } from '../recorder.js';
 import { readString } from '../request-fields.js';
@@ -70,7 +70,12 @@ async function readLatestMessages(
     if (!block.head.kinds.some((stored) => matchesKind(stored, kind))) continue;
     for (const line of linesOf(block).reverse()) {
       const record = parseRecord(line);
-      if (!matchesComponent(record.from, from) || !matchesComponent(record.to, to) || !matchesKind(record.kind, kind)) continue;
+      if (
+        !matchesComponent(record.from, from) ||
+        !matchesComponent(record.to, to) ||
+        !matchesKind(record.kind, kind)
+      )
+        continue;
       bytes += Buffer.byteLength(line);
       if (bytes > bytesMax) return { records: newestFirst.reverse(), isTruncated: true };
       newestFirst.push(record);

@@ -45,7 +45,10 @@ export class ConnectionSeries implements LaneSink {
   }
 
   /** Returns the counts of a period, sorted by `fromMs`. */
-  async recordsIn(period: { readonly sinceMs: number; readonly untilMs: number }): Promise<ConnectionRecord[]> {
+  async recordsIn(period: {
+    readonly sinceMs: number;
+    readonly untilMs: number;
+  }): Promise<ConnectionRecord[]> {
     const isInMemory = period.sinceMs > this.#recentAfterMs;
     const records = isInMemory ? this.#recentRecords : [];
     if (!isInMemory)

@@ -65,11 +65,19 @@ export class EndpointSeries {
   }
 
   /** Returns each Service's changes in a period, preceded by its last change before the period. */
-  changesIn({ sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number }): Map<string, Point[]> {
+  changesIn({
+    sinceMs,
+    untilMs,
+  }: {
+    readonly sinceMs: number;
+    readonly untilMs: number;
+  }): Map<string, Point[]> {
     const pointsByService = new Map<string, Point[]>();
     for (const [service, { points }] of this.#entries) {
       const lastEarlierIndex = points.findLastIndex(({ timeMs }) => timeMs < sinceMs);
-      const firstIndex = points[lastEarlierIndex]?.isDeleted ? lastEarlierIndex + 1 : Math.max(lastEarlierIndex, 0);
+      const firstIndex = points[lastEarlierIndex]?.isDeleted
+        ? lastEarlierIndex + 1
+        : Math.max(lastEarlierIndex, 0);
       const pointsInPeriod = points.slice(firstIndex).filter(({ timeMs }) => timeMs <= untilMs);
       if (pointsInPeriod.length > 0) pointsByService.set(service, pointsInPeriod);
     }

@@ -92,7 +92,8 @@ export class FailedConnections {
     const key = `${clientPod} ${hop.service}`;
     const lastAttempt = hop.attempts.at(-1);
     // Skip a connection that is older than the recorded failure, or has not tried a backend yet.
-    if (hop.startMs < (this.#entries.get(key)?.timeMs ?? 0) || (hop.outcome === 'open' && !lastAttempt)) return;
+    if (hop.startMs < (this.#entries.get(key)?.timeMs ?? 0) || (hop.outcome === 'open' && !lastAttempt))
+      return;
     this.#entries.delete(key);
     if (lastAttempt?.result === 'connected') return;
     const backend = lastAttempt && { name: lastAttempt.name, result: lastAttempt.result };

@@ -1,7 +1,7 @@
 import { ApiError, isKubeObject, type KindInfo, type KubeObject } from '@kubelab/api';
 import { type Client, keyOf } from '@kubelab/client';
-import { waitForAbort, type Timer } from '@kubelab/world';
-import { type StoredChange, parseFullRecord } from '../changes/change-log.js';
+import { type Timer, waitForAbort } from '@kubelab/world';
+import { parseFullRecord, type StoredChange } from '../changes/change-log.js';
 import type { RecorderContext } from '../recorder.js';
 
 /**
@@ -74,8 +74,17 @@ export class ObjectFeed {
       if (!isKubeObject(object)) return;
       const previousVersion = knownObjects.get(keyOf(object));
       // Compare times too: after an etcd restore, a later write can have a lower revision.
-      if (previousVersion === undefined || revision > previousVersion.revision || timeMs > previousVersion.timeMs)
-        this.#recordUpdate(knownObjects, revision, { object, timeMs, isDeleted: type === 'deleted', isFromList: false });
+      if (
+        previousVersion === undefined ||
+        revision > previousVersion.revision ||
+        timeMs > previousVersion.timeMs
+      )
+        this.#recordUpdate(knownObjects, revision, {
+          object,
+          timeMs,
+          isDeleted: type === 'deleted',
+          isFromList: false,
+        });
     }
   }
 
@@ -84,7 +93,8 @@ export class ObjectFeed {
     const { name, namespace = '', labels = {} } = object.metadata;
     const stub = { apiVersion: object.apiVersion, kind: object.kind, metadata: { name, namespace, labels } };
     knownObjects.delete(keyOf(object));
-    if (!isDeleted && knownObjects.size < objectsMax) knownObjects.set(keyOf(object), { revision, timeMs, stub });
+    if (!isDeleted && knownObjects.size < objectsMax)
+      knownObjects.set(keyOf(object), { revision, timeMs, stub });
     this.#onUpdate(update);
   }
 

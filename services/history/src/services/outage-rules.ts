@@ -2,8 +2,8 @@
 // should become an incident.
 
 import type { Finding, Ref, Traffic } from '../diagnosis/contract.js';
-import { keepsFailing, timingToleranceMs, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
 import { nameOf } from '../diagnosis/formatting.js';
+import { keepsFailing, timingToleranceMs, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
 import type { Outage } from './outage-steps.js';
 
 /** Starting pods may take this long, if no client is known to wait for them. */
@@ -71,9 +71,15 @@ function dropOldInferredCauses(finding: Finding, { traffic, trafficSinceMs = 0 }
  * Service has had no endpoint for a while, and evidence points to an edit before that.
  */
 export function isEstablished({ finding }: Outage, { nowMs, endpointsLostAtMs }: OutageContext): boolean {
-  if (finding.state !== 'broken' || endpointsLostAtMs === undefined || nowMs - endpointsLostAtMs < establishedAfterMs) return false;
+  if (
+    finding.state !== 'broken' ||
+    endpointsLostAtMs === undefined ||
+    nowMs - endpointsLostAtMs < establishedAfterMs
+  )
+    return false;
   return finding.changes.some(
-    ({ type, timeMs, isCircumstantial }) => type === 'updated' && !isCircumstantial && timeMs <= endpointsLostAtMs,
+    ({ type, timeMs, isCircumstantial }) =>
+      type === 'updated' && !isCircumstantial && timeMs <= endpointsLostAtMs,
   );
 }
 
@@ -89,7 +95,9 @@ function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
     if (state !== 'broken') return undefined;
     // Without failed connections, report an outage only if a recent change made the Service unreachable.
     const isNewlyBlocked =
-      lastChange !== undefined && lastChange.timeMs >= suspectedSinceMs - timingToleranceMs && traffic.failures === undefined;
+      lastChange !== undefined &&
+      lastChange.timeMs >= suspectedSinceMs - timingToleranceMs &&
+      traffic.failures === undefined;
     return [text, failingSinceMs ?? (isNewlyBlocked ? lastChange.timeMs : undefined)];
   }
   if (state === 'broken') return [text, endpointsLostAtMs ?? failingSinceMs];
@@ -100,7 +108,9 @@ function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
   }
   // Scaling to zero is an outage only if the Service has clients. A recent success also shows that, because
   // refused connections are not always counted.
-  const hadClients = failingSinceMs !== undefined || (traffic.succeededMs ?? 0) > (endpointsLostAtMs ?? nowMs) - timingToleranceMs;
+  const hadClients =
+    failingSinceMs !== undefined ||
+    (traffic.succeededMs ?? 0) > (endpointsLostAtMs ?? nowMs) - timingToleranceMs;
   const isDeletion = lastChange?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
   return hadClients && !isDeletion ? [text, endpointsLostAtMs] : undefined;
 }
@@ -114,9 +124,13 @@ function failsClients(
   if (followsFault || endpointsLostAtMs === undefined || succeededMs === undefined) return false;
   // Connections that the kernel refuses for a Service without endpoints are not counted, so traffic just
   // before the loss also indicates clients.
-  if (succeededMs <= endpointsLostAtMs - (failures === undefined ? timingToleranceMs : trafficAgeMaxMs)) return false;
+  if (succeededMs <= endpointsLostAtMs - (failures === undefined ? timingToleranceMs : trafficAgeMaxMs))
+    return false;
   // Terminating pods serve until they exit.
-  return (keepsFailing(traffic) && !isExpected) || nowMs - Math.max(endpointsLostAtMs, succeededMs) > replacementGraceMs;
+  return (
+    (keepsFailing(traffic) && !isExpected) ||
+    nowMs - Math.max(endpointsLostAtMs, succeededMs) > replacementGraceMs
+  );
 }
 
 /**
@@ -129,7 +143,8 @@ function ingressSymptom(
 ): Symptom {
   const lastChange = changes.at(-1);
   if (state !== 'broken' || symptom !== 'noRoute' || lastChange === undefined) return undefined;
-  const isBreaking = lastChange.type === 'updated' || (lastChange.type === 'deleted' && lastChange.kind === 'IngressClass');
+  const isBreaking =
+    lastChange.type === 'updated' || (lastChange.type === 'deleted' && lastChange.kind === 'IngressClass');
   // A recent breaking change is enough, because without an ingress controller no failed requests are counted.
   const isRecent = isBreaking && lastChange.timeMs >= suspectedSinceMs - timingToleranceMs;
   const failingSinceMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
@@ -148,7 +163,9 @@ function workloadSymptom(
   { target, nowMs, suspectedSinceMs, isRollingOut }: OutageContext,
 ): Symptom {
   const isOverdue =
-    state === 'waiting' && nowMs - suspectedSinceMs > waitTimeoutMs && changes.some(({ isInferred }) => !isInferred);
+    state === 'waiting' &&
+    nowMs - suspectedSinceMs > waitTimeoutMs &&
+    changes.some(({ isInferred }) => !isInferred);
   if (state !== 'broken' && !isOverdue) return undefined;
   if (symptom === 'podsRejected') return ['cannot create pods', nowMs];
   if (target.kind === 'Job') return undefined;

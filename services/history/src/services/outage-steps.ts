@@ -2,8 +2,14 @@
 // timeline.
 
 import type { Step, StepCause, Subject } from '@kubelab/telemetry';
-import type { Finding, CauseLink, ObjectChange, Ref } from '../diagnosis/contract.js';
-import { formatAction, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from '../diagnosis/formatting.js';
+import type { CauseLink, Finding, ObjectChange, Ref } from '../diagnosis/contract.js';
+import {
+  formatAction,
+  formatFieldChanges,
+  kubectlArgsOf,
+  nameOf,
+  suggestRemedy,
+} from '../diagnosis/formatting.js';
 
 export function subjectOf({ kind, namespace, name }: Ref): Subject {
   return `${kind.toLowerCase()}/${namespace}/${name}`;
@@ -75,7 +81,8 @@ export function createOutageSteps({ target, title, sinceMs, finding }: Outage, i
     {
       ...symptom,
       causes,
-      remedy: suggestRemedy(finding) ?? `For the current diagnosis, run 'kubelab why ${kubectlArgsOf(target)}'.`,
+      remedy:
+        suggestRemedy(finding) ?? `For the current diagnosis, run 'kubelab why ${kubectlArgsOf(target)}'.`,
     },
   ];
 }

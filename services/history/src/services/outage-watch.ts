@@ -6,15 +6,21 @@ import { conditionOf, get, refOf } from '../diagnosis/findings.js';
 import { acceptsConnections, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
 import {
   controllerOf,
-  podCountsOf,
-  isRolloutComplete,
   isRollingOut,
+  isRolloutComplete,
+  podCountsOf,
   type Workload,
 } from '../diagnosis/workload-state.js';
 import type { RecorderContext } from '../recorder.js';
 import type { EndpointSeries } from './endpoint-series.js';
-import { isEstablished, detectOutage } from './outage-rules.js';
-import { createOutageSteps, type Outage, createRecoverySteps, subjectOf, createUnconfirmedStep } from './outage-steps.js';
+import { detectOutage, isEstablished } from './outage-rules.js';
+import {
+  createOutageSteps,
+  createRecoverySteps,
+  createUnconfirmedStep,
+  type Outage,
+  subjectOf,
+} from './outage-steps.js';
 import type { RecentTraffic } from './traffic.js';
 
 const tickMs = 500;
@@ -204,11 +210,16 @@ export class OutageWatch {
           this.scheduleCheck(other.target, timeMs);
     const isFinished = ['Complete', 'Failed'].some((type) => conditionOf(workload, type)?.status === 'True');
     const isHealthy = isDeleted || isFinished || isRolloutComplete(workload);
-    if (knownSuspect?.reportedOutage === undefined && (isHealthy || isNewGeneration)) this.#suspects.delete(subjectOf(target));
+    if (knownSuspect?.reportedOutage === undefined && (isHealthy || isNewGeneration))
+      this.#suspects.delete(subjectOf(target));
     if (knownSuspect?.reportedOutage === undefined && isHealthy) return;
     const suspect = this.scheduleCheck(target, timeMs);
     const bestProgress = isNewGeneration ? -1 : (suspect.rollout?.progress ?? -1);
-    suspect.rollout = { generation, progress: Math.max(bestProgress, ready + updated), isInProgress: isRollingOut(workload) };
+    suspect.rollout = {
+      generation,
+      progress: Math.max(bestProgress, ready + updated),
+      isInProgress: isRollingOut(workload),
+    };
     if (ready + updated <= bestProgress || isHealthy) return;
     suspect.dueAtMs = this.#nowMs() + stalledAfterMs;
     suspect.verdict = undefined;
@@ -272,7 +283,10 @@ export class OutageWatch {
     const [firstFinding] = findings;
     if (firstFinding === undefined || this.#suspects.get(subjectOf(target)) !== suspect) return;
     const endpointHistory = this.#dependencies.endpoints.historyOf(service);
-    const endpointsLostAtMs = endpointHistory.length > 1 && endpointHistory.at(-1)?.ready === 0 ? endpointHistory.at(-1)?.timeMs : undefined;
+    const endpointsLostAtMs =
+      endpointHistory.length > 1 && endpointHistory.at(-1)?.ready === 0
+        ? endpointHistory.at(-1)?.timeMs
+        : undefined;
     const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
     if (firstFinding.isFault) suspect.lastFaultAtMs = nowMs;
     const context = {
@@ -314,37 +328,47 @@ export class OutageWatch {
       traffic.failures !== undefined &&
       acceptsConnections(traffic, { nowMs, sinceMs: 0 });
     if ((!isServing && this.#awaitsSuccess(suspect, firstFinding, nowMs)) || verdict !== 'fine') return;
-    if (reportedOutage !== undefined) await this.#reportRecovery(suspect, reportedOutage, firstFinding, evidence);
+    if (reportedOutage !== undefined)
+      await this.#reportRecovery(suspect, reportedOutage, firstFinding, evidence);
     if (nowMs > suspect.changedAtMs + trafficRecheckMs) this.#suspects.delete(subjectOf(target));
   }
 
   async #reportOutage(suspect: SuspectedTarget, outage: Outage, evidence: Evidence): Promise<void> {
     const { changes, links } = outage.finding;
     const { causes = [], objects = [] } = suspect.reportedOutage ?? {};
-    if (suspect.reportedOutage !== undefined && (changes.length === 0 || causes.includes(causeKeyOf(outage)))) return;
+    if (suspect.reportedOutage !== undefined && (changes.length === 0 || causes.includes(causeKeyOf(outage))))
+      return;
     const isExercise = (await evidence.list('Namespace')).some(
       ({ metadata }) => metadata.labels?.[exerciseLabel],
     );
     // Symptoms of one change share a report, which needs the causal chain only once.
     const isCauseReported =
       changes.length > 0 &&
-      [...this.#suspects.values()].some(({ reportedOutage }) => reportedOutage?.causes.includes(causeKeyOf(outage)));
+      [...this.#suspects.values()].some(({ reportedOutage }) =>
+        reportedOutage?.causes.includes(causeKeyOf(outage)),
+      );
     const finding = isCauseReported ? { ...outage.finding, links: [] } : outage.finding;
     for (const step of createOutageSteps({ ...outage, finding }, isExercise))
       this.#dependencies.telemetry.tracer.recordStep(step);
-    const relatedObjects = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(
-      ({ kind, namespace, name }) => ({ kind, namespace, name }),
-    );
+    const relatedObjects = [
+      ...changes,
+      ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet'),
+    ].map(({ kind, namespace, name }) => ({ kind, namespace, name }));
     const { failures, succeededMs } = this.#trafficOf(suspect.target);
     const hasClients =
       failures !== undefined || (suspect.target.kind === 'Ingress' && succeededMs !== undefined);
     suspect.reportedOutage = {
-      needsSuccess: suspect.reportedOutage?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
+      needsSuccess:
+        suspect.reportedOutage?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
       causes: [...causes, causeKeyOf(outage)].slice(-checksPerRoundMax),
       objects: [...objects, ...relatedObjects].slice(-checksPerRoundMax),
       changedMs: Math.max(outage.sinceMs, ...changes.map(({ timeMs }) => timeMs)),
     };
-    this.#dependencies.store({ timeMs: evidence.nowMs, target: suspect.target, told: suspect.reportedOutage });
+    this.#dependencies.store({
+      timeMs: evidence.nowMs,
+      target: suspect.target,
+      told: suspect.reportedOutage,
+    });
   }
 
   async #reportRecovery(
@@ -356,7 +380,8 @@ export class OutageWatch {
     const { target } = suspect;
     const { endpoints, traffic, telemetry, store } = this.#dependencies;
     const service = `${target.namespace}/${target.name}`;
-    const restoredAtMs = endpoints.historyOf(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
+    const restoredAtMs =
+      endpoints.historyOf(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
     const servedAtMs =
       target.kind === 'Service' && finding.state !== 'off'
         ? Math.max(restoredAtMs, traffic.get(service).failedMs ?? 0)
@@ -370,7 +395,8 @@ export class OutageWatch {
       change && change.timeMs > reportedOutage.changedMs && change.timeMs <= (suspect.verdict?.sinceMs ?? 0)
         ? change
         : undefined;
-    for (const step of createRecoverySteps(target, finding, timeMs, repair)) telemetry.tracer.recordStep(step);
+    for (const step of createRecoverySteps(target, finding, timeMs, repair))
+      telemetry.tracer.recordStep(step);
     suspect.reportedOutage = undefined;
     suspect.isUnconfirmed = false;
     this.#awaitingSuccess.delete(suspect);

@@ -13,18 +13,18 @@ import { type BackendRecord, BackendSeries } from './backend-series.js';
 import { ConnectionSeries } from './connection-series.js';
 import { type EndpointRecord, EndpointSeries } from './endpoint-series.js';
 import { FailedConnections } from './failed-connections.js';
+import { ObjectFeed } from './object-feed.js';
+import { type OutageRecord, OutageWatch } from './outage-watch.js';
+import { trackReachability } from './reachability.js';
+import { RecentTraffic } from './traffic.js';
 import {
-  watchedKinds,
   type HandlerState,
   handleConnections,
   handleDeniedDnsQueries,
   handleEndpointChange,
   handleObjectUpdate,
+  watchedKinds,
 } from './update-handlers.js';
-import { ObjectFeed } from './object-feed.js';
-import { type OutageRecord, OutageWatch } from './outage-watch.js';
-import { trackReachability } from './reachability.js';
-import { RecentTraffic } from './traffic.js';
 
 /** The API endpoint counts its connections under this name. */
 const apiEndpoint = 'apiserver';

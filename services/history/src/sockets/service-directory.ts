@@ -69,7 +69,9 @@ export class ServiceDirectory {
     this.#slices.set(keyOf(slice), {
       service: `${namespace}/${labels?.['kubernetes.io/service-name']}`,
       ports: slice.ports ?? [],
-      readySinceByAddress: new Map(readyAddresses.map((address) => [address, previousReadyTimes?.get(address) ?? timeMs])),
+      readySinceByAddress: new Map(
+        readyAddresses.map((address) => [address, previousReadyTimes?.get(address) ?? timeMs]),
+      ),
     });
   }
 

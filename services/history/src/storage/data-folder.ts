@@ -117,11 +117,13 @@ export class DataFolder {
   }
 
   async runMaintenance(): Promise<void> {
-    for (const part of this.#parts.values()) await part.runMaintenance().catch((error) => this.#recordWriteError(error));
+    for (const part of this.#parts.values())
+      await part.runMaintenance().catch((error) => this.#recordWriteError(error));
   }
 
   async close(): Promise<void> {
-    for (const part of this.#parts.values()) await part.close().catch((error) => this.#recordWriteError(error));
+    for (const part of this.#parts.values())
+      await part.close().catch((error) => this.#recordWriteError(error));
   }
 
   #recordWriteError(error: unknown): void {

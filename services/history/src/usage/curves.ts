@@ -74,7 +74,9 @@ export async function buildUsageResponse(
     stepMs,
     points,
     isLimited,
-    series: sortedSeries.map(([key, samplesByPoint]) => seriesOf(key, samplesByPoint, { points, aggregation })),
+    series: sortedSeries.map(([key, samplesByPoint]) =>
+      seriesOf(key, samplesByPoint, { points, aggregation }),
+    ),
   };
 }
 

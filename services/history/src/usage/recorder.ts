@@ -39,7 +39,12 @@ function readSelection(fields: Query['fields']): Selection {
   if (limit < 1 || !Number.isInteger(limit))
     throw new WireError('invalidArgument', `'limit' must be a whole number from 1 to ${seriesMax}`);
   const readFilter = (name: string) => readString(fields, name) || undefined;
-  const commonFields = { scope, limit, name: readFilter('name'), top: readChoice(fields, 'top', metricNames) ?? 'cpu' };
+  const commonFields = {
+    scope,
+    limit,
+    name: readFilter('name'),
+    top: readChoice(fields, 'top', metricNames) ?? 'cpu',
+  };
   if (scope !== 'pods') return { ...commonFields, by: 'pod' };
   return {
     ...commonFields,

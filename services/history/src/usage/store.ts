@@ -83,11 +83,15 @@ export class UsageStore implements LaneSink {
 
   /** Reads from the finest tier that reaches back to `sinceMs` and has few enough points in the period. */
   read(sinceMs: number, untilMs: number): UsageWindow {
-    const pointCountOf = ({ stepMs }: Tier) => Math.floor(untilMs / stepMs) - Math.floor(sinceMs / stepMs) + 1;
-    const oldestTimeOf = ({ log }: Tier) => Math.max(sinceMs, log.status().oldestMs ?? Number.POSITIVE_INFINITY);
+    const pointCountOf = ({ stepMs }: Tier) =>
+      Math.floor(untilMs / stepMs) - Math.floor(sinceMs / stepMs) + 1;
+    const oldestTimeOf = ({ log }: Tier) =>
+      Math.max(sinceMs, log.status().oldestMs ?? Number.POSITIVE_INFINITY);
     const oldestMs = Math.min(...this.#tiers.map(oldestTimeOf));
     const tier = this.#tiers.reduce((chosenTier, coarserTier) =>
-      pointCountOf(chosenTier) <= pointsMax && oldestTimeOf(chosenTier) <= oldestMs ? chosenTier : coarserTier,
+      pointCountOf(chosenTier) <= pointsMax && oldestTimeOf(chosenTier) <= oldestMs
+        ? chosenTier
+        : coarserTier,
     );
     // Rounding the start down may add a point.
     const factor = pointCountOf(tier) <= pointsMax ? 1 : Math.ceil(pointCountOf(tier) / (pointsMax - 1));

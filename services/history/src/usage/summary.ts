@@ -1,8 +1,8 @@
 import {
+  buildSample,
   type Measurement,
   type MetricName,
   metricNames,
-  buildSample,
   sampleStepMs,
   type UsageScope,
   type UsageValues,
@@ -30,7 +30,8 @@ export class MergedSamples {
       const accumulator = this.#metrics.get(metricName);
       if (accumulator === undefined) this.#metrics.set(metricName, { value: amount, sampleCount });
       else {
-        accumulator.value = merge === 'max' ? Math.max(accumulator.value, amount) : accumulator.value + amount;
+        accumulator.value =
+          merge === 'max' ? Math.max(accumulator.value, amount) : accumulator.value + amount;
         accumulator.sampleCount += sampleCount;
       }
     }
@@ -44,7 +45,10 @@ export class MergedSamples {
     const accumulator = this.#metrics.get(metric);
     if (accumulator === undefined || usageMetrics[metric].merge !== 'mean') return accumulator?.value;
     const sampleTimeCount = (this.lastMs - this.firstMs) / sampleStepMs + 1;
-    return accumulator.value / (aggregation === 'group' ? Math.min(sampleTimeCount, accumulator.sampleCount) : accumulator.sampleCount);
+    return (
+      accumulator.value /
+      (aggregation === 'group' ? Math.min(sampleTimeCount, accumulator.sampleCount) : accumulator.sampleCount)
+    );
   }
 }
 

@@ -51,7 +51,9 @@ const singleSampleSpan: Span = [0, 0, 1];
 const firstValueIndex = 3;
 
 export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Generator<Entry> {
-  const columns = figures.flatMap((figure, index) => (isMetric(figure) ? [{ figure, valueIndex: firstValueIndex + index }] : []));
+  const columns = figures.flatMap((figure, index) =>
+    isMetric(figure) ? [{ figure, valueIndex: firstValueIndex + index }] : [],
+  );
   for (const [index, row] of rows.entries()) {
     const [first, last, samples] = spans?.[index] ?? singleSampleSpan;
     const firstMs = timeMs + first * sampleStepMs;
@@ -60,7 +62,10 @@ export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Gener
 }
 
 /** A block without tables gets the time `fallbackTimeMs`. */
-export function encodeTables(tables: readonly Table[], fallbackTimeMs: number): { head: UsageHead; body: Buffer } {
+export function encodeTables(
+  tables: readonly Table[],
+  fallbackTimeMs: number,
+): { head: UsageHead; body: Buffer } {
   const parts = usageScopes.map((scope) => {
     const scopeTables = tables.filter((table) => table.scope === scope);
     const json = Buffer.from(scopeTables.length === 0 ? '' : JSON.stringify(scopeTables));

@@ -74,7 +74,10 @@ export function buildFaultTable(input: FaultTableInput): NftTable {
       `${type} . ${type}`,
     );
     for (const bit of ports === undefined ? [] : slotBits) {
-      addSet(`slot${bit}v`, filterByFamily([...senders].flatMap(([slot, address]) => (slot & bit ? address : []))));
+      addSet(
+        `slot${bit}v`,
+        filterByFamily([...senders].flatMap(([slot, address]) => (slot & bit ? address : []))),
+      );
     }
     for (const fault of [...filters, ...delays])
       for (const side of ['from', 'to'] as const)
@@ -122,8 +125,14 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
   );
   // Skip packets that involve no local pod. If nodes share a network, this table sees other nodes' traffic
   // too.
-  const noLocalPodMatch = ['saddr', 'daddr'].map((addressField) => `${ip} ${addressField} != ${podCidr}`).join(' ');
-  return [`${noLocalPodMatch} return`, ...blockedMatches.map((match) => `${match} counter drop`), ...unknownPodRules];
+  const noLocalPodMatch = ['saddr', 'daddr']
+    .map((addressField) => `${ip} ${addressField} != ${podCidr}`)
+    .join(' ');
+  return [
+    `${noLocalPodMatch} return`,
+    ...blockedMatches.map((match) => `${match} counter drop`),
+    ...unknownPodRules,
+  ];
 }
 
 /**

@@ -48,7 +48,8 @@ export class FaultyLink implements Link {
   delayMs(direction: TrafficDirection): number {
     this.#lastClientWaitMs = this.#unknownClientWaitMs();
     const faults = this.#matchFaults(direction);
-    if (this.#lastClientWaitMs > 0 || faults.some(({ isBlocking }) => isBlocking)) return Number.POSITIVE_INFINITY;
+    if (this.#lastClientWaitMs > 0 || faults.some(({ isBlocking }) => isBlocking))
+      return Number.POSITIVE_INFINITY;
     return faults.reduce((sum, { segment }) => sum + segment.delayMs, 0);
   }
 
@@ -140,7 +141,8 @@ export class FaultyLink implements Link {
     const { isPod, socketOwners } = this.#dependencies;
     const { address } = this.#connection.client;
     const needsSearch = () => !isPod(address) && isLocalClient(this.#connection);
-    this.#clientAddress ??= (needsSearch() ? socketOwners.findPodAddress(this.#connection) : undefined) ?? address;
+    this.#clientAddress ??=
+      (needsSearch() ? socketOwners.findPodAddress(this.#connection) : undefined) ?? address;
     return this.#clientAddress;
   }
 

@@ -28,14 +28,17 @@ export class PacketDelayQueue {
 
   /** Passes a packet through each of the faults in turn, and then delivers it. */
   add(faults: readonly ActivePodFault[], transfer: Transfer, deliver: () => void): void {
-    const [fault, ...remainingFaults] = faults.filter(({ holdsPackets, isHealed }) => holdsPackets && !isHealed);
+    const [fault, ...remainingFaults] = faults.filter(
+      ({ holdsPackets, isHealed }) => holdsPackets && !isHealed,
+    );
     if (fault === undefined) {
       deliver();
       return;
     }
     const send = () => this.add(remainingFaults, transfer, deliver);
     const { bytes } = transfer;
-    if (this.#waitingPackets.size >= waitingPacketsMax || this.#waitingBytes + bytes > waitingBytesMax) return;
+    if (this.#waitingPackets.size >= waitingPacketsMax || this.#waitingBytes + bytes > waitingBytesMax)
+      return;
     const extraMs = fault.shaper.packetDelayMs(this.#world, transfer);
     if (extraMs === undefined) return;
     const timer = this.#world.timers.setTimeout(() => this.#send(packet), fault.segment.delayMs + extraMs);

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import { runNetworkCommand } from '../nftables/command.js';
 import { type RemovalWatcher, TableWriter } from '../nftables/table-writer.js';
 import { DelayDevice } from './delay-device.js';
-import { chainNameOf, buildDeliveryTable, buildFaultTable, slotMask } from './fault-tables.js';
+import { buildDeliveryTable, buildFaultTable, chainNameOf, slotMask } from './fault-tables.js';
 import type { PacketDelayQueue } from './packet-delay-queue.js';
 import { openPacketRelay, type PacketRelay } from './packet-relay.adapter.js';
 import type { ActivePodFault } from './selected-pods.js';
@@ -57,7 +57,15 @@ export class PacketFaults {
     const senders = this.#assignSlots(delays.flatMap(({ from, to }) => [...from.addresses, ...to.addresses]));
     const interfaces = delays.length === 0 ? new Map<string, number>() : await this.#prepareRelay();
     const { podCidrs } = this.#options;
-    const input = { filters, delays, senders, ports: this.#relay?.ports, podCidrs, localPodAddresses, interfaces };
+    const input = {
+      filters,
+      delays,
+      senders,
+      ports: this.#relay?.ports,
+      podCidrs,
+      localPodAddresses,
+      interfaces,
+    };
     await this.#faultTable.write(faults.length === 0 ? undefined : buildFaultTable(input));
     if (delays.length === 0) await this.#removeRelay();
     if (filters.length > 0) await this.#countDrops(filters);
@@ -69,7 +77,8 @@ export class PacketFaults {
    */
   #assignSlots(addresses: readonly string[]): ReadonlyMap<number, string> {
     const newAddresses = new Set(addresses);
-    for (const [slot, address] of this.#senders) if (!newAddresses.delete(address)) this.#senders.delete(slot);
+    for (const [slot, address] of this.#senders)
+      if (!newAddresses.delete(address)) this.#senders.delete(slot);
     let slot = 1;
     for (const address of newAddresses) {
       while (this.#senders.has(slot)) slot += 1;

@@ -28,8 +28,8 @@ export interface PacketRelay {
 }
 
 /**
- * Opens the UDP relay for injected network delays. It passes each packet from the VXLAN device to `onPacket`, and
- * returns the packet to the device when that callback calls `send`.
+ * Opens the UDP relay for injected network delays. It passes each packet from the VXLAN device to `onPacket`,
+ * and returns the packet to the device when that callback calls `send`.
  */
 export async function openPacketRelay(
   log: Logger,

@@ -86,7 +86,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     };
     // The first sync also removes the rules of a kube-proxy that was killed.
     nodes.addHandlers({
-      changed: (node) => void (this.#packetFaults === undefined && hasPodNetworks(node) && this.#scheduleSync()),
+      changed: (node) =>
+        void (this.#packetFaults === undefined && hasPodNetworks(node) && this.#scheduleSync()),
     });
   }
 
@@ -135,7 +136,10 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     await Promise.all([healed, this.#kernelSyncQueue]);
   }
 
-  #applyChange({ added, healed }: Readonly<Record<'added' | 'healed', readonly ActivePodFault[]>>): Promise<void> {
+  #applyChange({
+    added,
+    healed,
+  }: Readonly<Record<'added' | 'healed', readonly ActivePodFault[]>>): Promise<void> {
     if (this.#isStopped || added.length + healed.length === 0) return this.#changeApplied;
     for (const activeFault of healed) {
       activeFault.isHealed = true;
@@ -191,7 +195,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     for (const side of this.#faults.flatMap(({ from, to }) => [from, to])) side.update(pods);
     this.#options.linksChanged?.();
     for (const wake of [...this.#linkDependencies.waiters]) wake();
-    if (!this.#isKernelSyncQueued) this.#kernelSyncQueue = this.#kernelSyncQueue.then(() => this.#syncKernel());
+    if (!this.#isKernelSyncQueued)
+      this.#kernelSyncQueue = this.#kernelSyncQueue.then(() => this.#syncKernel());
     this.#isKernelSyncQueued = true;
     return this.#kernelSyncQueue;
   }
@@ -230,7 +235,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   }
 
   #handleOf(activeFault: ActivePodFault): PodFaultHandle {
-    const warnings = () => (activeFault.isHealed || activeFault.isProxyOnly ? [] : this.#warningsOf(activeFault));
+    const warnings = () =>
+      activeFault.isHealed || activeFault.isProxyOnly ? [] : this.#warningsOf(activeFault);
     return {
       id: activeFault.id,
       get hits() {

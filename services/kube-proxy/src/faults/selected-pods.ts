@@ -13,9 +13,9 @@ import {
   FaultError,
   type LinkSegment,
   linkSegmentOf,
-  type ResolvedSide,
   type PodNetworkFault,
   type PodSet,
+  type ResolvedSide,
 } from '@kubelab/chaos';
 import { addressesOf, hasOwnNetwork } from '@kubelab/network-policy';
 import { type Path, Shaper } from './shaper.js';
@@ -33,15 +33,18 @@ export class SelectedPods {
   hasStartingPod = false;
 
   /**
-   * Throws FaultError if the selector is invalid. `path` is the field path for that error. `pinnedTargets` replaces
-   * the selector with fixed pod UIDs or address ranges.
+   * Throws FaultError if the selector is invalid. `path` is the field path for that error. `pinnedTargets`
+   * replaces the selector with fixed pod UIDs or address ranges.
    */
   constructor(podSet: PodSet, path: string, pinnedTargets?: ResolvedSide) {
     this.#podSet = podSet;
     this.#isPinned = pinnedTargets !== undefined;
     if (pinnedTargets !== undefined) {
       const uids = new Set('uids' in pinnedTargets ? pinnedTargets.uids : []);
-      this.ranges = 'ranges' in pinnedTargets ? pinnedTargets.ranges.flatMap((range) => parseCidr(range) ?? []) : undefined;
+      this.ranges =
+        'ranges' in pinnedTargets
+          ? pinnedTargets.ranges.flatMap((range) => parseCidr(range) ?? [])
+          : undefined;
       this.#selects = ({ metadata }) => uids.has(metadata.uid ?? '');
       return;
     }

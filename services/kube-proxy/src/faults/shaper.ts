@@ -52,7 +52,11 @@ export class Shaper {
     const { lossRate } = this.#linkSettings;
     let randomMs = this.#randomJitterMs(world);
     let lossProbability = 1 - (1 - lossRate) ** Math.ceil(transfer.bytes / tcpSegmentBytes);
-    for (let losses = 0; losses < retransmitsMax && lossProbability > 0 && world.random.next() < lossProbability; losses += 1) {
+    for (
+      let losses = 0;
+      losses < retransmitsMax && lossProbability > 0 && world.random.next() < lossProbability;
+      losses += 1
+    ) {
       randomMs += retransmitTimeoutMs * 2 ** losses;
       lossProbability = lossRate;
     }

@@ -42,7 +42,8 @@ export class NodeHealth implements BackendHealth {
 
   withHealthyBackends(listener: DesiredListener): DesiredListener {
     const checks = this.#checks;
-    const hasProxyHealth = (health: Health) => (node: TargetNode) => checks.healthOf(proxyCheckName(node.name)) === health;
+    const hasProxyHealth = (health: Health) => (node: TargetNode) =>
+      checks.healthOf(proxyCheckName(node.name)) === health;
     // If no node responds, the checks themselves may be broken, for example by an expired certificate, so
     // keep all backends.
     if (this.#nodes.every(hasProxyHealth('down'))) return listener;
@@ -52,7 +53,8 @@ export class NodeHealth implements BackendHealth {
       .filter(({ name }) => checks.healthOf(name) === 'well');
     return {
       ...listener,
-      backends: healthyBackends.length > 0 ? healthyBackends : listener.backends.filter(hasProxyHealth('slow')),
+      backends:
+        healthyBackends.length > 0 ? healthyBackends : listener.backends.filter(hasProxyHealth('slow')),
       preferred: { backends: preferredBackends },
     };
   }

@@ -1,13 +1,15 @@
 import { type Service, serviceKind } from '@kubelab/api';
 import { type ControllerDependencies, type ControllerOf, type ControllerRun, keyOf } from '@kubelab/client';
-import { publishStatusOf, publishedAnnotation } from './published-annotation.js';
+import { publishedAnnotation, publishStatusOf } from './published-annotation.js';
 import type { PublishedPorts } from './published-ports.js';
 
 /**
  * Maintains each Service's `kubelab.dev/published` annotation, which lists the Service's addresses on the
  * user's machine. Whenever the annotation changes, a warning Event is recorded for each unpublished port.
  */
-export function publishedPortsController(publishedPorts: PublishedPorts): ControllerOf<ControllerDependencies & ControllerRun> {
+export function publishedPortsController(
+  publishedPorts: PublishedPorts,
+): ControllerOf<ControllerDependencies & ControllerRun> {
   return {
     name: 'published-ports',
     workers: 1,
@@ -26,7 +28,12 @@ export function publishedPortsController(publishedPorts: PublishedPorts): Contro
         const metadata = { resourceVersion, annotations: { [publishedAnnotation]: annotation ?? null } };
         await client.for<Service>(serviceKind).patch(target, 'merge', { metadata }, callOptions);
         for (const message of warnings)
-          events.record(service, { type: 'Warning', reason: 'PortNotPublished', message, trace: callOptions.trace });
+          events.record(service, {
+            type: 'Warning',
+            reason: 'PortNotPublished',
+            message,
+            trace: callOptions.trace,
+          });
         return undefined;
       };
     },

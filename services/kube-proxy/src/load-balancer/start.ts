@@ -19,8 +19,8 @@ import { StallPropagator } from '../proxy/stall-propagator.adapter.js';
 import { TcpProxy } from '../proxy/tcp-proxy.adapter.js';
 import { buildBalancerListeners, type ListenersInput, selectTargetNodes } from './listeners.js';
 import { type HealthPorts, NodeHealth } from './node-health.js';
-import { publishedPortsController } from './published-ports-controller.js';
 import type { PublishedPorts } from './published-ports.js';
+import { publishedPortsController } from './published-ports-controller.js';
 
 /** Changes within this time are applied together. */
 const syncDelayMs = 20;
@@ -72,7 +72,11 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   });
   const stopController = new AbortController();
   const controllerBase = { world, log, tracer, client, events };
-  const controllersDone = runControllers([listenerSync, publishedPortsController(publishedPorts)], controllerBase, stopController.signal);
+  const controllersDone = runControllers(
+    [listenerSync, publishedPortsController(publishedPorts)],
+    controllerBase,
+    stopController.signal,
+  );
   return {
     address: server.address,
     role: () => 'serving',

@@ -2,7 +2,7 @@ import type { NftablesWatch } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { DesiredListener } from '../rules/rules.js';
-import { isInKernel, type ServiceTableInput, buildServiceTable } from './service-table.js';
+import { buildServiceTable, isInKernel, type ServiceTableInput } from './service-table.js';
 import { TableWriter } from './table-writer.js';
 import { findStaleFlows } from './udp-flows.js';
 
@@ -76,7 +76,11 @@ export class KernelServices {
   }
 
   async #writeAll(): Promise<void> {
-    for (let nextInput = this.#pendingInput; nextInput !== undefined && !this.#isStopped; nextInput = this.#pendingInput) {
+    for (
+      let nextInput = this.#pendingInput;
+      nextInput !== undefined && !this.#isStopped;
+      nextInput = this.#pendingInput
+    ) {
       try {
         await this.#tableWriter.write(buildServiceTable(nextInput));
         this.#lastError = '';
@@ -130,7 +134,16 @@ export class KernelServices {
       const entries = await this.#runConntrack(['-L', '-f', family, '-p', 'udp']);
       for (const { host, port, endpoint } of findStaleFlows(entries, udpListeners)) {
         const destinationArgs = ['--orig-dst', host, '--orig-port-dst', String(port)];
-        await this.#runConntrack(['-D', '-f', family, '-p', 'udp', ...destinationArgs, '--reply-src', endpoint]);
+        await this.#runConntrack([
+          '-D',
+          '-f',
+          family,
+          '-p',
+          'udp',
+          ...destinationArgs,
+          '--reply-src',
+          endpoint,
+        ]);
       }
     } catch (error) {
       this.#options.log.info(

@@ -4,8 +4,8 @@ import { packetFilterCondition, serviceTableName } from '@kubelab/network-policy
 import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { hostCidrs } from '../node-hosts.js';
-import { topologyOf } from '../rules/topology.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from '../rules/rules.js';
+import { topologyOf } from '../rules/topology.js';
 import { KernelServices } from './kernel-services.js';
 import { isInKernel } from './service-table.js';
 import { TableWriter } from './table-writer.js';
@@ -116,7 +116,10 @@ export class NodeServices {
       kind: 'nftables rules',
       key: service,
       from: `${host}:${port}`,
-      to: backendNames.length === 0 ? 'no endpoint' : `${backendNames.join(', ')}${omittedCount === 0 ? '' : ` and ${omittedCount} more`}`,
+      to:
+        backendNames.length === 0
+          ? 'no endpoint'
+          : `${backendNames.join(', ')}${omittedCount === 0 ? '' : ` and ${omittedCount} more`}`,
       bytes: 0,
       trace: undefined,
     });

@@ -30,7 +30,12 @@ export function sampleServiceRules(isStrict: boolean): string {
 /** Rejects if the kernel would refuse the rules, which would break every Service. Changes no rule. */
 export async function requireKernelSupport(world: World): Promise<void> {
   try {
-    await runNetworkCommand(world, 'nft', ['--check', '-f', '-'], sampleServiceRules(world.isStrict === true));
+    await runNetworkCommand(
+      world,
+      'nft',
+      ['--check', '-f', '-'],
+      sampleServiceRules(world.isStrict === true),
+    );
   } catch (error) {
     const reason = messageOf(error).split('\n', 2).join(': ');
     throw new Error(`the nftables mode does not work here (${reason}); use KUBELAB_PROXY_MODE=userspace`);

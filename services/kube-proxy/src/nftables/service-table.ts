@@ -191,7 +191,11 @@ function withPinnedHandshakes(table: NftTable, { ip }: Family): NftTable {
   const repeatSynRule = `meta l4proto tcp dnat to ${synKey} map @syn-hosts : ${synKey} map @syn-ports`;
   return {
     sets: new Map([...table.sets, ['syn-hosts', mapTo(`${ip} daddr`)], ['syn-ports', mapTo('tcp dport')]]),
-    chains: new Map([...table.chains, ['repeat-syn', [repeatSynRule]], ['record-syn', [`${dnatMatch} ${recordSynRule}`]]]),
+    chains: new Map([
+      ...table.chains,
+      ['repeat-syn', [repeatSynRule]],
+      ['record-syn', [`${dnatMatch} ${recordSynRule}`]],
+    ]),
     hooks: new Map([
       ...table.hooks,
       ['repeat-syn', 'type nat hook prerouting priority -101; policy accept;'],
@@ -224,11 +228,16 @@ function addServiceChain(parts: TableParts, listener: DesiredListener): string |
   });
   if (internalRules.length === 0)
     return backends.length === 0 ? undefined : addLoadBalancingChain(parts, listener, backends);
-  const externalRules = backends.length === 0 ? [] : [`goto ${addLoadBalancingChain(parts, listener, backends)}`];
+  const externalRules =
+    backends.length === 0 ? [] : [`goto ${addLoadBalancingChain(parts, listener, backends)}`];
   return addChain(parts, 'external', chainSuffixOf(listener), [...internalRules, ...externalRules]);
 }
 
-function addLoadBalancingChain(parts: TableParts, listener: DesiredListener, backends: readonly Backend[]): string {
+function addLoadBalancingChain(
+  parts: TableParts,
+  listener: DesiredListener,
+  backends: readonly Backend[],
+): string {
   const endpoints = backends.map((backend) => addEndpointChain(parts, listener, backend));
   const affinityRules = endpoints.flatMap(({ chain, affinitySet }) =>
     affinitySet === undefined ? [] : [`${parts.family.ip} saddr @${affinitySet} goto ${chain}`],
@@ -284,7 +293,8 @@ function addFirewallChain(parts: TableParts, listener: DesiredListener): string 
   const { sourceRanges } = listener;
   if (sourceRanges === undefined) return undefined;
   const nodeAddress = parseIp(parts.input.nodeIp);
-  const allowsNode = nodeAddress !== undefined && sourceRanges.some((range) => containsIp(range, nodeAddress));
+  const allowsNode =
+    nodeAddress !== undefined && sourceRanges.some((range) => containsIp(range, nodeAddress));
   return addChain(parts, 'firewall', chainSuffixOf(listener), [
     ...sourceRanges.flatMap((range) => sourceMatch(range, parts.family)).map((from) => `${from} return`),
     ...(allowsNode ? ['fib saddr type local return'] : []),

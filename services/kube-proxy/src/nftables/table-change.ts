@@ -17,7 +17,9 @@ export interface TableChange {
   readonly cleanUp: string;
 }
 
-/** Returns the commands that change a table. If `oldTable` is undefined, the whole table is replaced. Pure. */
+/**
+ * Returns the commands that change a table. If `oldTable` is undefined, the whole table is replaced. Pure.
+ */
 export function diffTables(table: string, oldTable: NftTable | undefined, newTable: NftTable): TableChange {
   const baseTable = oldTable ?? emptyTable;
   const commands: string[] =

@@ -19,7 +19,10 @@ export function findStaleFlows(conntrackOutput: string, listeners: readonly Desi
   const endpointsByAddress = new Map<string, ReadonlySet<string>>();
   for (const { protocol, host, port, backends, serving: servingBackends = backends } of listeners)
     if (protocol === 'UDP')
-      endpointsByAddress.set(`${isAnyAddress(host) ? '' : host}:${port}`, new Set(servingBackends.map(({ host: backendHost }) => backendHost)));
+      endpointsByAddress.set(
+        `${isAnyAddress(host) ? '' : host}:${port}`,
+        new Set(servingBackends.map(({ host: backendHost }) => backendHost)),
+      );
   const staleByKey = new Map<string, UdpFlows>();
   for (const line of conntrackOutput.split('\n')) {
     const flow = parseEntry(line);
@@ -28,8 +31,10 @@ export function findStaleFlows(conntrackOutput: string, listeners: readonly Desi
     // Match a NodePort only if the entry was translated. Otherwise it may be unrelated traffic to the same
     // port number on another host.
     const endpoints =
-      endpointsByAddress.get(`${host}:${port}`) ?? (host === endpoint ? undefined : endpointsByAddress.get(`:${port}`));
-    if (endpoints !== undefined && !endpoints.has(endpoint)) staleByKey.set(`${host}:${port} ${endpoint}`, flow);
+      endpointsByAddress.get(`${host}:${port}`) ??
+      (host === endpoint ? undefined : endpointsByAddress.get(`:${port}`));
+    if (endpoints !== undefined && !endpoints.has(endpoint))
+      staleByKey.set(`${host}:${port} ${endpoint}`, flow);
   }
   return [...staleByKey.values()];
 }

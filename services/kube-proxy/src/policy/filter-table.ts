@@ -101,7 +101,15 @@ export function buildFilterTable(input: FilterInput): FilterTable {
       if (policies.length === 0 || addresses.length === 0) continue;
       const rules = policies.flatMap((policy) =>
         policy.rules.flatMap((rule, ruleIndex) =>
-          ruleLines({ index, family, pod, direction, rule, name: `${policy.key}/${direction}/${ruleIndex}`, sets }),
+          ruleLines({
+            index,
+            family,
+            pod,
+            direction,
+            rule,
+            name: `${policy.key}/${direction}/${ruleIndex}`,
+            sets,
+          }),
         ),
       );
       const name = `c${hashOf(rules.join('\n'))}`;
@@ -180,7 +188,9 @@ function resolveNamedPort(pod: PodFacts, { name, protocol }: Extract<Ports, { na
 function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleInput): string[] {
   if (rule.peers === undefined) return [''];
   const addressField = `${family.ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
-  const blockMatches = rule.peers.flatMap((peer) => (peer.kind === 'block' ? blockMatch(peer, addressField, family) : []));
+  const blockMatches = rule.peers.flatMap((peer) =>
+    peer.kind === 'block' ? blockMatch(peer, addressField, family) : [],
+  );
   if (!rule.peers.some(({ kind }) => kind === 'pods')) return blockMatches;
   const setName = `p${hashOf(name)}`;
   if (!sets.has(setName)) {
@@ -203,7 +213,9 @@ function blockMatch(
 ): string[] {
   if (cidr.address.version !== version) return [];
   const exceptions = except.filter(({ address }) => address.version === version).map(cidrText);
-  return [`${addressField} ${cidrText(cidr)} ${exceptions.map((excluded) => `${addressField} != ${excluded} `).join('')}`];
+  return [
+    `${addressField} ${cidrText(cidr)} ${exceptions.map((excluded) => `${addressField} != ${excluded} `).join('')}`,
+  ];
 }
 
 /**
@@ -222,7 +234,8 @@ function perTargetPortMatches({ index, family, pod, rule, name, sets }: RuleInpu
   const match = `${family.ip} daddr . meta l4proto . th dport @${setName} `;
   if (sets.has(setName)) return [match];
   const from = index.factsOf(pod).namespace;
-  const isPeer = (peerPod: Pod) => peers?.some((peer) => index.matchesPeer(peer, from, { pod: peerPod })) !== false;
+  const isPeer = (peerPod: Pod) =>
+    peers?.some((peer) => index.matchesPeer(peer, from, { pod: peerPod })) !== false;
   const elements = new Map<string, string>();
   const addTarget = (peerPod: Pod, protocol: string, port: number) => {
     for (const address of index.factsOf(peerPod)[family.addresses])
@@ -230,7 +243,8 @@ function perTargetPortMatches({ index, family, pod, rule, name, sets }: RuleInpu
   };
   for (const peerPod of namedPorts.length === 0 ? [] : index.pods)
     for (const entry of isPeer(peerPod) ? namedPorts : [])
-      for (const number of resolveNamedPort(index.factsOf(peerPod), entry)) addTarget(peerPod, entry.protocol, number);
+      for (const number of resolveNamedPort(index.factsOf(peerPod), entry))
+        addTarget(peerPod, entry.protocol, number);
   for (const server of servers)
     for (const { protocol, port, policyPort } of isPeer(server.pod) ? server.ports : []) {
       const requestedPort = { protocol, port: policyPort };

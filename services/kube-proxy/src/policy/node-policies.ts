@@ -6,7 +6,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type NodeAddresses, nodeHosts } from '../node-hosts.js';
 import { PacketFilter } from './packet-filter.js';
-import { type PolicyCheck, evaluatePolicies } from './policy-check.js';
+import { evaluatePolicies, type PolicyCheck } from './policy-check.js';
 import { SocketOwners } from './socket-owners.adapter.js';
 
 export interface NodePoliciesOptions {

@@ -75,7 +75,10 @@ export class PacketFilter {
     if (this.#isStopped || podCidr === undefined || condition?.status !== 'True' || !policies.synced) return;
     this.#tables ??= [...new Set([podCidr, ...(node?.spec?.podCIDRs ?? [])])].map((range) => {
       const name = `${range.includes(':') ? 'ip6' : 'ip'} ${filterTableName(podCidr)}`;
-      return { podCidr: range, table: new TableWriter(world, name, { watch, onRemoved: () => this.scheduleSync() }) };
+      return {
+        podCidr: range,
+        table: new TableWriter(world, name, { watch, onRemoved: () => this.scheduleSync() }),
+      };
     });
     const index = policies.currentIndex();
     this.#calculationMs = 0;

@@ -93,7 +93,8 @@ export class Balancer {
     this.#affinityByClient.delete(client);
     this.#affinityByClient.set(client, { backend: keyOf(backend), untilMs: nowMs + listener.affinityMs });
     const [oldest] = this.#affinityByClient.keys();
-    if (this.#affinityByClient.size > affinityClientsMax && oldest !== undefined) this.#affinityByClient.delete(oldest);
+    if (this.#affinityByClient.size > affinityClientsMax && oldest !== undefined)
+      this.#affinityByClient.delete(oldest);
   }
 }
 

@@ -11,8 +11,8 @@ import { withRetryMetric } from './connection-metrics.js';
 import { HealthCheckServer } from './health-check-server.adapter.js';
 import type { OpenLink } from './link.js';
 import { LocalNeighbours } from './neighbours.adapter.js';
-import { StallPropagator } from './stall-propagator.adapter.js';
 import { StallCounter } from './stall-counter.js';
+import { StallPropagator } from './stall-propagator.adapter.js';
 import { TcpProxy } from './tcp-proxy.adapter.js';
 import { UdpProxy } from './udp-proxy.adapter.js';
 
@@ -56,9 +56,15 @@ export class DataPlane {
     this.#stallPropagator = new StallPropagator(world.timers, telemetry.log);
     const counter = withRetryMetric(this.#counter, telemetry.metrics);
     const proxyOptions = { ...options, counter, neighbours: this.#neighbours };
-    this.#tcpProxy = new TcpProxy({ ...proxyOptions, mirror: this.#stallPropagator, onStalled: this.#stallCounter.add });
+    this.#tcpProxy = new TcpProxy({
+      ...proxyOptions,
+      mirror: this.#stallPropagator,
+      onStalled: this.#stallCounter.add,
+    });
     this.#udpProxy = new UdpProxy(proxyOptions);
-    this.#healthServers = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
+    this.#healthServers = healthHosts.map(
+      (host) => new HealthCheckServer({ world, log: telemetry.log, host }),
+    );
   }
 
   /**

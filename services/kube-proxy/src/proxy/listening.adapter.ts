@@ -32,7 +32,9 @@ export async function requireListeningBackend({
 function isLocalAddress(host: string): boolean {
   if (host.startsWith('127.')) return true;
   const interfaces = Object.values(networkInterfaces());
-  return interfaces.some((addresses) => addresses?.some(({ address, family }) => family === 'IPv4' && address === host));
+  return interfaces.some((addresses) =>
+    addresses?.some(({ address, family }) => family === 'IPv4' && address === host),
+  );
 }
 
 /** 127.64.1.2:80 is `0201407F:0050`: the address is a number in the byte order of the machine. */

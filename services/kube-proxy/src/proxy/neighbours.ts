@@ -4,8 +4,9 @@
  */
 export interface Neighbours {
   /**
-   * Calls `onAddressFreed` when another kube-proxy has exited or no longer listens at an address. Notifications can be
-   * lost, so callers must also retry binding periodically. Returns a function that unsubscribes.
+   * Calls `onAddressFreed` when another kube-proxy has exited or no longer listens at an address.
+   * Notifications can be lost, so callers must also retry binding periodically. Returns a function that
+   * unsubscribes.
    */
   watch(onAddressFreed: () => void): () => void;
   /**

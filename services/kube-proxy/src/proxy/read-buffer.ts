@@ -48,6 +48,7 @@ function takeFromPool(pool: Buffer[], length: number): Buffer {
 }
 
 function returnToPool(bytes: Buffer): void {
-  const [pool, poolSizeMax] = bytes.length === smallBytes ? [pools.small, freeSmallMax] : [pools.large, freeLargeMax];
+  const [pool, poolSizeMax] =
+    bytes.length === smallBytes ? [pools.small, freeSmallMax] : [pools.large, freeLargeMax];
   if (pool.length < poolSizeMax) pool.push(bytes);
 }

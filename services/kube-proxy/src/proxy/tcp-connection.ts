@@ -112,7 +112,8 @@ export class TcpConnection implements MonitoredConnection {
 
   /** Returns undefined until there are faults between pods. */
   getLink(): Link | undefined {
-    if (this.#describeConnection !== undefined) this.#link ??= this.#options.openLink?.(this.#describeConnection);
+    if (this.#describeConnection !== undefined)
+      this.#link ??= this.#options.openLink?.(this.#describeConnection);
     return this.#link;
   }
 
@@ -164,7 +165,8 @@ export class TcpConnection implements MonitoredConnection {
       this.dial();
     };
     const onTimeout = () => {
-      if (this.#options.shouldKeepConnecting?.(this)) this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
+      if (this.#options.shouldKeepConnecting?.(this))
+        this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
       else onConnectResult(false, 'timeout');
     };
     this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
@@ -200,8 +202,18 @@ export class TcpConnection implements MonitoredConnection {
     const willBeReset = this.#link?.shouldReset('toBackend') || this.#link?.shouldReset('toClient');
     this.#options.onOutcome(willBeReset ? 'failed' : successOutcome, this.#openedAtMs);
     this.#options.mirror?.add(this, backend);
-    const toClient = new Pipe(this, { direction: 'toClient', from: backend, to: client, onFirstBytes: onResponse });
-    const toBackend = new Pipe(this, { direction: 'toBackend', from: client, to: backend, onFirstBytes: onRequest });
+    const toClient = new Pipe(this, {
+      direction: 'toClient',
+      from: backend,
+      to: client,
+      onFirstBytes: onResponse,
+    });
+    const toBackend = new Pipe(this, {
+      direction: 'toBackend',
+      from: client,
+      to: backend,
+      onFirstBytes: onRequest,
+    });
     this.#pipes = [toClient, toBackend];
     this.#afterClientLookup(() => {
       backend.start(toClient);

@@ -121,7 +121,8 @@ export class TcpProxy {
   }
 
   stop(): void {
-    for (const listener of [...this.#listeners.values(), ...this.#drainingListeners.splice(0)]) listener.close(0);
+    for (const listener of [...this.#listeners.values(), ...this.#drainingListeners.splice(0)])
+      listener.close(0);
     this.#listeners.clear();
   }
 }
@@ -269,7 +270,11 @@ class ProxyListener {
   }
 
   /** Returns the backend to try next, or undefined if none is left. */
-  #chooseBackend(client: TcpStream, refusedBackends: readonly Backend[], trace?: HopTrace): Backend | 'denied' | undefined {
+  #chooseBackend(
+    client: TcpStream,
+    refusedBackends: readonly Backend[],
+    trace?: HopTrace,
+  ): Backend | 'denied' | undefined {
     const nowMs = this.#options.world.clock.monotonicMs();
     const lastRefused = refusedBackends.at(-1);
     if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
@@ -278,7 +283,8 @@ class ProxyListener {
     const healthySpec = this.#options.health?.withHealthyBackends(this.#spec) ?? this.#spec;
     if (trace !== undefined && lastRefused === undefined)
       for (const preferredBackend of new Set(this.#spec.preferred?.backends))
-        if (!healthySpec.preferred?.backends.includes(preferredBackend)) trace.recordAttempt(preferredBackend, 'unhealthy');
+        if (!healthySpec.preferred?.backends.includes(preferredBackend))
+          trace.recordAttempt(preferredBackend, 'unhealthy');
     const backend = this.#balancer.choose(healthySpec, choice);
     return backend === undefined || this.#isPermitted(client, backend, trace) ? backend : 'denied';
   }

@@ -18,8 +18,8 @@ export interface TcpStream {
   resume(): void;
   /**
    * Returns true if the kernel accepted all bytes immediately. Otherwise the caller must not write again
-   * until `onWritten` is called. An error is reported to the reader only after it has read the bytes that were
-   * already received.
+   * until `onWritten` is called. An error is reported to the reader only after it has read the bytes that
+   * were already received.
    */
   write(bytes: Uint8Array, onWritten: () => void): boolean;
   /** Half-closes the connection. The peer can still send. */
@@ -43,8 +43,8 @@ export interface StreamReader {
 }
 
 /**
- * Connects to an IP address or a host name. Calls `onConnectResult` once, asynchronously, unless the stream is closed
- * first.
+ * Connects to an IP address or a host name. Calls `onConnectResult` once, asynchronously, unless the stream
+ * is closed first.
  */
 export type ConnectStream = (
   to: { readonly host: string; readonly port: number },

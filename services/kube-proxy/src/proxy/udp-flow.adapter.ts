@@ -96,7 +96,8 @@ export class UdpFlow {
    */
   failOver(): boolean {
     const sinceMs = this.#options.clock.monotonicMs() - resendWindowMs;
-    if (this.#socket === undefined || !this.#pendingDatagrams.some(({ atMs }) => atMs >= sinceMs)) return false;
+    if (this.#socket === undefined || !this.#pendingDatagrams.some(({ atMs }) => atMs >= sinceMs))
+      return false;
     this.#switchBackend(this.#socket, 'removed');
     return true;
   }
@@ -142,7 +143,9 @@ export class UdpFlow {
       const trace = this.#options.report?.trace;
       if (trace?.isRecorded) trace.recordDial(socketText(socket.address()));
       for (const { data } of this.#pendingDatagrams) this.#transmit(data);
-      this.#pendingDatagrams = this.#pendingDatagrams.filter(({ data }) => data.byteLength <= pendingDatagramBytesMax);
+      this.#pendingDatagrams = this.#pendingDatagrams.filter(
+        ({ data }) => data.byteLength <= pendingDatagramBytesMax,
+      );
     });
     socket.connect(backend.port, backend.host);
   }
@@ -151,7 +154,8 @@ export class UdpFlow {
   #sendThroughLink(direction: TrafficDirection, data: Uint8Array, send: () => void): void {
     if (this.#backend !== undefined) this.#link ??= this.#options.openLink?.(this.client, this.#backend);
     if (this.#link === undefined) send();
-    else if (!this.#link.forwardDatagram(direction, data.byteLength, send)) this.#options.report?.onPartitioned();
+    else if (!this.#link.forwardDatagram(direction, data.byteLength, send))
+      this.#options.report?.onPartitioned();
   }
 
   #transmit(data: Uint8Array): void {

@@ -65,7 +65,9 @@ export class UdpProxy {
 
   apply(desiredListeners: readonly DesiredListener[]): void {
     const desiredKeys = new Set(desiredListeners.map(({ key }) => key));
-    const listenersWithBackends = new Map(desiredListeners.filter(hasBackends).map((listener) => [listener.key, listener]));
+    const listenersWithBackends = new Map(
+      desiredListeners.filter(hasBackends).map((listener) => [listener.key, listener]),
+    );
     for (const [key, listener] of this.#listeners) {
       if (listenersWithBackends.has(key)) continue;
       this.#listeners.delete(key);
@@ -159,7 +161,8 @@ class UdpListener {
     return new UdpServer(socket, {
       world,
       flowsMax,
-      chooseBackend: (client, refusedBackends, report) => this.#chooseBackend(client, refusedBackends, report),
+      chooseBackend: (client, refusedBackends, report) =>
+        this.#chooseBackend(client, refusedBackends, report),
       createReport: (client) => this.#startReport(client),
       openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
       onFlowStarted: () => {
@@ -184,7 +187,11 @@ class UdpListener {
     });
   }
 
-  #chooseBackend(client: Client, refusedBackends: readonly Backend[], report: FlowReport | undefined): Backend | undefined {
+  #chooseBackend(
+    client: Client,
+    refusedBackends: readonly Backend[],
+    report: FlowReport | undefined,
+  ): Backend | undefined {
     const { world, permits } = this.#options;
     const { address } = client;
     const nowMs = world.clock.monotonicMs();
@@ -202,7 +209,8 @@ class UdpListener {
     }
     if (report !== undefined) {
       report.backend = backend;
-      report.isRetried = lastRefused !== undefined || this.#balancer.avoidsFailure(this.#spec, address, nowMs);
+      report.isRetried =
+        lastRefused !== undefined || this.#balancer.avoidsFailure(this.#spec, address, nowMs);
     }
     this.#balancer.recordAffinity(this.#spec, address, backend, nowMs);
     return backend;

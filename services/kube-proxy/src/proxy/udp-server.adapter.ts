@@ -18,7 +18,11 @@ export interface UdpServerOptions {
    * Returns the backend for a client. `refusedBackends` lists the backends that rejected the client's latest
    * datagrams.
    */
-  readonly chooseBackend: (client: Client, refusedBackends: readonly Backend[], report?: FlowReport) => Backend | undefined;
+  readonly chooseBackend: (
+    client: Client,
+    refusedBackends: readonly Backend[],
+    report?: FlowReport,
+  ) => Backend | undefined;
   readonly createReport?: (client: Client) => FlowReport;
   readonly openLink?: UdpFlowOptions['openLink'];
   /** Called when a flow starts. Returns a callback for the flow's first response. */

@@ -98,11 +98,19 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
  * only if all endpoints have them, because partial hints mean that an update is in progress. If none is meant
  * for this node or zone, returns all.
  */
-function filterByHints(readyCandidates: readonly Candidate[], { nodeName, zone }: NodeTopology): readonly Candidate[] {
+function filterByHints(
+  readyCandidates: readonly Candidate[],
+  { nodeName, zone }: NodeTopology,
+): readonly Candidate[] {
   const filterByHint = (kind: 'forNodes' | 'forZones', name: string | undefined) => {
-    if (name === undefined || readyCandidates.some(({ endpoint }) => (endpoint.hints?.[kind] ?? []).length === 0))
+    if (
+      name === undefined ||
+      readyCandidates.some(({ endpoint }) => (endpoint.hints?.[kind] ?? []).length === 0)
+    )
       return [];
-    return readyCandidates.filter(({ endpoint }) => endpoint.hints?.[kind]?.some((hint) => hint.name === name));
+    return readyCandidates.filter(({ endpoint }) =>
+      endpoint.hints?.[kind]?.some((hint) => hint.name === name),
+    );
   };
   const nodeMatches = filterByHint('forNodes', nodeName);
   const hintMatches = nodeMatches.length > 0 ? nodeMatches : filterByHint('forZones', zone);

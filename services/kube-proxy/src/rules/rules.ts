@@ -1,11 +1,11 @@
 import {
   type Cidr,
+  canonicalCidr,
   type EndpointSlice,
   ipFamilyOf,
   parseCidr,
   type Service,
   type ServicePort,
-  canonicalCidr,
   standardIp,
 } from '@kubelab/api';
 import {

@@ -92,7 +92,10 @@ async function findDataExtents(handle: FileHandle, sizeBytes: number): Promise<E
       const part = chunk.subarray(offset, offset + zeroBlock.length);
       if (part.equals(zeroBlock)) continue;
       const [at, lastExtent] = [start + offset, extents.at(-1)];
-      if (lastExtent !== undefined && (lastExtent.at + lastExtent.bytes === at || extents.length >= extentsMax))
+      if (
+        lastExtent !== undefined &&
+        (lastExtent.at + lastExtent.bytes === at || extents.length >= extentsMax)
+      )
         lastExtent.bytes = at + part.length - lastExtent.at;
       else extents.push({ at, bytes: part.length });
     }
@@ -104,7 +107,12 @@ async function findDataExtents(handle: FileHandle, sizeBytes: number): Promise<E
 async function readFully(handle: FileHandle, buffer: Buffer, position: number): Promise<number> {
   let filledBytes = 0;
   while (filledBytes < buffer.length) {
-    const { bytesRead } = await handle.read(buffer, filledBytes, buffer.length - filledBytes, position + filledBytes);
+    const { bytesRead } = await handle.read(
+      buffer,
+      filledBytes,
+      buffer.length - filledBytes,
+      position + filledBytes,
+    );
     if (bytesRead === 0) break;
     filledBytes += bytesRead;
   }

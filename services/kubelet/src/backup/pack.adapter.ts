@@ -87,7 +87,11 @@ async function* packDirectory({ source, path, handle, stats }: OpenedFile, walk:
   const entries = await opendir(directoryPath, { encoding: 'latin1' }).catch(ignoreIfChanged(path));
   if (entries === undefined) return yield removedWarning(path);
   for await (const { name } of entries)
-    yield* packEntry(Buffer.concat([directoryPath, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, walk);
+    yield* packEntry(
+      Buffer.concat([directoryPath, Buffer.from(`/${name}`, 'latin1')]),
+      `${path}/${name}`,
+      walk,
+    );
   const { mtimeMs } = await handle.stat();
   // A change before the folder was opened counts too: a file may have moved to a folder that was already
   // packed.

@@ -28,7 +28,13 @@ const typeFlags = {
   pax: 'x',
 } as const;
 /** The start and the length of each number in a header. */
-const numericFields = { mode: [100, 8], uid: [108, 8], gid: [116, 8], size: [124, 12], mtime: [136, 12] } as const;
+const numericFields = {
+  mode: [100, 8],
+  uid: [108, 8],
+  gid: [116, 8],
+  size: [124, 12],
+  mtime: [136, 12],
+} as const;
 
 export const padding = (bytes: number): Buffer =>
   Buffer.alloc((blockBytes - (bytes % blockBytes)) % blockBytes);
@@ -63,7 +69,10 @@ export function sparseHeader(
   const data = Buffer.from(records.map(paxRecord).join(''), 'latin1');
   const sizeBytes = extents.reduce((checksum, { bytes }) => checksum + bytes, 0);
   return Buffer.concat([
-    encodeHeaderBlock({ ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length }, formatMagics.pax),
+    encodeHeaderBlock(
+      { ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length },
+      formatMagics.pax,
+    ),
     data,
     padding(data.length),
     encodeHeaderBlock({ ...header, sizeBytes }, formatMagics.pax),
@@ -122,5 +131,10 @@ export function attributesOf(header: Buffer): Attributes {
     return Number.parseInt(block.toString('latin1', start, start + length), 8) || 0;
   };
   const [uid, gid] = [readNumber(numericFields.uid), readNumber(numericFields.gid)];
-  return { mode: readNumber(numericFields.mode) & 0o7777, uid, gid, mtimeSeconds: readNumber(numericFields.mtime) };
+  return {
+    mode: readNumber(numericFields.mode) & 0o7777,
+    uid,
+    gid,
+    mtimeSeconds: readNumber(numericFields.mtime),
+  };
 }

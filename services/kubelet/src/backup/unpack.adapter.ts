@@ -43,7 +43,9 @@ class Unpacker {
   readonly #volume: string;
   readonly #entryOrder: EntryOrder;
   /** The file being written. `pendingExtents` is a stack of the extents whose data has not arrived yet. */
-  #currentFile: { readonly entry: TarEntry; readonly handle: FileHandle; readonly pendingExtents: Extent[] } | undefined;
+  #currentFile:
+    | { readonly entry: TarEntry; readonly handle: FileHandle; readonly pendingExtents: Extent[] }
+    | undefined;
   #chownFailures = 0;
 
   constructor(folder: string, volume: string) {
@@ -68,7 +70,11 @@ class Unpacker {
     const path = this.#pathOf(entry.path);
     if (entry.type === 'directory') await mkdir(path, { mode: 0o700 });
     else if (entry.type === 'file')
-      this.#currentFile = { entry, handle: await open(path, 'wx', 0o600), pendingExtents: extentsOf(entry).toReversed() };
+      this.#currentFile = {
+        entry,
+        handle: await open(path, 'wx', 0o600),
+        pendingExtents: extentsOf(entry).toReversed(),
+      };
     else if (entry.type === 'link') await link(await this.#resolveLinkTarget(entry), path);
     else {
       await symlink(Buffer.from(entry.target, 'latin1'), path);

@@ -17,7 +17,9 @@ const releaseWaitMs = 5_000;
  * Returns the pod UID and the guard's pipe for a CSI target path, or undefined if the path is not a pod's
  * link to a disk.
  */
-async function locateGuard(targetPath: string): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
+async function locateGuard(
+  targetPath: string,
+): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
   const [, uid, volume] = /\/pods\/([^/]+)\/([^/]+)\/mount$/.exec(targetPath) ?? [];
   const device = await readlink(targetPath).catch(ignoreErrorCodes('ENOENT', 'EINVAL'));
   if (uid === undefined || device === undefined) return undefined;

@@ -17,7 +17,12 @@ interface DiskPluginOptions {
  * path is a link to the node's device, which needs no mount privileges. Runtimes make mounts read-only
  * themselves.
  */
-export function createDiskPlugin({ world, nodeName, dataDirectory, diskDirectory }: DiskPluginOptions): NodePlugin {
+export function createDiskPlugin({
+  world,
+  nodeName,
+  dataDirectory,
+  diskDirectory,
+}: DiskPluginOptions): NodePlugin {
   return {
     ...createIdentityService(diskDriver),
     getInfo: () => ({ type: 'CSIPlugin', name: diskDriver, supportedVersions: ['1.0.0'] }),

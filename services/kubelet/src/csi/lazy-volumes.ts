@@ -61,7 +61,8 @@ export class LazyVolumes implements CsiVolumes {
     const { registry } = csiPaths(dataDirectory);
     const watchAgain = () => void this.#watchRegistry();
     const cancel = watchOnce(registry, watchAgain);
-    this.#registryWatch = cancel === undefined ? world.timers.setTimeout(watchAgain, pollIntervalMs) : { cancel };
+    this.#registryWatch =
+      cancel === undefined ? world.timers.setTimeout(watchAgain, pollIntervalMs) : { cancel };
     try {
       if (this.#volumeManager !== undefined || (await world.disk.list(registry)).length > 0)
         (await this.#load()).rescan();

@@ -1,4 +1,4 @@
-import { type CSINode, deepEqual, type Node, nodeKind, equalWhenStored } from '@kubelab/api';
+import { type CSINode, deepEqual, equalWhenStored, type Node, nodeKind } from '@kubelab/api';
 import { controllerAttachesAnnotation, csiNodeKind } from '@kubelab/api/csi-volumes';
 import { type Client, isNotFound } from '@kubelab/client';
 import { type Driver, RegistrationError } from './drivers.js';
@@ -25,7 +25,9 @@ export async function publishDrivers(
       );
     labels[key] = value;
   }
-  const nodeIdsJson = JSON.stringify(Object.fromEntries(drivers.map((driver) => [driver.name, driver.nodeId])));
+  const nodeIdsJson = JSON.stringify(
+    Object.fromEntries(drivers.map((driver) => [driver.name, driver.nodeId])),
+  );
   const annotations = {
     ...metadata.annotations,
     [controllerAttachesAnnotation]: 'true',

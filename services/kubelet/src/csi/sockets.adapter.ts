@@ -19,7 +19,10 @@ export function pluginSockets(registryPath: string): PluginSockets {
     },
     connect: (path, timeoutMs) => {
       const channel = new GrpcChannel(path);
-      return { client: createGrpcClient(nodeCalls, channel.createExchange(timeoutMs)), close: () => channel.close() };
+      return {
+        client: createGrpcClient(nodeCalls, channel.createExchange(timeoutMs)),
+        close: () => channel.close(),
+      };
     },
   };
 }

@@ -22,18 +22,18 @@ import { type CsiRequest, type CsiVolumes, VolumePending } from '../pod/volumes/
 import { applyFsGroup, effectiveOwner, volumeOwnerOf } from '../pod/volumes/volume-owner.adapter.js';
 import { type Driver, Drivers, type PluginSockets } from './drivers.js';
 import { expandIfNeeded } from './expand.js';
+import { KeyedMutex } from './keyed-mutex.js';
+import { type MountRecord, MountRecords, removeUnmounted } from './mount-records.js';
 import { publishDrivers, reportVolumesInUse } from './node-report.js';
 import { csiPaths } from './paths.js';
-import { type MountRecord, MountRecords, removeUnmounted } from './mount-records.js';
 import {
+  buildPublishParameters,
   type CsiSource,
   capabilityOf,
-  needsFsGroup,
-  buildPublishParameters,
   fetchSecretData,
+  needsFsGroup,
   sourceOf,
 } from './requests.js';
-import { KeyedMutex } from './keyed-mutex.js';
 
 /** The initial back-off after a plugin fails to register. It doubles up to `scanRetryMaxMs`. */
 const scanRetryMinMs = 100;
@@ -91,7 +91,11 @@ export class VolumeManager implements CsiVolumes {
       sockets,
       publish: (drivers) => publishDrivers(client, nodeName, drivers),
     });
-    this.#nodeInformer = new Informer(client, nodeKind, { world, log, fieldSelector: `metadata.name=${nodeName}` });
+    this.#nodeInformer = new Informer(client, nodeKind, {
+      world,
+      log,
+      fieldSelector: `metadata.name=${nodeName}`,
+    });
     this.#csiDriverInformer = new Informer(client, csiDriverKind, { world, log });
     this.#queue = new WorkQueue(world);
   }
@@ -205,7 +209,11 @@ export class VolumeManager implements CsiVolumes {
     const { gid } = effectiveOwner(volumeOwnerOf(request.pod));
     // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
     // afterwards.
-    if (gid !== undefined && needsFsGroup(request, driver, driverSpec) && !(await request.isInUse?.(targetPath)))
+    if (
+      gid !== undefined &&
+      needsFsGroup(request, driver, driverSpec) &&
+      !(await request.isInUse?.(targetPath))
+    )
       await applyFsGroup(targetPath, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
     this.#publishContexts.set(targetPath, publishContext);
   }
@@ -259,7 +267,9 @@ export class VolumeManager implements CsiVolumes {
       client.nodeUnpublishVolume({ volumeId, targetPath }),
     );
     const stagingTargetPath = this.#stagingPathOf(record);
-    const sharingMounts = this.#records.list().filter((other) => this.#stagingPathOf(other) === stagingTargetPath);
+    const sharingMounts = this.#records
+      .list()
+      .filter((other) => this.#stagingPathOf(other) === stagingTargetPath);
     if (stagingTargetPath !== undefined && sharingMounts.length === 1) {
       await withEventText('UnmountDevice', name, () =>
         client.nodeUnstageVolume({ volumeId, stagingTargetPath }),

@@ -62,7 +62,9 @@ export class Freezer {
     await world.disk.makeDirectory(this.#recordsDirectory);
     for (let scan = 0; scan < scansMax; scan += 1) {
       const knownKeys = new Set(processes.map(keyOf));
-      const newProcesses = (await this.#findProcesses(containers)).filter((process) => !knownKeys.has(keyOf(process)));
+      const newProcesses = (await this.#findProcesses(containers)).filter(
+        (process) => !knownKeys.has(keyOf(process)),
+      );
       if (newProcesses.length === 0 && scan > 0) return containers;
       processes.push(...newProcesses);
       await writeRecord(world, path, { containers, processes });
@@ -73,13 +75,17 @@ export class Freezer {
 
   async thaw(isReleased: (holder: string) => boolean): Promise<void> {
     const world = this.#world;
-    const entryNames = (await listFolder(world, this.#recordsDirectory)).filter((name) => name.endsWith('.json'));
+    const entryNames = (await listFolder(world, this.#recordsDirectory)).filter((name) =>
+      name.endsWith('.json'),
+    );
     const releasedFiles = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
     const readProcesses = async (files: readonly string[]) => {
       const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#recordsDirectory}/${name}`));
       return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
     };
-    const stillFrozen = new Set((await readProcesses(entryNames.filter((name) => !releasedFiles.includes(name)))).map(keyOf));
+    const stillFrozen = new Set(
+      (await readProcesses(entryNames.filter((name) => !releasedFiles.includes(name)))).map(keyOf),
+    );
     // Children resume first, so that no parent finds a stopped child.
     for (const process of (await readProcesses(releasedFiles)).reverse()) {
       if (!stillFrozen.has(keyOf(process))) await world.processes.signal(process, 'SIGCONT');
@@ -134,7 +140,8 @@ export class Freezer {
       initNamespace !== namespaces.get(shim.pid) &&
       initNamespace !== namespaces.get(1);
     const namespaceMembers = table.filter(
-      ({ pid, parentPid }) => hasPrivateNamespace && namespaces.get(pid) === initNamespace && parentPid !== shim.pid,
+      ({ pid, parentPid }) =>
+        hasPrivateNamespace && namespaces.get(pid) === initNamespace && parentPid !== shim.pid,
     );
     return processTreeOf(table, [init.pid, ...namespaceMembers.map(({ pid }) => pid)]);
   }

@@ -6,10 +6,10 @@ import { type ProbeClient, socketProbeClient } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writeRecord } from '../runtime/process/files.js';
 import { withOverrides } from '../runtime/with-overrides.js';
-import { type Partition, type PartitionNode, probeAddress } from './partition-rules.js';
 import { runSilenceScript, startResets } from './dead-node.js';
 import { type FaultFile, faultFileOf, readFaultFile } from './fault-file.js';
 import { Freezer } from './freezer.js';
+import { type Partition, type PartitionNode, probeAddress } from './partition-rules.js';
 import { PartitionTable, runTool } from './partition-table.js';
 
 export interface NodeFaultsOptions extends PartitionNode {
@@ -131,7 +131,10 @@ export class NodeFaults implements FaultableNode {
     if (hasCuts) await this.#applyPartitions(faults);
     for (const { id, fault } of faults) {
       if (fault.action === 'cut' || this.#frozenContainers.has(id)) continue;
-      this.#frozenContainers.set(id, await this.freezer.freeze(id, fault.action === 'freeze' ? fault.pods : undefined));
+      this.#frozenContainers.set(
+        id,
+        await this.freezer.freeze(id, fault.action === 'freeze' ? fault.pods : undefined),
+      );
     }
     if (faults.length > 0) return;
     await world.disk.remove(faultFileOf(dataDirectory));
@@ -160,7 +163,9 @@ export class NodeFaults implements FaultableNode {
         },
       ];
     });
-    const isIsolated = partitions.some(({ addresses, peers }) => addresses === undefined && peers === undefined);
+    const isIsolated = partitions.some(
+      ({ addresses, peers }) => addresses === undefined && peers === undefined,
+    );
     const hosts = new Set(sharesNetwork && isIsolated ? sandboxes.map(({ ip }) => ip) : []);
     // Switch the probes' source address before the isolation begins, and back only after it has ended.
     if (isIsolated) this.#isolatedHosts = hosts;
@@ -192,7 +197,9 @@ export class NodeFaults implements FaultableNode {
         );
         const pod = `${sandbox.namespace}/${sandbox.name}`;
         warnings.push(
-          ...unfrozenContainers.map(({ name }) => `container ${name} of pod ${pod} has restarted and is not frozen`),
+          ...unfrozenContainers.map(
+            ({ name }) => `container ${name} of pod ${pod} has restarted and is not frozen`,
+          ),
         );
       }
     }

@@ -3,8 +3,8 @@ import { type ComponentConfig, holdPortOffset, withoutDiskFaults } from '@kubela
 import { descriptions, portOf, type RuntimeName } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { ContainerRuntime } from '../runtime/cri.js';
-import type { NetworkMode } from '../runtime/process/network.js';
 import type { NodeIpv6Config } from '../runtime/dual-stack.js';
+import type { NetworkMode } from '../runtime/process/network.js';
 import { NodeFaults } from './node-faults.js';
 
 interface NodeConfig extends ComponentConfig {

@@ -82,7 +82,8 @@ function matchesOf(node: PartitionNode, { addresses, peers }: Partition): Match[
 
 function peerMatches(localRange: string, { range, port }: Peer): Match[] {
   const ip = familyOf(localRange);
-  const portMatch = (field: string) => (port === undefined ? '' : ` meta l4proto { tcp, udp } th ${field} ${port}`);
+  const portMatch = (field: string) =>
+    port === undefined ? '' : ` meta l4proto { tcp, udp } th ${field} ${port}`;
   return (['prerouting', 'forward', 'postrouting'] as const).flatMap((hook): Match[] => [
     ['out', hook, `${ip} saddr ${localRange} ${ip} daddr ${range}${portMatch('dport')}`],
     ['in', hook, `${ip} saddr ${range} ${ip} daddr ${localRange}${portMatch('sport')}`],

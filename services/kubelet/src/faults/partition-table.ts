@@ -3,7 +3,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { RuntimeError } from '../runtime/cri.js';
 import { nodeResourceNames } from '../runtime/namespace/records.js';
 import { systemPath } from '../runtime/namespace/shell.js';
-import { type Partition, type PartitionNode, partitionChains, parseDropCounts } from './partition-rules.js';
+import { type Partition, type PartitionNode, parseDropCounts, partitionChains } from './partition-rules.js';
 
 const counterRefreshMs = 2_000;
 
@@ -43,7 +43,12 @@ export class PartitionTable {
 
   /** Returns why nftables cannot be used, or undefined. Changes no rule. */
   unsupportedReason(): Promise<string | undefined> {
-    const samplePartition: Partition = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
+    const samplePartition: Partition = {
+      id: 'check',
+      addresses: undefined,
+      peers: undefined,
+      direction: 'both',
+    };
     return runNft(this.#world, this.#buildCommands([samplePartition]), ['--check']).then(
       () => undefined,
       (error: unknown) => `that needs nftables (${messageOf(error)})`,
@@ -64,8 +69,8 @@ export class PartitionTable {
   }
 
   /**
-   * Reads the drop counters, at most every `counterRefreshMs`. That limit is ignored while a fault has no hits,
-   * so that a reported zero is never stale.
+   * Reads the drop counters, at most every `counterRefreshMs`. That limit is ignored while a fault has no
+   * hits, so that a reported zero is never stale.
    */
   async refreshCounters(): Promise<void> {
     const nowMs = this.#world.clock.monotonicMs();
@@ -82,7 +87,10 @@ export class PartitionTable {
   }
 
   #buildCommands(partitions: readonly Partition[]): string {
-    const table = partitions.length === 0 ? '' : `table ${this.#tableName} {\n${partitionChains(this.#node, partitions)}\n}\n`;
+    const table =
+      partitions.length === 0
+        ? ''
+        : `table ${this.#tableName} {\n${partitionChains(this.#node, partitions)}\n}\n`;
     return `${deleteTableCommands(this.#tableName)}${table}`;
   }
 }

@@ -1,9 +1,9 @@
 import type { ApiTransport } from '@kubelab/client';
 
 /**
- * Limits a transport to `requestsMax` concurrent requests. Further requests wait in a FIFO queue, whose length
- * the callers must bound. Streams do not count. The apiserver rejects requests beyond its concurrency limit,
- * so without this bound, the pod updates of many hollow nodes could crowd out their lease renewals.
+ * Limits a transport to `requestsMax` concurrent requests. Further requests wait in a FIFO queue, whose
+ * length the callers must bound. Streams do not count. The apiserver rejects requests beyond its concurrency
+ * limit, so without this bound, the pod updates of many hollow nodes could crowd out their lease renewals.
  */
 export function boundedTransport(transport: ApiTransport, requestsMax: number): ApiTransport {
   const waiters: (() => void)[] = [];

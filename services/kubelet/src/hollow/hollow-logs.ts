@@ -1,6 +1,6 @@
 import { noBytes, type StreamHandler, WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
-import { type LogEntry, formatLogTime } from '../log/entry.js';
+import { formatLogTime, type LogEntry } from '../log/entry.js';
 import type { PodManager } from '../pod/manager.js';
 import type { SimulatedLogLine, SimulatedRuntime } from '../runtime/hollow/contract.js';
 import { followPollMs, LogFormatter, parseLogOptions, selectRun } from '../streaming/logs.js';
@@ -18,7 +18,10 @@ export function createHollowLogHandler(world: World, nodeOf: NodeLookup): Stream
     const node = nodeOf(`${options.namespace}/${options.pod}`);
     if (node === undefined) throw new WireError('notFound', `pod "${options.pod}" does not exist`);
     const { runtime, manager } = node;
-    const containerRun = await selectRun({ world, runtime, waitingReasonOf: manager.waitingReasonOf.bind(manager) }, options);
+    const containerRun = await selectRun(
+      { world, runtime, waitingReasonOf: manager.waitingReasonOf.bind(manager) },
+      options,
+    );
     stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
     const formatter = new LogFormatter(options);
     let remainingBytes = options.limitBytes;

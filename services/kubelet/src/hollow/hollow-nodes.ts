@@ -181,7 +181,8 @@ export class HollowNodes {
 
   async #reportStatus(name: string): Promise<void> {
     const { wheel } = this.#options;
-    const succeeded = this.#deletedNodes.has(name) || (await this.#tryRequest(name, () => this.#writeStatus(name)));
+    const succeeded =
+      this.#deletedNodes.has(name) || (await this.#tryRequest(name, () => this.#writeStatus(name)));
     if (!succeeded) wheel.schedule(retryDelayMs, () => this.#enqueue(() => this.#reportStatus(name)));
   }
 
@@ -241,7 +242,8 @@ function buildNodeStatus(
   const { name, host, port, capacity, now } = nodeDetails;
   const buildCondition = (type: string, status: string, reason: string, message: string) => {
     const previousCondition = node?.status?.conditions?.find((existing) => existing.type === type);
-    const transitionTime = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
+    const transitionTime =
+      previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
     return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: transitionTime };
   };
   const noPressureCondition = (type: string, reason: string, message: string) =>
@@ -267,7 +269,11 @@ function buildNodeStatus(
       operatingSystem: 'linux',
     },
     conditions: [
-      noPressureCondition('MemoryPressure', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
+      noPressureCondition(
+        'MemoryPressure',
+        'KubeletHasSufficientMemory',
+        'kubelet has sufficient memory available',
+      ),
       noPressureCondition('DiskPressure', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
       noPressureCondition('PIDPressure', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
       buildCondition('Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'),

@@ -2,8 +2,8 @@ import type { Container, Pod } from '@kubelab/api';
 import {
   type Annotations,
   hollowDomain,
-  readHollowSetting,
   missingImagesAnnotation,
+  readHollowSetting,
   readyDelayMsOf,
 } from '../runtime/hollow/lifecycle.js';
 import { annotationsWithRules, type ParsedRule } from './pod-rules.js';

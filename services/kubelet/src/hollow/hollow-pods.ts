@@ -152,7 +152,8 @@ export class HollowPods {
     for (const node of [...nodes]) {
       const pod = this.nodeOf(key) === node ? this.#podInformer.get(key) : undefined;
       const waitMs = pod === undefined ? 0 : this.#remainingStartDelayMs(pod, node.runtime);
-      const nextDelayMs = waitMs > 0 ? waitMs : (await node.manager.reconcile(key, { trace }))?.requeueAfterMs;
+      const nextDelayMs =
+        waitMs > 0 ? waitMs : (await node.manager.reconcile(key, { trace }))?.requeueAfterMs;
       if (pod !== undefined) requeueMs = nextDelayMs;
       else if (this.nodeOf(key) !== node) nodes.delete(node);
     }
@@ -175,7 +176,9 @@ export class HollowPods {
     }
     const delaySetting = readHollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
     const delayMs = parsePeriodMs(delaySetting) ?? this.#options.startDelayMs;
-    const scheduledTime = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime;
+    const scheduledTime = pod.status?.conditions?.find(
+      ({ type }) => type === 'PodScheduled',
+    )?.lastTransitionTime;
     const scheduledAtMs = Date.parse(scheduledTime ?? pod.metadata.creationTimestamp ?? '');
     return Number.isNaN(scheduledAtMs) ? 0 : scheduledAtMs + delayMs - this.#options.world.clock.nowMs();
   }
@@ -193,7 +196,12 @@ export class HollowPods {
       this.#pendingReconciles.delete(key);
       return;
     }
-    if (pendingReconcile !== undefined && pendingReconcile.atMs > nowMs && pendingReconcile.atMs <= nowMs + delayMs) return;
+    if (
+      pendingReconcile !== undefined &&
+      pendingReconcile.atMs > nowMs &&
+      pendingReconcile.atMs <= nowMs + delayMs
+    )
+      return;
     pendingReconcile?.entry.cancel();
     const entry = wheel.schedule(delayMs, () => {
       this.#pendingReconciles.delete(key);

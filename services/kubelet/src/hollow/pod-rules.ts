@@ -171,7 +171,8 @@ function mergeRuleSettings({ name, image = '' }: Container, rules: readonly Pars
     if (matchesGlob(match.container, name) && matchesGlob(match.image, image))
       Object.assign(mergedSettings, settings);
   // The annotation `exit-code` alone does not make a long-running container exit, so add a duration.
-  if (mergedSettings['exit-code'] !== undefined && mergedSettings.failures === undefined) mergedSettings['run-duration'] ??= '1s';
+  if (mergedSettings['exit-code'] !== undefined && mergedSettings.failures === undefined)
+    mergedSettings['run-duration'] ??= '1s';
   return mergedSettings;
 }
 

@@ -66,7 +66,8 @@ function normalizeTime(time: string): string {
   if (time.length === timeLength && time.endsWith('Z')) return time;
   const [, seconds = '', fraction = '', zone = 'Z'] =
     /^([^.]*?)(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/.exec(time) ?? [];
-  const utcSeconds = zone === 'Z' ? seconds : new Date(`${seconds}${zone}`).toISOString().slice(0, seconds.length);
+  const utcSeconds =
+    zone === 'Z' ? seconds : new Date(`${seconds}${zone}`).toISOString().slice(0, seconds.length);
   return `${utcSeconds}.${fraction.padEnd(9, '0')}Z`;
 }
 
@@ -105,8 +106,9 @@ export function countLines(data: Uint8Array): { readonly lines: number; readonly
 }
 
 /**
- * Finds the offset at which the last `count` lines begin. If `data` does not reach back that far, `remainingLines` is
- * the number of lines still to find in the previous log file. It can be 0, because a line can span two files.
+ * Finds the offset at which the last `count` lines begin. If `data` does not reach back that far,
+ * `remainingLines` is the number of lines still to find in the previous log file. It can be 0, because a line
+ * can span two files.
  */
 export function findTailOffset(
   data: Uint8Array,

@@ -61,25 +61,39 @@ export class LineJoiner {
 
   /** Resumes from a saved `position`, or starts at the beginning of the log. */
   constructor(position = '') {
-    const [lineCount = 0, outPart = 0, outOffset = 0, errPart = 0, errOffset = 0] = position.split('-').map(Number);
+    const [lineCount = 0, outPart = 0, outOffset = 0, errPart = 0, errOffset = 0] = position
+      .split('-')
+      .map(Number);
     const [o = '', e = ''] = position
       .split('-')
       .slice(5)
       .map((hex) => Buffer.from(hex, 'hex').toString('latin1'));
     this.#carriedBytes = { o, e };
     this.#lineCount = lineCount;
-    this.#resumeOffsets = { o: { part: outPart, offset: outOffset }, e: { part: errPart, offset: errOffset } };
-    this.readOffset = isBefore(this.#resumeOffsets.o, this.#resumeOffsets.e) ? this.#resumeOffsets.o : this.#resumeOffsets.e;
+    this.#resumeOffsets = {
+      o: { part: outPart, offset: outOffset },
+      e: { part: errPart, offset: errOffset },
+    };
+    this.readOffset = isBefore(this.#resumeOffsets.o, this.#resumeOffsets.e)
+      ? this.#resumeOffsets.o
+      : this.#resumeOffsets.e;
   }
 
   /** A resume token. Pass it to the constructor to continue after the lines emitted so far. */
   get position(): string {
     const offsets = streams.map((stream) => {
       const resumeOffset = this.#resumeOffsets[stream];
-      return this.#unfinishedLines.get(stream)?.startOffset ?? (isBefore(this.readOffset, resumeOffset) ? resumeOffset : this.readOffset);
+      return (
+        this.#unfinishedLines.get(stream)?.startOffset ??
+        (isBefore(this.readOffset, resumeOffset) ? resumeOffset : this.readOffset)
+      );
     });
-    const carriedBytes = streams.map((stream) => Buffer.from(this.#carriedBytes[stream], 'latin1').toString('hex'));
-    return [this.#lineCount, ...offsets.flatMap(({ part, offset }) => [part, offset]), ...carriedBytes].join('-');
+    const carriedBytes = streams.map((stream) =>
+      Buffer.from(this.#carriedBytes[stream], 'latin1').toString('hex'),
+    );
+    return [this.#lineCount, ...offsets.flatMap(({ part, offset }) => [part, offset]), ...carriedBytes].join(
+      '-',
+    );
   }
 
   /** When the oldest unfinished line began. */
@@ -155,7 +169,8 @@ export class LineJoiner {
     // A terminal ends its lines with CR LF.
     const content = text.slice(
       0,
-      text.length - (!isPartial && text.charCodeAt(text.length - 1) === carriageReturn ? 1 : carriedBytes.length),
+      text.length -
+        (!isPartial && text.charCodeAt(text.length - 1) === carriageReturn ? 1 : carriedBytes.length),
     );
     this.#output += `${linePrefix(timeMs, stream, isPartial)}${content}\n`;
     this.#fromMs = Math.min(this.#fromMs, timeMs);

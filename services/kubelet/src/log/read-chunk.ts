@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import type { LineJoiner } from './line-joiner.js';
-import { listParts, readRemovedParts, ignoreNotFound } from './parts.js';
+import { ignoreNotFound, listParts, readRemovedParts } from './parts.js';
 
 const chunkBytesMax = 128 * 1024;
 const newline = 10;
@@ -27,8 +27,12 @@ export async function readLogChunk(
   const [nextPart, partAfterNext] = parts.filter((number) => number > part);
   if (!parts.includes(part)) {
     const removedParts = await readRemovedParts(world, logPath);
-    if (removedParts.part > part) return { isAtEnd: false, dropped: joiner.skipTo(removedParts.part, removedParts.lines) };
-    return { isAtEnd: nextPart === undefined, dropped: nextPart === undefined ? 0 : joiner.skipTo(nextPart, undefined) };
+    if (removedParts.part > part)
+      return { isAtEnd: false, dropped: joiner.skipTo(removedParts.part, removedParts.lines) };
+    return {
+      isAtEnd: nextPart === undefined,
+      dropped: nextPart === undefined ? 0 : joiner.skipTo(nextPart, undefined),
+    };
   }
   // A runtime may append to a file after the next file was created. So a file counts as complete only when
   // the next file has data or has itself been rotated.

@@ -1,5 +1,5 @@
 import type { DiskFile, World } from '@kubelab/world';
-import { entryBytesMax, type LogEntry, parseEntries, findTailOffset } from './entry.js';
+import { entryBytesMax, findTailOffset, type LogEntry, parseEntries } from './entry.js';
 import { listParts } from './parts.js';
 
 const chunkBytes = 4 * entryBytesMax;

@@ -1,9 +1,9 @@
 import { watch } from 'node:fs';
 
 /**
- * Calls `onChange` once, when a file in the folder is next written or created. Returns a function that cancels
- * the watch, or undefined if the folder cannot be watched: it is absent, the user has no inotify watches
- * left, or the system does not report writes to open files.
+ * Calls `onChange` once, when a file in the folder is next written or created. Returns a function that
+ * cancels the watch, or undefined if the folder cannot be watched: it is absent, the user has no inotify
+ * watches left, or the system does not report writes to open files.
  */
 export type WatchOnce = (folder: string, onChange: () => void) => (() => void) | undefined;
 

@@ -16,7 +16,7 @@ import {
 } from 'node:fs';
 import { Socket } from 'node:net';
 import { codeOf } from '@kubelab/world/helpers';
-import { countLines, encodeEntries, type LogStream, formatLogTime } from './entry.js';
+import { countLines, encodeEntries, formatLogTime, type LogStream } from './entry.js';
 import { decodeRemovedParts, encodeRemovedParts, removedPartsPath } from './removed-parts.js';
 
 const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;

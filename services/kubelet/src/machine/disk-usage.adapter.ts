@@ -14,7 +14,11 @@ export async function diskUse(folder: string): Promise<number> {
   let bytes = 0;
   let entryCount = 0;
   const pendingFolders = [folder];
-  for (let path = pendingFolders.pop(); path !== undefined && entryCount < entriesMax; path = pendingFolders.pop()) {
+  for (
+    let path = pendingFolders.pop();
+    path !== undefined && entryCount < entriesMax;
+    path = pendingFolders.pop()
+  ) {
     // A folder that disappears during the walk counts as empty.
     const directory = await opendir(path).catch(() => undefined);
     if (directory === undefined) continue;

@@ -70,7 +70,9 @@ export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
     .filter(({ pod }) => !isCritical(pod))
     .sort(
       (a, b) =>
-        Number(excessBytesOf(b) > 0) - Number(excessBytesOf(a) > 0) || priorityOf(a) - priorityOf(b) || excessBytesOf(b) - excessBytesOf(a),
+        Number(excessBytesOf(b) > 0) - Number(excessBytesOf(a) > 0) ||
+        priorityOf(a) - priorityOf(b) ||
+        excessBytesOf(b) - excessBytesOf(a),
     );
 }
 
@@ -124,7 +126,10 @@ export class EvictionManager {
 
   start(): void {
     if (this.#dependencies.thresholds.length === 0) return;
-    this.#timer = this.#dependencies.world.timers.setInterval(() => void this.#checkThresholds(), checkIntervalMs);
+    this.#timer = this.#dependencies.world.timers.setInterval(
+      () => void this.#checkThresholds(),
+      checkIntervalMs,
+    );
   }
 
   stop(): void {

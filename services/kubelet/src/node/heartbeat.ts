@@ -154,10 +154,15 @@ export class Heartbeat {
     const { world, client, nodeName, nodeIp, nodeIpv6, kubeletPort, machine, capacity } = this.#options;
     const now = timestamp(world.clock.nowMs());
     const { dataDirectory, thresholds, runtimeInfo } = this.#options;
-    const pressureConditions = await measurePressure(world, { dataDirectory, usage: readMachineUsage(), thresholds });
+    const pressureConditions = await measurePressure(world, {
+      dataDirectory,
+      usage: readMachineUsage(),
+      thresholds,
+    });
     const buildCondition = (type: string, status: string, reason: string, message: string) => {
       const previousCondition = node.status?.conditions?.find((existing) => existing.type === type);
-      const transitionTime = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
+      const transitionTime =
+        previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
       return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: transitionTime };
     };
     const status = {

@@ -9,7 +9,7 @@ import type { LocalRuntime } from '../runtime/by-handler.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 import type { StatsCollector } from '../stats/collector.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
-import { listCandidates, EvictionManager, type Threshold } from './eviction.js';
+import { EvictionManager, listCandidates, type Threshold } from './eviction.js';
 import { ImageCollector, type ImageGcThresholds } from './image-gc.js';
 import { LocalStorageManager, type LocalStorageUsage } from './local-storage.js';
 import { readFreeDiskBytes } from './pressure.js';

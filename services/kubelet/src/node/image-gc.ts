@@ -57,6 +57,8 @@ export class ImageCollector {
     const readUsedPercent = async () =>
       100 * (1 - (await world.disk.freeBytes(dataDirectory)) / readDiskSize(dataDirectory));
     const isAboveHighThreshold = (await readUsedPercent()) >= imageGc.highPercent;
-    await runtime.CollectImages?.(async () => isAboveHighThreshold && (await readUsedPercent()) > imageGc.lowPercent);
+    await runtime.CollectImages?.(
+      async () => isAboveHighThreshold && (await readUsedPercent()) > imageGc.lowPercent,
+    );
   }
 }

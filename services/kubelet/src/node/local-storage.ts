@@ -18,7 +18,9 @@ export interface LocalStorageUsage {
 /** Reports whether the pod has any limit on local storage. Other pods need not be measured. */
 export function hasLocalLimits({ spec }: Pod): boolean {
   const hasSizeLimit = (spec?.volumes ?? []).some(({ emptyDir }) => quantityValue(emptyDir?.sizeLimit) > 0);
-  return hasSizeLimit || spec === undefined || podResources(spec, 'limits')['ephemeral-storage'] !== undefined;
+  return (
+    hasSizeLimit || spec === undefined || podResources(spec, 'limits')['ephemeral-storage'] !== undefined
+  );
 }
 
 export interface ExceededLimit {
@@ -79,7 +81,10 @@ export class LocalStorageManager {
   }
 
   start(): void {
-    this.#timer = this.#dependencies.world.timers.setInterval(() => void this.#enforceLimits(), checkIntervalMs);
+    this.#timer = this.#dependencies.world.timers.setInterval(
+      () => void this.#enforceLimits(),
+      checkIntervalMs,
+    );
   }
 
   stop(): void {
@@ -91,7 +96,9 @@ export class LocalStorageManager {
     this.#isChecking = true;
     const { listPods, measureUsage, evict, log } = this.#dependencies;
     try {
-      for (const pod of listPods().filter((candidate) => isEvictable(candidate) && hasLocalLimits(candidate))) {
+      for (const pod of listPods().filter(
+        (candidate) => isEvictable(candidate) && hasLocalLimits(candidate),
+      )) {
         const exceededLimit = findExceededLimit(pod, await measureUsage(pod));
         if (exceededLimit === undefined) continue;
         log.warn({ pod: pod.metadata.name, ...exceededLimit }, 'a pod is evicted');

@@ -25,10 +25,14 @@ export async function measurePressure(
   const thresholdBytesOf = (signal: Signal) =>
     dependencies.thresholds.find((threshold) => threshold.signal === signal)?.bytes ?? 0;
   const freeBytes = await readFreeDiskBytes(world, dependencies.dataDirectory);
-  const pidRatio = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
+  const pidRatio =
+    processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
   return [
     buildCondition('MemoryPressure', availableMemoryBytes < thresholdBytesOf('memory.available')),
-    buildCondition('DiskPressure', freeBytes === undefined ? undefined : freeBytes < thresholdBytesOf('nodefs.available')),
+    buildCondition(
+      'DiskPressure',
+      freeBytes === undefined ? undefined : freeBytes < thresholdBytesOf('nodefs.available'),
+    ),
     buildCondition('PIDPressure', pidRatio === undefined ? undefined : pidRatio > pidRatioMax),
   ];
 }
@@ -58,7 +62,10 @@ const conditionTexts = {
   },
 };
 
-function buildCondition(type: PressureCondition['type'], isUnderPressure: boolean | undefined): PressureCondition {
+function buildCondition(
+  type: PressureCondition['type'],
+  isUnderPressure: boolean | undefined,
+): PressureCondition {
   if (isUnderPressure === undefined) {
     const reason = `Kubelet${type.replace('Pressure', '')}NotMeasured`;
     return { type, status: 'Unknown', reason, message: 'kubelet cannot measure it here' };

@@ -52,14 +52,19 @@ export class NodeRoutes {
     this.#nodeInformer = new Informer<Node>(client, nodeKind, { world, log });
     const enqueueNode: InformerHandlers<Node>['deleted'] = ({ metadata }, trace) =>
       this.#queue.add(metadata.name, trace);
-    this.#nodeInformer.addHandlers({ changed: (node, _old, trace) => enqueueNode(node, trace), deleted: enqueueNode });
+    this.#nodeInformer.addHandlers({
+      changed: (node, _old, trace) => enqueueNode(node, trace),
+      deleted: enqueueNode,
+    });
   }
 
   start(): void {
     const { world, log } = this.#options;
     this.#nodeInformer.start();
     this.#timer = world.timers.setInterval(() => {
-      this.#requeueMissingRoutes().catch((error: unknown) => log.warn({ error }, 'the routes could not be read'));
+      this.#requeueMissingRoutes().catch((error: unknown) =>
+        log.warn({ error }, 'the routes could not be read'),
+      );
     }, checkIntervalMs);
     void runWorkers(this.#queue, (name) => this.#reconcile(name), { workers: 1, log, name: 'node-routes' });
   }
@@ -94,7 +99,8 @@ export class NodeRoutes {
     const desiredRoute =
       sharedRange === undefined || isForeignNodeIn(node, sharedRange) ? routeOf(node) : undefined;
     const installedRoute = this.#installedRoutes.get(name);
-    const isUnchanged = desiredRoute?.cidr === installedRoute?.cidr && desiredRoute?.via === installedRoute?.via;
+    const isUnchanged =
+      desiredRoute?.cidr === installedRoute?.cidr && desiredRoute?.via === installedRoute?.via;
     if (isUnchanged && !this.#nodesMissingRoutes.has(name)) return undefined;
     if (installedRoute !== undefined && installedRoute.cidr !== desiredRoute?.cidr) {
       await removeRoute(world, installedRoute.cidr);

@@ -22,7 +22,7 @@ import { toLinuxSandboxConfig } from './containers/linux-config.js';
 import { currentRoundOf } from './containers/restart-all.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
 import { notEnforcedReason } from './containers/unsupported.js';
-import { isTerminal, type MountedVolumes, type PodSyncState, containerStatesFromStatus } from './sync-state.js';
+import { PendingOperations } from './pending-operations.js';
 import { planPod } from './plan.js';
 import { updatePodTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
@@ -32,12 +32,17 @@ import { ObjectCache } from './sources/object-cache.js';
 import { resolveRuntimeHandler } from './sources/runtime-class.js';
 import { ServiceAccountTokens } from './sources/service-account-tokens.js';
 import { createEnvSources } from './sources/sources.js';
-import { msUntilActiveDeadline, graceMsOf, withUsedVolumes } from './spec.js';
-import { PendingOperations } from './pending-operations.js';
-import { StatusReporter, buildContainerViews } from './status/report.js';
+import { graceMsOf, msUntilActiveDeadline, withUsedVolumes } from './spec.js';
+import { buildContainerViews, StatusReporter } from './status/report.js';
 import { listRuns, type Runs } from './status/runs.js';
 import { shutdownMessages } from './status/shutdown-messages.js';
 import { isOwnWrite } from './status/written-status.js';
+import {
+  containerStatesFromStatus,
+  isTerminal,
+  type MountedVolumes,
+  type PodSyncState,
+} from './sync-state.js';
 import { type CsiVolumes, VolumePending } from './volumes/csi-contract.js';
 import { hasMemoryVolumes, removeMemoryVolumes } from './volumes/empty-dir.adapter.js';
 import { prefetchVolumeSources } from './volumes/prefetch.js';
@@ -45,7 +50,8 @@ import { readVolumeText } from './volumes/volume-text.adapter.js';
 import { hasRefreshedVolumes, setUpVolumes } from './volumes/volumes.js';
 
 /** Sandboxes of hollow nodes have no directory. */
-const hasDirectory = (sandbox: PodSandbox | undefined): sandbox is PodSandbox => (sandbox?.directory ?? '') !== '';
+const hasDirectory = (sandbox: PodSandbox | undefined): sandbox is PodSandbox =>
+  (sandbox?.directory ?? '') !== '';
 
 export interface PodManagerOptions
   extends Pick<AdmissionDependencies, 'allocatable' | 'nodeName' | 'isShuttingDown'> {
@@ -140,7 +146,12 @@ export class PodManager {
     if (isTerminal(pod, podState)) {
       this.#allocations.release(pod.metadata.uid);
       if (sandbox !== undefined && podState.mountedVolumes !== undefined && podState.failure === undefined)
-        await this.#finishContainers({ pod, podState, sandbox, volumes: podState.mountedVolumes.directories });
+        await this.#finishContainers({
+          pod,
+          podState,
+          sandbox,
+          volumes: podState.mountedVolumes.directories,
+        });
       podState.mountedVolumes = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
       if (hasDirectory(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
@@ -154,7 +165,9 @@ export class PodManager {
     if (untilDeadlineMs <= 0 && sandbox !== undefined) return this.#expire(pod, podState, sandbox);
     const syncResult = await this.#syncPod(this.#allocations.allocate(pod), podState, sandbox);
     if (untilDeadlineMs === Number.POSITIVE_INFINITY) return syncResult;
-    return { requeueAfterMs: Math.max(1, Math.min(untilDeadlineMs, syncResult?.requeueAfterMs ?? untilDeadlineMs)) };
+    return {
+      requeueAfterMs: Math.max(1, Math.min(untilDeadlineMs, syncResult?.requeueAfterMs ?? untilDeadlineMs)),
+    };
   }
 
   /** Whether a change of the pod needs a reconciliation. */
@@ -251,7 +264,13 @@ export class PodManager {
       const directory = mountedVolumes?.directories.get(volume);
       return directory === undefined ? undefined : readVolumeFile(directory, path);
     };
-    const dependencies = { ...this.#options, tokens: this.#tokens, objects: this.#objectCache, lastKnownSources, knownSinceMs };
+    const dependencies = {
+      ...this.#options,
+      tokens: this.#tokens,
+      objects: this.#objectCache,
+      lastKnownSources,
+      knownSinceMs,
+    };
     return {
       readVolumeFile: hasFeature(world, 'EnvFiles') ? volumeText : undefined,
       ...createEnvSources(dependencies, pod, sandbox),
@@ -281,18 +300,30 @@ export class PodManager {
       const { annotations = {} } = pod.metadata;
       podState.dns ??= await this.#resolveDnsConfig(pod);
       const linux = toLinuxSandboxConfig(pod, podState.dns);
-      const handler = await resolveRuntimeHandler(pod, existingSandbox, this.#objectCache, podState.knownSinceMs);
+      const handler = await resolveRuntimeHandler(
+        pod,
+        existingSandbox,
+        this.#objectCache,
+        podState.knownSinceMs,
+      );
       const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
       const config = { name, namespace, uid, hostNetwork, annotations, linux, ...runtimeHandler };
       sandbox = await this.#operations.run(() => runtime.RunPodSandbox(config));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
-      this.#recordEvent(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${error.message}`);
+      this.#recordEvent(
+        pod,
+        'Warning',
+        'FailedCreatePodSandBox',
+        `Failed to create pod sandbox: ${error.message}`,
+      );
       return { requeueAfterMs: failureRetryMs };
     }
     let volumes: MountedVolumes;
     try {
-      volumes = await this.#operations.run(() => this.#ensureMounted(withUsedVolumes(pod), podState, sandbox));
+      volumes = await this.#operations.run(() =>
+        this.#ensureMounted(withUsedVolumes(pod), podState, sandbox),
+      );
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       if (!(error instanceof VolumePending)) this.#recordEvent(pod, 'Warning', 'FailedMount', error.message);
@@ -396,7 +427,8 @@ export class PodManager {
         (run) => run.state === 'CONTAINER_RUNNING',
       );
       for (const run of runningContainers)
-        if (podState.hasReportedKilling !== true) this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
+        if (podState.hasReportedKilling !== true)
+          this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
       podState.hasReportedKilling = true;
       await this.#stopper.stopAll(pod, sandbox);
       await this.#reporter.report(pod, podState, sandbox);
@@ -418,11 +450,21 @@ export class PodManager {
     return undefined;
   }
 
-  #recordEvent(pod: Pod, type: 'Normal' | 'Warning', reason: string, message: string, container?: Container): void {
+  #recordEvent(
+    pod: Pod,
+    type: 'Normal' | 'Warning',
+    reason: string,
+    message: string,
+    container?: Container,
+  ): void {
     const containerFields = ['initContainers', 'ephemeralContainers'] as const;
-    const containerField = containerFields.find((key) => pod.spec?.[key]?.some(({ name }) => name === container?.name));
+    const containerField = containerFields.find((key) =>
+      pod.spec?.[key]?.some(({ name }) => name === container?.name),
+    );
     const fieldPath =
-      container === undefined ? {} : { fieldPath: `spec.${containerField ?? 'containers'}{${container.name}}` };
+      container === undefined
+        ? {}
+        : { fieldPath: `spec.${containerField ?? 'containers'}{${container.name}}` };
     const { trace } = this.#podStates.get(pod.metadata.uid ?? '') ?? {};
     this.#options.events.record(pod, { type, reason, message, trace, ...fieldPath });
   }

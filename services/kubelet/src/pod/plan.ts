@@ -59,7 +59,11 @@ export function planPod(
   const nextInitContainer = unfinishedInitContainer(pod, initViews);
   if (nextInitContainer !== undefined) {
     const earlierInitContainers = initContainers.slice(0, initContainers.indexOf(nextInitContainer));
-    return [...ephemeralActions, ...planGroup(earlierInitContainers.filter(isSidecar)), ...planGroup([nextInitContainer], initViews)];
+    return [
+      ...ephemeralActions,
+      ...planGroup(earlierInitContainers.filter(isSidecar)),
+      ...planGroup([nextInitContainer], initViews),
+    ];
   }
   // A completed pod stops its sidecars before it reports its completion.
   if (isComplete) return [...ephemeralActions, ...planGroup(containers), { do: 'complete' }];

@@ -21,7 +21,12 @@ export interface PodTrace {
  * Chooses the trace for a reconciliation. Uses the trace of the triggering event if there is one. Otherwise
  * keeps the previous trace until the pod is ready or the trace expires.
  */
-export function updatePodTrace(podTrace: PodTrace, trace: Traceparent | undefined, pod: Pod, nowMs: number): void {
+export function updatePodTrace(
+  podTrace: PodTrace,
+  trace: Traceparent | undefined,
+  pod: Pod,
+  nowMs: number,
+): void {
   if (trace !== undefined) {
     podTrace.trace = trace;
     podTrace.traceUntilMs = nowMs + traceLifetimeMs;

@@ -39,11 +39,13 @@ export const isWrittenByKubelet = ({ configMap, secret, downwardAPI, projected }
  */
 export function withUsedVolumes(pod: Pod): Pod {
   const { spec } = pod;
-  const volumeReferences = containersOf(pod).flatMap(({ volumeMounts = [], volumeDevices = [], env = [] }) => [
-    ...volumeMounts,
-    ...volumeDevices,
-    ...env.map(({ valueFrom }) => ({ name: valueFrom?.fileKeyRef?.volumeName })),
-  ]);
+  const volumeReferences = containersOf(pod).flatMap(
+    ({ volumeMounts = [], volumeDevices = [], env = [] }) => [
+      ...volumeMounts,
+      ...volumeDevices,
+      ...env.map(({ valueFrom }) => ({ name: valueFrom?.fileKeyRef?.volumeName })),
+    ],
+  );
   const volumes =
     spec?.volumes?.filter(
       ({ name, image }) => image === undefined && volumeReferences.some((use) => use.name === name),

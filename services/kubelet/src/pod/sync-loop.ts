@@ -189,7 +189,9 @@ export class PodSyncLoop {
     const startedAtMs = world.clock.monotonicMs();
     try {
       const sandboxes = await runtime.ListPodSandbox();
-      const podKeysBySandbox = new Map(sandboxes.map(({ id, namespace, name }) => [id, `${namespace}/${name}`]));
+      const podKeysBySandbox = new Map(
+        sandboxes.map(({ id, namespace, name }) => [id, `${namespace}/${name}`]),
+      );
       const containers = await runtime.ListContainers();
       const currentStates = new Map<string, string>();
       for (const { id, state, podSandboxId } of containers) {
@@ -201,7 +203,8 @@ export class PodSyncLoop {
       const newlyRunningEntries = [...currentStates].filter(
         ([id, state]) => state === 'CONTAINER_RUNNING' && this.#containerStates.get(id) !== state,
       );
-      if (newlyRunningEntries.length > 0) this.#options.onContainersStarted?.(newlyRunningEntries.map(([id]) => id));
+      if (newlyRunningEntries.length > 0)
+        this.#options.onContainersStarted?.(newlyRunningEntries.map(([id]) => id));
       this.#containerStates = currentStates;
       this.#hasRelisted = true;
       metrics?.relistDuration.observe({}, (world.clock.monotonicMs() - startedAtMs) / 1000);
@@ -222,7 +225,8 @@ export class PodSyncLoop {
     const firstSeenAtMs = this.#firstSeenAtMs.get(uid);
     if (phase === 'Pending' || firstSeenAtMs === undefined) return;
     this.#firstSeenAtMs.delete(uid);
-    if (phase === 'Running') this.#options.metrics?.podStartDuration.observe({}, (nowMs - firstSeenAtMs) / 1000);
+    if (phase === 'Running')
+      this.#options.metrics?.podStartDuration.observe({}, (nowMs - firstSeenAtMs) / 1000);
   }
 
   /**
@@ -236,7 +240,11 @@ export class PodSyncLoop {
     const startedPodUids = new Set(startedEntries.map(([id]) => id.slice(0, id.indexOf('_'))));
     for (const { id, podSandboxId, name, state } of containers) {
       const previousState = this.#containerStates.get(id);
-      if (state === 'CONTAINER_CREATED' || (previousState !== undefined && previousState !== 'CONTAINER_CREATED')) continue;
+      if (
+        state === 'CONTAINER_CREATED' ||
+        (previousState !== undefined && previousState !== 'CONTAINER_CREATED')
+      )
+        continue;
       const spec = this.#podInformer.list().find(({ metadata }) => metadata.uid === podSandboxId)?.spec;
       const isListedIn = (list: readonly { readonly name: string }[] | undefined) =>
         (list ?? []).some((container) => container.name === name);

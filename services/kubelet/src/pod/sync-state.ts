@@ -61,7 +61,9 @@ export interface MountedVolumes {
 export interface RunningPull {
   readonly image: string;
   readonly startedMs: number;
-  /** The number of progress events so far, which is the next index into `progressDelaysMs` (image-puller.ts). */
+  /**
+   * The number of progress events so far, which is the next index into `progressDelaysMs` (image-puller.ts).
+   */
   progressEvents: number;
   outcome?: { readonly image: Image; readonly endedMs: number } | { readonly error: unknown };
   readonly ended: Promise<void>;

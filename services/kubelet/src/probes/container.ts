@@ -15,7 +15,9 @@ export function probesOf(container: Container): [ProbeKind, Probe][] {
     ['liveness', container.livenessProbe],
     ['readiness', container.readinessProbe],
   ];
-  return optionalProbes.flatMap(([kind, probe]): [ProbeKind, Probe][] => (probe === undefined ? [] : [[kind, probe]]));
+  return optionalProbes.flatMap(([kind, probe]): [ProbeKind, Probe][] =>
+    probe === undefined ? [] : [[kind, probe]],
+  );
 }
 
 export function resolveContainerPort(container: Container, port: number | string): number {

@@ -42,7 +42,9 @@ export function grpcProbe(
     );
     channel.call(healthCheckMethod, { service }, timeoutMs + deadlineMarginMs).then(
       ({ status }) =>
-        status === 'SERVING' ? finish(true, '') : finish(false, `service unhealthy (responded with "${status}")`),
+        status === 'SERVING'
+          ? finish(true, '')
+          : finish(false, `service unhealthy (responded with "${status}")`),
       (error: Error) => finish(false, `error: ${describeProbeError(error)}`),
     );
   });

@@ -58,7 +58,10 @@ export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<
 async function getWithRedirects(target: HttpTarget, signal: AbortSignal): Promise<ProbeResult> {
   const scheme = target.isSecure ? 'https' : 'http';
   const origin = `${scheme}://${formatUrlHost(target.host)}:${target.port}`;
-  const failureResult = (requestUrl: string, reason: string) => ({ ok: false, output: `Get "${requestUrl}": ${reason}` });
+  const failureResult = (requestUrl: string, reason: string) => ({
+    ok: false,
+    output: `Get "${requestUrl}": ${reason}`,
+  });
   if (!URL.canParse(origin)) return failureResult(`${origin}${target.path}`, 'invalid host or port');
   const initialUrl = new URL(origin);
   let url = initialUrl;
@@ -80,7 +83,8 @@ async function getWithRedirects(target: HttpTarget, signal: AbortSignal): Promis
         const ok = code >= 200 && code < 400;
         return { ok, hasResponse: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
       }
-      if (redirectCount + 1 === redirectsMax) return failureResult(requestUrl, `stopped after ${redirectsMax} redirects`);
+      if (redirectCount + 1 === redirectsMax)
+        return failureResult(requestUrl, `stopped after ${redirectsMax} redirects`);
       [url, path] = [redirectUrl, `${redirectUrl.pathname}${redirectUrl.search}`];
     } catch (thrownValue) {
       const error = thrownValue instanceof Error ? thrownValue : new Error(String(thrownValue));

@@ -125,7 +125,9 @@ function firstDelaysMs(
   if (kind === 'readiness' && initialDelayMs === 0) return earlyReadinessDelaysMs;
   // Kubernetes' ticker starts before the first container, and continues across restarts. It skips the ticks
   // within the initial delay, and those before the relist that finds the new container.
-  const tickCount = Math.ceil((sinceLastAttemptMs + Math.max(initialDelayMs, relistDelayMs)) / periodMsOf(probe));
+  const tickCount = Math.ceil(
+    (sinceLastAttemptMs + Math.max(initialDelayMs, relistDelayMs)) / periodMsOf(probe),
+  );
   return [tickCount * periodMsOf(probe) - sinceLastAttemptMs];
 }
 
@@ -144,7 +146,8 @@ async function probeUntilListening(
     const result = await probeOnce(world, runtime, probe, target, probeClient);
     if (!timingsOf(world).repeatsRefusedProbes) return result;
     const hasNoVerdict = state.counter.verdict === undefined;
-    if (result.refused !== true || !hasNoVerdict || world.clock.monotonicMs() + waitMs >= state.dueMs) return result;
+    if (result.refused !== true || !hasNoVerdict || world.clock.monotonicMs() + waitMs >= state.dueMs)
+      return result;
     await world.timers.sleep(waitMs);
   }
 }

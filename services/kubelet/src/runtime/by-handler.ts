@@ -39,8 +39,10 @@ export class RuntimeByHandler implements LocalRuntime {
     this.#runtimes = [...new Set(runtimesByHandler.values())];
     // Only the default runtime may have images from registries.
     const defaultRuntime = this.#runtimeOfHandler();
-    if (defaultRuntime.PullProgress !== undefined) this.PullProgress = defaultRuntime.PullProgress.bind(defaultRuntime);
-    if (defaultRuntime.CollectImages !== undefined) this.CollectImages = defaultRuntime.CollectImages.bind(defaultRuntime);
+    if (defaultRuntime.PullProgress !== undefined)
+      this.PullProgress = defaultRuntime.PullProgress.bind(defaultRuntime);
+    if (defaultRuntime.CollectImages !== undefined)
+      this.CollectImages = defaultRuntime.CollectImages.bind(defaultRuntime);
   }
 
   /** Finds the sandboxes that these runtimes already have. */

@@ -6,7 +6,9 @@ import { hostPathInRoot } from './namespace/image/rootfs-paths.adapter.js';
 import type { Image, ImageCatalogue } from './process/images.js';
 
 const mountError = (reference: string, reason: string) =>
-  new RuntimeError(`failed to mount image volume "${reference}": ${reason}`, { reason: 'CreateContainerError' });
+  new RuntimeError(`failed to mount image volume "${reference}": ${reason}`, {
+    reason: 'CreateContainerError',
+  });
 
 /**
  * Returns the folder of an image volume. Symlinks in the subPath cannot escape the image. Rejects with
@@ -18,9 +20,14 @@ export async function resolveImageVolumeFolder(
 ): Promise<string> {
   if (image === undefined) throw mountError(reference, 'the image is gone');
   const imageRoot = image.rootfs ?? image.folder;
-  if (imageRoot === undefined) throw mountError(reference, 'this node has only a stand-in for it, without its files');
-  const resolvedPath = await hostPathInRoot(await realpath(imageRoot), Buffer.from(subPath).toString('latin1'));
-  const isFolder = resolvedPath && isUtf8(resolvedPath) && (await lstat(resolvedPath).catch(() => undefined))?.isDirectory();
+  if (imageRoot === undefined)
+    throw mountError(reference, 'this node has only a stand-in for it, without its files');
+  const resolvedPath = await hostPathInRoot(
+    await realpath(imageRoot),
+    Buffer.from(subPath).toString('latin1'),
+  );
+  const isFolder =
+    resolvedPath && isUtf8(resolvedPath) && (await lstat(resolvedPath).catch(() => undefined))?.isDirectory();
   if (!isFolder) throw mountError(reference, `the subPath "${subPath}" is not a folder of the image`);
   return resolvedPath.toString();
 }

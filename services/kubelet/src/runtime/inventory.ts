@@ -91,7 +91,9 @@ export class Inventory<Sandbox extends StoredSandbox> {
   }
 
   async #hasProcesses({ id, pause }: Sandbox): Promise<boolean> {
-    const shims = this.runningContainers().map(([, file]) => (file.podSandboxId === id ? file.process : undefined));
+    const shims = this.runningContainers().map(([, file]) =>
+      file.podSandboxId === id ? file.process : undefined,
+    );
     for (const process of [pause, ...shims])
       if (process !== undefined && (await this.#options.world.processes.isAlive(process))) return true;
     return false;
@@ -149,8 +151,12 @@ export class Inventory<Sandbox extends StoredSandbox> {
    */
   async saveSandbox(updatedSandbox: Sandbox): Promise<Sandbox> {
     const previousSandbox = this.#sandboxes.get(updatedSandbox.id);
-    const hasNewPauseProcess = updatedSandbox.pause !== undefined && updatedSandbox.pause.startToken !== previousSandbox?.pause?.startToken;
-    const sandbox = hasNewPauseProcess ? { ...updatedSandbox, attempt: (previousSandbox?.attempt ?? 0) + 1 } : updatedSandbox;
+    const hasNewPauseProcess =
+      updatedSandbox.pause !== undefined &&
+      updatedSandbox.pause.startToken !== previousSandbox?.pause?.startToken;
+    const sandbox = hasNewPauseProcess
+      ? { ...updatedSandbox, attempt: (previousSandbox?.attempt ?? 0) + 1 }
+      : updatedSandbox;
     this.reserveSandbox(sandbox);
     await writeSandbox(this.#options.world, sandbox);
     return sandbox;
@@ -224,7 +230,11 @@ export class Inventory<Sandbox extends StoredSandbox> {
     } catch (error) {
       if (error instanceof RuntimeError && error.reason === 'RunContainerError') {
         const exitFields = { exitCode: startErrorExitCode, finishedAtMs: this.#options.world.clock.nowMs() };
-        await this.saveContainer(id, { ...this.requireContainer(id), ...exitFields, startError: error.message });
+        await this.saveContainer(id, {
+          ...this.requireContainer(id),
+          ...exitFields,
+          startError: error.message,
+        });
       }
       throw error;
     }
@@ -237,7 +247,10 @@ export class Inventory<Sandbox extends StoredSandbox> {
 
   async status(id: string): Promise<ContainerStatus | undefined> {
     const containerFile = this.#containers.get(id);
-    return containerFile && toContainerStatus(id, await this.#observeExit(id, containerFile), this.containerDirectory(id));
+    return (
+      containerFile &&
+      toContainerStatus(id, await this.#observeExit(id, containerFile), this.containerDirectory(id))
+    );
   }
 
   /** Returns the status of the containers of one sandbox, or of all. */

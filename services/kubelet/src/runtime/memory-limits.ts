@@ -1,7 +1,11 @@
 import type { ContainerFile } from './container-file.js';
 import type { PodSandbox } from './cri.js';
 import type { Inventory } from './inventory.js';
-import { readAnonymousBytes, readProcessTable, readProportionalAnonymousBytes } from './process/proc.adapter.js';
+import {
+  readAnonymousBytes,
+  readProcessTable,
+  readProportionalAnonymousBytes,
+} from './process/proc.adapter.js';
 import { processTreeOf } from './process/stats.js';
 
 interface ProcessControl {
@@ -32,7 +36,8 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
   if (allProcesses === undefined) return;
   const killLargestIfOverLimit = async (group: readonly MemoryUsage[], limitBytes: number) => {
     const [largestContainer] = group.toSorted((a, b) => b.bytes - a.bytes);
-    if (largestContainer === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
+    if (largestContainer === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes)
+      return false;
     // The sum counts shared pages once per process, so confirm it with the proportional set size.
     if ((await readProportionalAnonymousBytes(group.flatMap(({ pids }) => pids))) <= limitBytes) return false;
     const currentFile = inventory.findContainer(largestContainer.id);
@@ -41,7 +46,10 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
     await kill(largestContainer.id, currentFile);
     return true;
   };
-  const usageByPod = new Map<string, { readonly limitBytes: number; readonly containerUsages: readonly MemoryUsage[] }>();
+  const usageByPod = new Map<
+    string,
+    { readonly limitBytes: number; readonly containerUsages: readonly MemoryUsage[] }
+  >();
   for (const [id, file] of limitedContainers) {
     const pids = processTreeOf(allProcesses, await findRootPids(id, file)).map(({ pid }) => pid);
     const usage = { id, pids, bytes: await readAnonymousBytes(pids) };
@@ -53,5 +61,6 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
         containerUsages: [...(usageByPod.get(file.podSandboxId)?.containerUsages ?? []), usage],
       });
   }
-  for (const { containerUsages, limitBytes } of usageByPod.values()) await killLargestIfOverLimit(containerUsages, limitBytes);
+  for (const { containerUsages, limitBytes } of usageByPod.values())
+    await killLargestIfOverLimit(containerUsages, limitBytes);
 }

@@ -41,7 +41,8 @@ export async function unmountBelow(world: World, directory: string): Promise<voi
   // Resolve only the parent, so that a symlink in place of the folder is not followed.
   const root = join(await realpath(dirname(directory)), basename(directory));
   // Unmount in reverse order: of several mounts at one path, the last in the table is on top.
-  const findLastMount = async () => (await listMountPoints()).filter((path) => path.startsWith(`${root}/`)).at(-1);
+  const findLastMount = async () =>
+    (await listMountPoints()).filter((path) => path.startsWith(`${root}/`)).at(-1);
   for (let mountPoint = await findLastMount(); mountPoint !== undefined; mountPoint = await findLastMount()) {
     try {
       await runMountTool(world, 'umount', ['-l', mountPoint]);

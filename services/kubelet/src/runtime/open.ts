@@ -9,6 +9,7 @@ import type { Machine } from '../machine/machine.adapter.js';
 import { userIdCount } from '../machine/user-ids.adapter.js';
 import { type LocalRuntime, RuntimeByHandler } from './by-handler.js';
 import type { PodSandbox } from './cri.js';
+import type { NodeIpv6Config } from './dual-stack.js';
 import { LogWriterProcess } from './log-writer.js';
 import type { RegistrySettings } from './namespace/image/images.js';
 import { findPacketFilterProblem } from './namespace/network/packet-filter.js';
@@ -17,11 +18,10 @@ import { nodeResourceNames } from './namespace/records.js';
 import { NamespaceRuntime } from './namespace/runtime.js';
 import { hasIdsForPods } from './namespace/user-namespace.js';
 import { PodAddresses } from './pod-addresses.js';
-import type { DnsServers } from './process/pod-dns.js';
 import type { NetworkMode } from './process/network.js';
+import type { DnsServers } from './process/pod-dns.js';
 import { ProcessRuntime, type ProcessRuntimeOptions } from './process/runtime.js';
 import { openRemoteNode } from './remote/node.js';
-import type { NodeIpv6Config } from './dual-stack.js';
 
 export interface RuntimeOptions {
   readonly world: World;
@@ -133,7 +133,10 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
   };
 }
 
-const describeHandler = (name: string, features: NodeRuntimeHandler['features'] = {}): NodeRuntimeHandler => ({
+const describeHandler = (
+  name: string,
+  features: NodeRuntimeHandler['features'] = {},
+): NodeRuntimeHandler => ({
   name,
   features: { recursiveReadOnlyMounts: false, userNamespaces: false, ...features },
 });
@@ -163,10 +166,15 @@ function openProcessRuntime(
  */
 async function openBothRuntimes(
   options: RuntimeOptions,
-): Promise<{ readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unenforcedLimits' | 'ociRuntime'>> {
+): Promise<
+  { readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unenforcedLimits' | 'ociRuntime'>
+> {
   const { architecture, nodePath } = options.machine;
   const { dataDirectory, podCidr, registries, imageStore = `${dataDirectory}/images` } = options;
-  const sharedState = { addresses: new PodAddresses(podCidr), logWriter: new LogWriterProcess({ ...options, nodePath }) };
+  const sharedState = {
+    addresses: new PodAddresses(podCidr),
+    logWriter: new LogWriterProcess({ ...options, nodePath }),
+  };
   const isProcessPod = ({ runtimeHandler }: PodSandbox) => runtimeHandler === 'process';
   const namespaceRuntime = await NamespaceRuntime.open({
     ...options,

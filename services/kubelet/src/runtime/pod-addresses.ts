@@ -21,7 +21,9 @@ export class PodAddresses {
    * RuntimeError if the range is exhausted.
    */
   nextFreeAddress(): string {
-    const usedAddresses = new Set(this.#usedAddressSources.flatMap((listUsedAddresses) => listUsedAddresses()));
+    const usedAddresses = new Set(
+      this.#usedAddressSources.flatMap((listUsedAddresses) => listUsedAddresses()),
+    );
     const index = nextFreeAddressIndex(this.#podCidr, usedAddresses, this.#lastIndex);
     const address = index === undefined ? undefined : addressAt(this.#podCidr, index);
     if (index === undefined || address === undefined)

@@ -12,5 +12,8 @@ export function shimCommand(
   command: readonly string[],
 ): { readonly command: string; readonly args: string[] } {
   const { directory, stdinPipe, logWriterPipe } = files;
-  return { command: '/bin/sh', args: [shimScriptPath, `${directory}/exit`, stdinPipe, logWriterPipe, ...command] };
+  return {
+    command: '/bin/sh',
+    args: [shimScriptPath, `${directory}/exit`, stdinPipe, logWriterPipe, ...command],
+  };
 }

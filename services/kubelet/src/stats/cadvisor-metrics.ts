@@ -147,7 +147,15 @@ function formatNetworkMetrics(networks: readonly CadvisorNetwork[]): string[] {
   const interfaces = networks.flatMap(({ id, namespace, pod, interfaces }) =>
     interfaces.map((interfaceStats) => ({
       interfaceStats,
-      labels: { container: '', id: `/${id}`, image: '', interface: interfaceStats.name, name: id, namespace, pod },
+      labels: {
+        container: '',
+        id: `/${id}`,
+        image: '',
+        interface: interfaceStats.name,
+        name: id,
+        namespace,
+        pod,
+      },
     })),
   );
   const formatTrafficMetrics = (directionName: string, side: 'received' | 'sent') =>
@@ -155,7 +163,9 @@ function formatNetworkMetrics(networks: readonly CadvisorNetwork[]): string[] {
       formatMetric(
         `container_network_${directionName}_${name}_total`,
         `Number of ${name.replace('_', ' ')} among the ${side} traffic.`,
-        interfaces.flatMap(({ interfaceStats, labels }) => sampleIfDefined(labels, interfaceStats[side][value])),
+        interfaces.flatMap(({ interfaceStats, labels }) =>
+          sampleIfDefined(labels, interfaceStats[side][value]),
+        ),
       ),
     );
   return [...formatTrafficMetrics('receive', 'received'), ...formatTrafficMetrics('transmit', 'sent')];

@@ -44,7 +44,9 @@ export class Cadvisor {
     const { world, runtime, machine, dataDirectory, nodeInterface } = this.#dependencies;
     this.#hardware ??= await readHardware(dataDirectory);
     const pods = new Map((await runtime.ListPodSandbox()).map((sandbox) => [sandbox.id, sandbox]));
-    const runningContainers = (await runtime.ListContainers()).filter(({ state }) => state === 'CONTAINER_RUNNING');
+    const runningContainers = (await runtime.ListContainers()).filter(
+      ({ state }) => state === 'CONTAINER_RUNNING',
+    );
     // Do the slow part first, so that the counters are fresh when Prometheus receives them.
     await this.#measureFolders(runningContainers);
     const statuses = new Map(runningContainers.map((status) => [status.id, status]));
@@ -56,7 +58,9 @@ export class Cadvisor {
       const folderBytes = this.#folderSizes.get(usage.id)?.bytes;
       const diskBytes =
         folderBytes === undefined ? undefined : folderBytes + (details?.writableLayerBytes ?? 0);
-      return [{ namespace: pod.namespace, pod: pod.name, image, startedAtMs, diskBytes, ...usage, ...details }];
+      return [
+        { namespace: pod.namespace, pod: pod.name, image, startedAtMs, diskBytes, ...usage, ...details },
+      ];
     });
     const traffic = await this.#readPodTraffic();
     const networks = (traffic ?? []).flatMap(({ podSandboxId: id, interfaces }): CadvisorNetwork[] => {
@@ -82,7 +86,10 @@ export class Cadvisor {
     for (const { id, logPath } of runningContainers.filter(({ logPath }) => logPath !== '')) {
       const cachedSize = previousSizes.get(id);
       const isFresh = cachedSize !== undefined && atMs - cachedSize.atMs < diskUsageIntervalMs;
-      this.#folderSizes.set(id, isFresh ? cachedSize : { atMs, bytes: await diskUse(posix.dirname(logPath)) });
+      this.#folderSizes.set(
+        id,
+        isFresh ? cachedSize : { atMs, bytes: await diskUse(posix.dirname(logPath)) },
+      );
     }
   }
 }

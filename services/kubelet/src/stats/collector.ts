@@ -1,5 +1,5 @@
 import { hasFeature } from '@kubelab/api';
-import { scheduleSampling, sampleStepMs } from '@kubelab/history/usage';
+import { sampleStepMs, scheduleSampling } from '@kubelab/history/usage';
 import type { Logger } from '@kubelab/telemetry';
 import { DiskError, type World } from '@kubelab/world';
 import { type Machine, readMachineUsage, readProcessUsage } from '../machine/machine.adapter.js';

@@ -70,13 +70,41 @@ export function formatResourceMetrics(snapshot: StatsSnapshot): string {
     labeledUsages.map(({ labels, usage }) => ({ labels, value: toSeconds(usage.cpuNanoSeconds) }));
   const memorySamplesOf = (labeledUsages: readonly { labels: Sample['labels']; usage: Usage }[]) =>
     labeledUsages.map(({ labels, usage }) => ({ labels, value: usage.memoryBytes }));
-  const startTimeSamples = containers.map(({ labels, usage }) => ({ labels, value: usage.startedAtMs / 1000 }));
+  const startTimeSamples = containers.map(({ labels, usage }) => ({
+    labels,
+    value: usage.startedAtMs / 1000,
+  }));
   return [
-    ...formatMetricFamily('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpuSamplesOf(containers)),
-    ...formatMetricFamily('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memorySamplesOf(containers)),
-    ...formatMetricFamily('container_start_time_seconds', 'gauge', 'When a container started.', startTimeSamples),
-    ...formatMetricFamily('node_cpu_usage_seconds_total', 'counter', 'CPU time of the node.', cpuSamplesOf(node)),
-    ...formatMetricFamily('node_memory_working_set_bytes', 'gauge', 'Memory of the node.', memorySamplesOf(node)),
+    ...formatMetricFamily(
+      'container_cpu_usage_seconds_total',
+      'counter',
+      'CPU time of a container.',
+      cpuSamplesOf(containers),
+    ),
+    ...formatMetricFamily(
+      'container_memory_working_set_bytes',
+      'gauge',
+      'Memory of a container.',
+      memorySamplesOf(containers),
+    ),
+    ...formatMetricFamily(
+      'container_start_time_seconds',
+      'gauge',
+      'When a container started.',
+      startTimeSamples,
+    ),
+    ...formatMetricFamily(
+      'node_cpu_usage_seconds_total',
+      'counter',
+      'CPU time of the node.',
+      cpuSamplesOf(node),
+    ),
+    ...formatMetricFamily(
+      'node_memory_working_set_bytes',
+      'gauge',
+      'Memory of the node.',
+      memorySamplesOf(node),
+    ),
     ...formatMetricFamily('pod_cpu_usage_seconds_total', 'counter', 'CPU time of a pod.', cpuSamplesOf(pods)),
     ...formatMetricFamily('pod_memory_working_set_bytes', 'gauge', 'Memory of a pod.', memorySamplesOf(pods)),
     ...formatMetricFamily('resource_scrape_error', 'gauge', '1 when the figures could not be measured.', [
@@ -92,8 +120,18 @@ export function formatKubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot)
   const containers = pods.reduce((sum, pod) => sum + pod.containers.length, 0);
   const singleSample = (value: number, labels = {}) => [{ labels, value }];
   return [
-    ...formatMetricFamily('kubelet_node_name', 'gauge', "The node's name.", singleSample(1, { node: nodeName })),
-    ...formatMetricFamily('kubelet_running_pods', 'gauge', 'Pods with a running container.', singleSample(runningPodCount)),
+    ...formatMetricFamily(
+      'kubelet_node_name',
+      'gauge',
+      "The node's name.",
+      singleSample(1, { node: nodeName }),
+    ),
+    ...formatMetricFamily(
+      'kubelet_running_pods',
+      'gauge',
+      'Pods with a running container.',
+      singleSample(runningPodCount),
+    ),
     ...formatMetricFamily(
       'kubelet_running_containers',
       'gauge',

@@ -53,14 +53,21 @@ export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): stri
   if (owner === undefined || owner.kind === 'Node') return '';
   const suffix = `-${labels?.['pod-template-hash']}`;
   const belongsToDeployment = owner.kind === 'ReplicaSet' && owner.name.endsWith(suffix);
-  return belongsToDeployment ? `Deployment/${owner.name.slice(0, -suffix.length)}` : `${owner.kind}/${owner.name}`;
+  return belongsToDeployment
+    ? `Deployment/${owner.name.slice(0, -suffix.length)}`
+    : `${owner.kind}/${owner.name}`;
 }
 
 /** Returns the metrics of the pods and of the node between two times. */
-export function computeRates(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
+export function computeRates(input: RatesInput): {
+  readonly pods: Measurement[];
+  readonly node: Measurement;
+} {
   const { previousCounters, currentCounters, initialSamples } = input;
-  const elapsedSeconds = previousCounters === undefined ? undefined : (currentCounters.atMs - previousCounters.atMs) / 1_000;
-  const toCores = (nanoSeconds: number) => (elapsedSeconds === undefined ? undefined : nanoSeconds / 1e9 / elapsedSeconds);
+  const elapsedSeconds =
+    previousCounters === undefined ? undefined : (currentCounters.atMs - previousCounters.atMs) / 1_000;
+  const toCores = (nanoSeconds: number) =>
+    elapsedSeconds === undefined ? undefined : nanoSeconds / 1e9 / elapsedSeconds;
   const previousCpu = new Map(
     previousCounters?.snapshot.pods.flatMap(({ containers }) =>
       containers.map(({ id, cpuNanoSeconds }) => [id, cpuNanoSeconds]),
@@ -84,15 +91,22 @@ export function computeRates(input: RatesInput): { readonly pods: Measurement[];
     // A pod that waits for a restart uses nothing. If a container runs and is not measured, the usage is
     // unknown.
     const isAwaitingRestart =
-      hasRun && !finishedUids.has(uid) && !currentCounters.containers.some((status) => isRunningIn(uid, status));
+      hasRun &&
+      !finishedUids.has(uid) &&
+      !currentCounters.containers.some((status) => isRunningIn(uid, status));
     if (measuredContainers.length === 0 && restartCount === 0 && !isAwaitingRestart) return [];
     const interfacesOf = ({ networks }: Counters) =>
       networks?.find((pod) => pod.podSandboxId === uid)?.interfaces;
-    const earlierInterfaces = previousCounters?.networks === undefined ? undefined : (interfacesOf(previousCounters) ?? []);
+    const earlierInterfaces =
+      previousCounters?.networks === undefined ? undefined : (interfacesOf(previousCounters) ?? []);
     const values = {
       // The CPU time of an exited process is lost unless its parent waited for it, so the counter may fall.
       cpu: toCores(
-        sum(measuredContainers.map(({ id, cpuNanoSeconds }) => Math.max(0, cpuNanoSeconds - (previousCpu.get(id) ?? 0)))),
+        sum(
+          measuredContainers.map(({ id, cpuNanoSeconds }) =>
+            Math.max(0, cpuNanoSeconds - (previousCpu.get(id) ?? 0)),
+          ),
+        ),
       ),
       memory:
         runningContainers.length > 0
@@ -105,7 +119,8 @@ export function computeRates(input: RatesInput): { readonly pods: Measurement[];
     return [{ values, ...podIdentity }];
   });
   const kubeletCpu = toCores(
-    currentCounters.snapshot.kubelet.cpuNanoSeconds - (previousCounters?.snapshot.kubelet.cpuNanoSeconds ?? 0),
+    currentCounters.snapshot.kubelet.cpuNanoSeconds -
+      (previousCounters?.snapshot.kubelet.cpuNanoSeconds ?? 0),
   );
   const nodeCounters = (counters: Counters | undefined) =>
     counters?.nodeInterface && [counters.nodeInterface];
@@ -158,9 +173,12 @@ function computeTrafficRates(
   currentCounters: readonly InterfaceStats[] | undefined,
   elapsedSeconds: number | undefined,
 ): UsageValues {
-  if (previousCounters === undefined || currentCounters === undefined || elapsedSeconds === undefined) return {};
+  if (previousCounters === undefined || currentCounters === undefined || elapsedSeconds === undefined)
+    return {};
   const rateOf = (side: 'received' | 'sent') => {
-    const [previousBytes = 0, currentBytes = 0] = [previousCounters, currentCounters].map((interfaces) => sum(interfaces.map((usage) => usage[side].bytes)));
+    const [previousBytes = 0, currentBytes = 0] = [previousCounters, currentCounters].map((interfaces) =>
+      sum(interfaces.map((usage) => usage[side].bytes)),
+    );
     // The counters of a new sandbox begin at zero.
     return (currentBytes < previousBytes ? currentBytes : currentBytes - previousBytes) / elapsedSeconds;
   };
@@ -171,7 +189,10 @@ function computeTrafficRates(
  * Counts each pod's container restarts between the readings. Uses the runtime's attempt numbers, because the
  * pods' statuses are not updated while the node is partitioned.
  */
-function countRestarts(previousCounters: Counters | undefined, currentCounters: Counters): Map<string, number> {
+function countRestarts(
+  previousCounters: Counters | undefined,
+  currentCounters: Counters,
+): Map<string, number> {
   const latestAttemptsOf = (containers: readonly ContainerStatus[]) => {
     const sortedByAttempt = containers.toSorted((a, b) => a.attempt - b.attempt);
     return new Map(sortedByAttempt.map((status) => [`${status.podSandboxId} ${status.name}`, status]));
@@ -179,9 +200,12 @@ function countRestarts(previousCounters: Counters | undefined, currentCounters: 
   const previousAttempts = latestAttemptsOf(previousCounters?.containers ?? []);
   const restartsByPod = new Map<string, number>();
   for (const [key, { podSandboxId, attempt, createdAtMs }] of latestAttemptsOf(currentCounters.containers)) {
-    const wasRestartedByThisKubelet = attempt > 0 && createdAtMs >= currentCounters.snapshot.kubelet.startedAtMs;
+    const wasRestartedByThisKubelet =
+      attempt > 0 && createdAtMs >= currentCounters.snapshot.kubelet.startedAtMs;
     const count =
-      previousCounters === undefined ? Number(wasRestartedByThisKubelet) : attempt - (previousAttempts.get(key)?.attempt ?? 0);
+      previousCounters === undefined
+        ? Number(wasRestartedByThisKubelet)
+        : attempt - (previousAttempts.get(key)?.attempt ?? 0);
     restartsByPod.set(podSandboxId, (restartsByPod.get(podSandboxId) ?? 0) + Math.max(0, count));
   }
   return restartsByPod;

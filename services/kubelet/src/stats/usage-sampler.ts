@@ -4,7 +4,13 @@ import type { Journal } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { createPodTrafficReader, type NetworkDependencies } from './networks.js';
 import type { StatsSnapshot } from './snapshot.js';
-import { type Counters, type InitialSample, type PodIdentity, computeRates, workloadOf } from './usage-rates.js';
+import {
+  type Counters,
+  computeRates,
+  type InitialSample,
+  type PodIdentity,
+  workloadOf,
+} from './usage-rates.js';
 
 /** Limit of containers that are measured at their start, per sampling interval. */
 const initialSamplesMax = 500;

@@ -1,8 +1,8 @@
 import type { Pod } from '@kubelab/api';
 import type { UnaryHandler } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
+import { buildStatsSummary, formatKubeletMetrics, formatResourceMetrics } from '../stats/endpoints.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
-import { formatKubeletMetrics, formatResourceMetrics, buildStatsSummary } from '../stats/endpoints.js';
 import type { StatsSnapshot } from '../stats/snapshot.js';
 
 const plainTextType = 'text/plain; charset=utf-8';
@@ -13,14 +13,15 @@ type LogEntry = readonly string[] | Uint8Array;
 /** Returns the entry at a path below the node's /var/log. */
 export type LogReader = (path: string) => Promise<LogEntry | undefined>;
 
-const statsEndpoints: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: string; text: string }>> = {
-  '/stats/summary': (snapshot) => ({
-    type: 'application/json',
-    text: JSON.stringify(buildStatsSummary(snapshot)),
-  }),
-  '/metrics': (snapshot) => ({ type: prometheusTextType, text: formatKubeletMetrics(snapshot) }),
-  '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: formatResourceMetrics(snapshot) }),
-};
+const statsEndpoints: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: string; text: string }>> =
+  {
+    '/stats/summary': (snapshot) => ({
+      type: 'application/json',
+      text: JSON.stringify(buildStatsSummary(snapshot)),
+    }),
+    '/metrics': (snapshot) => ({ type: prometheusTextType, text: formatKubeletMetrics(snapshot) }),
+    '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: formatResourceMetrics(snapshot) }),
+  };
 
 /**
  * Serves the kubelet's HTTP endpoints, such as /healthz, /pods and /metrics. The apiserver forwards

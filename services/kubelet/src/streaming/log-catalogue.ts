@@ -36,8 +36,8 @@ export class LogCatalogue {
   readonly #removedLogs: RemovedLogs;
   readonly #listeners = new Set<(log: ContainerLog) => void>();
   /**
-   * `#changeQueue` serializes changes of the catalogue, and `#trimQueue` serializes the deletion of retained logs
-   * that exceed the limits.
+   * `#changeQueue` serializes changes of the catalogue, and `#trimQueue` serializes the deletion of retained
+   * logs that exceed the limits.
    */
   #changeQueue: Promise<void> = Promise.resolve();
   #trimQueue: Promise<void> = Promise.resolve();
@@ -68,7 +68,9 @@ export class LogCatalogue {
       RemovePodSandbox: async (id) => {
         await runtime.StopPodSandbox(id);
         const belongsToPod = (containerId: string) => containerId.startsWith(`${id}_`);
-        await this.#retainLogsAndRemove(await runtime.ListContainers(id), belongsToPod, () => runtime.RemovePodSandbox(id));
+        await this.#retainLogsAndRemove(await runtime.ListContainers(id), belongsToPod, () =>
+          runtime.RemovePodSandbox(id),
+        );
       },
     });
   }
@@ -76,7 +78,8 @@ export class LogCatalogue {
   /** Calls `listener` for each log and each change of its state, until the returned function is called. */
   follow(listener: (log: ContainerLog) => void): () => void {
     this.#listeners.add(listener);
-    for (const log of new Set([...this.#removedLogs.list(), ...this.#logsByContainerId.values()])) listener(log);
+    for (const log of new Set([...this.#removedLogs.list(), ...this.#logsByContainerId.values()]))
+      listener(log);
     return () => void this.#listeners.delete(listener);
   }
 
@@ -112,7 +115,8 @@ export class LogCatalogue {
       log.state = 'ended';
       this.#notify(log);
     }
-    if (containers.some((container) => this.#hasUntrackedLog(container))) void this.#enqueue(() => this.#addNewLogs(containers));
+    if (containers.some((container) => this.#hasUntrackedLog(container)))
+      void this.#enqueue(() => this.#addNewLogs(containers));
   }
 
   #hasUntrackedLog({ id, state, logPath }: ContainerStatus): boolean {

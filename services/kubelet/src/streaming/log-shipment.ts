@@ -168,7 +168,10 @@ class LogShipper {
       this.#send({ type: 'end', id });
     } else if (state === 'running' && tail.unwatch === undefined) this.#markDue(tail);
     else if (joiner.unfinishedSinceMs !== undefined)
-      this.#markDueIn(tail, Math.min(partialLineWaitMs, joiner.unfinishedSinceMs + partialLineWaitMs - nowMs));
+      this.#markDueIn(
+        tail,
+        Math.min(partialLineWaitMs, joiner.unfinishedSinceMs + partialLineWaitMs - nowMs),
+      );
     return true;
   }
 

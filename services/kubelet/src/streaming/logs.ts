@@ -1,7 +1,7 @@
 import { noBytes, type StreamHandler, WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { type LogEntry, type LogStream, formatLogTime } from '../log/entry.js';
+import { formatLogTime, type LogEntry, type LogStream } from '../log/entry.js';
 import { LogReader } from '../log/reader.js';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
 import { waitForLogStart } from '../runtime/log-writer.js';
@@ -90,7 +90,8 @@ export async function selectRun(
   if (previous) {
     // While the container waits for its restart, the run that has exited is
     // already the previous one (lastState).
-    const run = waitingReason !== undefined && latestRun?.state === 'CONTAINER_EXITED' ? latestRun : previousRun;
+    const run =
+      waitingReason !== undefined && latestRun?.state === 'CONTAINER_EXITED' ? latestRun : previousRun;
     if (run !== undefined) return run;
     throw invalidArgumentError(`previous terminated container "${container}" in pod "${pod}" not found`);
   }

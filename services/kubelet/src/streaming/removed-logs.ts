@@ -1,7 +1,7 @@
 import type { ContainerOrigin } from '@kubelab/history/container-logs';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { listParts, removePart, ignoreNotFound } from '../log/parts.js';
+import { ignoreNotFound, listParts, removePart } from '../log/parts.js';
 import { removedPartsPath } from '../log/removed-parts.js';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
 
@@ -87,10 +87,13 @@ export class RemovedLogs {
       await this.delete(log);
     }
     while ([...this.#bytesByLog.values()].reduce((sum, bytes) => sum + bytes, 0) > totalBytesMax) {
-      const [largestLog] = [...this.#bytesByLog].reduce((largestEntry, entry) => (entry[1] > largestEntry[1] ? entry : largestEntry));
+      const [largestLog] = [...this.#bytesByLog].reduce((largestEntry, entry) =>
+        entry[1] > largestEntry[1] ? entry : largestEntry,
+      );
       const [oldestPart] = await listParts(this.#world, largestLog.path);
       // history-0 may have stored and released the log meanwhile.
-      if (oldestPart !== undefined) await ignoreNotFound(removePart(this.#world, largestLog.path, oldestPart));
+      if (oldestPart !== undefined)
+        await ignoreNotFound(removePart(this.#world, largestLog.path, oldestPart));
       const bytes = await this.#measureLog(largestLog.path);
       if (this.#bytesByLog.has(largestLog)) this.#bytesByLog.set(largestLog, bytes);
     }

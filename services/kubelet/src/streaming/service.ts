@@ -20,7 +20,9 @@ export interface StreamingDependencies {
  * Handles `kubelet.exec`, `kubelet.attach` and `kubelet.portForward`. Only apiservers call them, after
  * they have authorized the user.
  */
-export function createStreamingHandlers(dependencies: StreamingDependencies): NonNullable<WireService['stream']> {
+export function createStreamingHandlers(
+  dependencies: StreamingDependencies,
+): NonNullable<WireService['stream']> {
   const { world, runtime } = dependencies;
   const exec: StreamHandler = async (stream, { head }) => {
     const request = parseSessionRequest(head);
@@ -38,7 +40,10 @@ export function createStreamingHandlers(dependencies: StreamingDependencies): No
   return {
     'kubelet.exec': withSessionLimit(exec),
     'kubelet.attach': withSessionLimit(attach),
-    'kubelet.portForward': limitConcurrency('connection', sessionsMax.connection)(createPortForwardHandler(runtime)),
+    'kubelet.portForward': limitConcurrency(
+      'connection',
+      sessionsMax.connection,
+    )(createPortForwardHandler(runtime)),
   };
 }
 

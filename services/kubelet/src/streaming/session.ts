@@ -1,4 +1,4 @@
-import { apiError, parseChannelHeader, channels, exitStatusOf, parseTerminalSize } from '@kubelab/api';
+import { apiError, channels, exitStatusOf, parseChannelHeader, parseTerminalSize } from '@kubelab/api';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { type CommandStreams, RuntimeError } from '../runtime/cri.js';
@@ -77,7 +77,12 @@ async function closeWhenIdle(
     await world.timers.sleep(idleTimeoutMs);
     if (pumps.every(({ isDone }) => isDone)) return;
     // A pump that waits for the client to read is still active.
-    if (pumps.every(({ isDone, chunksRead, isAwaitingOutput }, index) => isDone || (isAwaitingOutput && chunksRead === previousCounts[index])))
+    if (
+      pumps.every(
+        ({ isDone, chunksRead, isAwaitingOutput }, index) =>
+          isDone || (isAwaitingOutput && chunksRead === previousCounts[index]),
+      )
+    )
       return session.close();
   }
 }

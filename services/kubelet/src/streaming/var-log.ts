@@ -6,10 +6,13 @@ import type { LogReader } from './http-endpoints.js';
 const fileBytesMax = 7 * 2 ** 20;
 
 /**
- * Reads a node's /var/log for the kubelet's /logs/ endpoint. `listFiles` maps the served paths to log files. A
- * requested path is only used as a key in that map, which rules out path traversal.
+ * Reads a node's /var/log for the kubelet's /logs/ endpoint. `listFiles` maps the served paths to log files.
+ * A requested path is only used as a key in that map, which rules out path traversal.
  */
-export function createVarLogReader(world: World, listFiles: () => Promise<ReadonlyMap<string, string>>): LogReader {
+export function createVarLogReader(
+  world: World,
+  listFiles: () => Promise<ReadonlyMap<string, string>>,
+): LogReader {
   return async (path) => {
     const files = await listFiles();
     const file = files.get(path);
@@ -18,7 +21,9 @@ export function createVarLogReader(world: World, listFiles: () => Promise<Readon
     const pathsInFolder = [...podLogFolders.map((name) => `${name}/`), ...files.keys()].filter((entryPath) =>
       entryPath.startsWith(folderPrefix),
     );
-    const childNames = pathsInFolder.flatMap((entryPath) => /^[^/]+\/?/.exec(entryPath.slice(folderPrefix.length))?.[0] ?? []);
+    const childNames = pathsInFolder.flatMap(
+      (entryPath) => /^[^/]+\/?/.exec(entryPath.slice(folderPrefix.length))?.[0] ?? [],
+    );
     return pathsInFolder.length === 0 ? undefined : [...new Set(childNames)].sort();
   };
 }

@@ -1,5 +1,11 @@
 import t from 'tap';
-import { contentBytesMax, encodeEntries, formatLogTime, parseEntries, findTailOffset } from '../../src/log/entry.js';
+import {
+  contentBytesMax,
+  encodeEntries,
+  findTailOffset,
+  formatLogTime,
+  parseEntries,
+} from '../../src/log/entry.js';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const toText = (data: Uint8Array) => new TextDecoder().decode(data);
@@ -9,7 +15,10 @@ const encodeStdout = (content: string) =>
 
 t.test('log entries have the format of CRI: time, stream, partial or full, text', (t) => {
   t.equal(time, '2026-01-02T03:04:05.678000000Z');
-  t.equal(toText(encodeStdout('one\n\ntwo')), `${time} stdout F one\n${time} stdout F \n${time} stdout P two\n`);
+  t.equal(
+    toText(encodeStdout('one\n\ntwo')),
+    `${time} stdout F one\n${time} stdout F \n${time} stdout P two\n`,
+  );
   const stderrLog = Buffer.concat(encodeEntries('stderr', time, toBytes('x\n')));
   t.equal(toText(stderrLog), `${time} stderr F x\n`);
   t.match(parseEntries(stderrLog).entries, [{ time, stream: 'stderr', endsLine: true }]);
@@ -20,7 +29,8 @@ t.test('output is decoded to the same bytes, however it is split', (t) => {
   const output = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
   for (const chunkSize of [1, 7, 1_000, output.length]) {
     let log = '';
-    for (let offset = 0; offset < output.length; offset += chunkSize) log += toText(encodeStdout(output.slice(offset, offset + chunkSize)));
+    for (let offset = 0; offset < output.length; offset += chunkSize)
+      log += toText(encodeStdout(output.slice(offset, offset + chunkSize)));
     const { entries, bytes: parsedBytes } = parseEntries(toBytes(log));
     t.equal(parsedBytes, log.length);
     t.equal(entries.map(({ content }) => toText(content)).join(''), output);

@@ -5,7 +5,7 @@ import { appendFileSync, readdirSync, writeFileSync } from 'node:fs';
 import type { Pod } from '@kubelab/api';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { encodeEntries, type LogStream, formatLogTime } from '../../src/log/entry.js';
+import { encodeEntries, formatLogTime, type LogStream } from '../../src/log/entry.js';
 import { LineJoiner, lineBytesMax } from '../../src/log/line-joiner.js';
 import { removePart } from '../../src/log/parts.js';
 import { readLogChunk } from '../../src/log/read-chunk.js';
@@ -14,7 +14,7 @@ import { describePod } from '../../src/streaming/log-origin.js';
 import { createLogShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';
 import { type ContainerLog, RemovedLogs } from '../../src/streaming/removed-logs.js';
 import { eventually, log, shellPod, world } from '../cluster.js';
-import { LogCollector, decodeLines } from './log-collector.js';
+import { decodeLines, LogCollector } from './log-collector.js';
 
 const encodeLog = (stream: LogStream, text: string, timeMs = 1_000) =>
   Buffer.concat(encodeEntries(stream, formatLogTime(timeMs), Buffer.from(text, 'latin1')));
@@ -256,7 +256,8 @@ t.test(
     const part = encodeLog('stdout', `${'x'.repeat(9_999)}\n`.repeat(2_300));
     for (const name of ['0', '1', '2']) writeFileSync(`${directory}/large/log/${name}`, part);
     const logsBeforeRestart = new RemovedLogs(world, log, `${directory}/removed`);
-    for (const pod of ['small', 'large']) await logsBeforeRestart.add(createContainerLog(pod, `${directory}/${pod}/log`));
+    for (const pod of ['small', 'large'])
+      await logsBeforeRestart.add(createContainerLog(pod, `${directory}/${pod}/log`));
     const logsAfterRestart = new RemovedLogs(world, log, `${directory}/removed`);
     await logsAfterRestart.load();
     await logsAfterRestart.trim();

@@ -45,7 +45,11 @@ async function startWriter(t: Test) {
     containerCount += 1;
     const directory = `${dataDirectory}/pods/p/containers/c_${containerCount}`;
     mkdirSync(directory, { recursive: true });
-    const shim = shimCommand({ directory, stdinPipe: '', logWriterPipe: writer.controlPipe }, ['/bin/sh', '-c', script]);
+    const shim = shimCommand({ directory, stdinPipe: '', logWriterPipe: writer.controlPipe }, [
+      '/bin/sh',
+      '-c',
+      script,
+    ]);
     const child = spawn(shim.command, shim.args, {
       env,
       detached: true,
@@ -59,7 +63,9 @@ async function startWriter(t: Test) {
 
 t.test('after a container exits, its log has the complete output, separated by stream', async (t) => {
   const { runContainer } = await startWriter(t);
-  const { directory, exited } = runContainer('echo one; echo two >/dev/stderr; echo three >/dev/stdout; printf four');
+  const { directory, exited } = runContainer(
+    'echo one; echo two >/dev/stderr; echo three >/dev/stdout; printf four',
+  );
   await exited;
   await waitUntilDrained(directory);
   const reader = new LogReader(world, `${directory}/log`);
@@ -79,7 +85,10 @@ t.test('after a container exits, its log has the complete output, separated by s
 
 t.test('environment variables of the container and its shim are separate', async (t) => {
   const { runContainer } = await startWriter(t);
-  const { directory, exited } = runContainer('echo "$PATH $shim $dir"; exit 3', { PATH: '/nowhere', dir: 'mine' });
+  const { directory, exited } = runContainer('echo "$PATH $shim $dir"; exit 3', {
+    PATH: '/nowhere',
+    dir: 'mine',
+  });
   await exited;
   t.equal(Buffer.from(await world.disk.readFile(`${directory}/exit`)).toString(), '3');
   await waitUntilDrained(directory);

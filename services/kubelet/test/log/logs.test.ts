@@ -46,7 +46,9 @@ t.test('--previous finds the exited container even if its back-off ends during t
     },
     ContainerStatus: async () => exitedStatus,
   };
-  const previousLog = await queryLogs({ runtime, waitingReasonOf: () => waitingReason }, 'crashes', { previous: 'true' });
+  const previousLog = await queryLogs({ runtime, waitingReasonOf: () => waitingReason }, 'crashes', {
+    previous: 'true',
+  });
   t.strictSame(previousLog, { text: 'first\n', error: undefined });
 });
 
@@ -122,13 +124,17 @@ t.test('the handler supports kubectl logs options, and explains why a log is una
   t.ok(thirdLineAtMs - firstLineAtMs >= 1_000, 'the third line came later');
   t.equal((await readLogs({ sinceTime: new Date(firstLineAtMs + 500).toISOString() })).text, 'three\n');
   t.equal((await readLogs({ sinceSeconds: '3600' })).text, 'one\ntwo\nthree\n');
-  const tailOptions = { sinceTime: new Date(firstLineAtMs + 500).toISOString(), tailLines: '2', timestamps: 'true' };
+  const tailOptions = {
+    sinceTime: new Date(firstLineAtMs + 500).toISOString(),
+    tailLines: '2',
+    timestamps: 'true',
+  };
   t.match((await readLogs(tailOptions)).text, /^\S+Z three\n$/, 'tailLines and sinceTime both apply');
   t.match((await readLogs({ sinceTime: 'x' })).error, /is not a time/);
   t.match((await readLogs({ sinceSeconds: '1', sinceTime: tailOptions.sinceTime })).error, /at most one of/);
 
   await eventually(
-    "the container is in CrashLoopBackOff",
+    'the container is in CrashLoopBackOff',
     () => mainContainerStatus(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff',
   );
   const previousLog = await queryLogs(dependenciesOf(kubelet), 'crashes', { previous: 'true' });

@@ -19,7 +19,11 @@ const statusOf = (kubelet: VirtualKubelet, name: string) => {
   return [phase, reason, message];
 };
 const runningStatus = ['Running', undefined, undefined];
-const rejectedStatus = (reason: string, message: string) => ['Failed', reason, `Pod was rejected: ${message}`];
+const rejectedStatus = (reason: string, message: string) => [
+  'Failed',
+  reason,
+  `Pod was rejected: ${message}`,
+];
 
 t.test('a host port is used by one pod only', async (t) => {
   const kubelet = virtualKubelet(allocatable);
@@ -57,7 +61,10 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   );
   t.strictSame(
     statusOf(kubelet, 'memory'),
-    rejectedStatus('OutOfmemory', `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
+    rejectedStatus(
+      'OutOfmemory',
+      `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`,
+    ),
   );
   t.strictSame(statusOf(kubelet, 'critical'), runningStatus);
   kubelet.addPod('third', {});
@@ -126,7 +133,7 @@ t.test('admission counts the host ports of pods that started before a kubelet re
     runtime: kubelet.runtime,
     pods: { get: (key) => createPod(key.replace('default/', '')) },
     allocations: new Allocations(allocatable, () => {}),
-    allocatable: allocatable,
+    allocatable,
     events: { record: () => {} },
   });
   const podState: PodSyncState = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };

@@ -41,7 +41,10 @@ t.test('trust bundles are selected by labels, and concatenated without duplicate
     { ...createObject('ClusterTrustBundle', 'b'), spec: { trustBundle: toPem('BBBB') + multilinePem } },
   ];
   const readAnchors = (overrides: object) =>
-    readTrustAnchors({ path: 'ca', signerName: 'a/b', ...overrides }, { pod, fail, sources: { trustBundles } });
+    readTrustAnchors(
+      { path: 'ca', signerName: 'a/b', ...overrides },
+      { pod, fail, sources: { trustBundles } },
+    );
   t.equal(await readAnchors({ labelSelector: {} }), multilinePem + toPem('BBBB'));
   t.equal(await readAnchors({ labelSelector: { matchLabels: { live: 'yes' } } }), multilinePem);
   t.equal(await readAnchors({ optional: true }), '');

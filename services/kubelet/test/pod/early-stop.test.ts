@@ -15,7 +15,13 @@ t.test(
       await stopLogWriter(world, `${directory}/node`);
       await world.disk.remove(directory);
     });
-    const sandboxConfig = { name: 'a', namespace: 'default', uid: 'uid', hostNetwork: false, annotations: {} };
+    const sandboxConfig = {
+      name: 'a',
+      namespace: 'default',
+      uid: 'uid',
+      hostNetwork: false,
+      annotations: {},
+    };
     const { id: sandboxId } = await runtime.RunPodSandbox(sandboxConfig);
     // Repeat, because the stop signal races with the startup of the container's process.
     for (let attempt = 0; attempt < 5; attempt += 1) {

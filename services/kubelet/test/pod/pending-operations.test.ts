@@ -13,7 +13,9 @@ t.test('close() waits for in-flight operations; later operations never start or 
   });
   const failingOperation = operations.run(() => Promise.reject(new Error('no such image')));
   const closePromise = operations.close().then(() => events.push('closed'));
-  const lateOperation = operations.run(async () => events.push('begun after')).then(() => events.push('answered'));
+  const lateOperation = operations
+    .run(async () => events.push('begun after'))
+    .then(() => events.push('answered'));
   await t.rejects(failingOperation, /no such image/);
   finishSlowOperation();
   await Promise.all([slowOperation, closePromise]);

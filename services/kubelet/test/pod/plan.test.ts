@@ -54,7 +54,12 @@ function planAsText(
   namesAwaitingStartup: readonly string[] = [],
 ): string[] {
   const metadata = { name: 'p', uid: 'u' };
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: containersNamed('main'), ...spec } };
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata,
+    spec: { containers: containersNamed('main'), ...spec },
+  };
   const views = new Map<string, ContainerView>();
   for (const run of runs.map(parseRun).sort((a, b) => b.attempt - a.attempt)) {
     const started = !namesAwaitingStartup.includes(run.name);
@@ -71,37 +76,47 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
     ['a new pod', {}, [], ['start main 0']],
     ['two containers', { containers: containersNamed('a', 'b') }, ['a 0 running'], ['check a', 'start b 0']],
     ['created, but not started', {}, ['main 3 created'], ['start main 3']],
-    ["an exited container is restarted", {}, ['main 0 exited'], ['start main 1 after 0']],
+    ['an exited container is restarted', {}, ['main 0 exited'], ['start main 1 after 0']],
     ['failed, with OnFailure', onFailureSpec, ['main 0 exited 1'], ['start main 1 after 0']],
     ['succeeded, with OnFailure', onFailureSpec, ['main 0 exited'], ['finish main', 'complete']],
     ['failed, with Never', neverRestartSpec, ['main 0 exited 1'], ['finish main', 'complete']],
     [
-      "one of two containers has exited",
+      'one of two containers has exited',
       { ...neverRestartSpec, containers: containersNamed('a', 'b') },
       ['a 0 exited', 'b 0 running'],
       ['finish a', 'check b'],
     ],
     [
-      "all but the two latest runs are removed",
+      'all but the two latest runs are removed',
       {},
       ['main 0 exited', 'main 1 exited', 'main 2 exited', 'main 3 running'],
       ['remove main 1', 'remove main 0', 'check main'],
     ],
-    ["the first init container starts alone", initSpec, [], ['start one 0']],
+    ['the first init container starts alone', initSpec, [], ['start one 0']],
     ['the init container runs', initSpec, ['one 0 running'], ['check one']],
     ['the init container failed', initSpec, ['one 0 exited 1'], ['start one 1 after 0']],
     ['init failed, with Never', { ...initSpec, ...neverRestartSpec }, ['one 0 exited 1'], ['finish one']],
-    ["the sidecar starts after the first init container", initSpec, ['one 0 exited'], ['start side 0']],
-    ["the next init container starts once the sidecar runs", initSpec, ['one 0 exited', 'side 0 running'], ['check side', 'start two 0']],
+    ['the sidecar starts after the first init container', initSpec, ['one 0 exited'], ['start side 0']],
     [
-      "an exited sidecar delays the next init container",
+      'the next init container starts once the sidecar runs',
+      initSpec,
+      ['one 0 exited', 'side 0 running'],
+      ['check side', 'start two 0'],
+    ],
+    [
+      'an exited sidecar delays the next init container',
       initSpec,
       ['one 0 exited', 'side 0 exited'],
       ['start side 1 after 0'],
     ],
-    ["the main container starts after all init containers", initSpec, ['one 0 exited', 'side 0 running', 'two 0 exited'], ['check side', 'start main 0']],
     [
-      "after initialization, an exited sidecar restarts without delaying other containers",
+      'the main container starts after all init containers',
+      initSpec,
+      ['one 0 exited', 'side 0 running', 'two 0 exited'],
+      ['check side', 'start main 0'],
+    ],
+    [
+      'after initialization, an exited sidecar restarts without delaying other containers',
       initSpec,
       ['one 0 exited', 'side 0 exited 1', 'two 0 exited', 'main 0 running'],
       ['start side 1 after 0', 'check main'],
@@ -119,13 +134,18 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
       ['start debug 0', 'start one 0'],
     ],
     [
-      "an exited ephemeral container is not restarted",
+      'an exited ephemeral container is not restarted',
       { ephemeralContainers: containersNamed('debug') },
       ['debug 0 exited 1', 'main 0 running'],
       ['finish debug', 'check main'],
     ],
   ];
-  for (const [name, spec, runs, expectedPlan] of cases) t.strictSame(planAsText(spec, runs), expectedPlan, name);
+  for (const [name, spec, runs, expectedPlan] of cases)
+    t.strictSame(planAsText(spec, runs), expectedPlan, name);
   const planDuringStartup = planAsText(initSpec, ['one 0 exited', 'side 0 running'], ['side']);
-  t.strictSame(planDuringStartup, ['check side'], 'the next init container waits for the startup probe of a sidecar');
+  t.strictSame(
+    planDuringStartup,
+    ['check side'],
+    'the next init container waits for the startup probe of a sidecar',
+  );
 });

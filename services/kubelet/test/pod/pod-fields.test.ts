@@ -85,7 +85,10 @@ const unsupportedVolumes = [...objectType(`${coreTypePrefix}Volume`).keys()].fil
  */
 const unenforcedFields: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.resourceClaims': [{ resourceClaims: [{ name: 'gpu' }] }, 'resource claims'],
-  'ResourceRequirements.claims': [specWithContainer({ resources: { claims: [{ name: 'gpu' }] } }), 'resource claims'],
+  'ResourceRequirements.claims': [
+    specWithContainer({ resources: { claims: [{ name: 'gpu' }] } }),
+    'resource claims',
+  ],
   'Lifecycle.stopSignal': [specWithContainer({ lifecycle: { stopSignal: 'SIGINT' } }), 'stopSignal'],
   'PodSecurityContext.seLinuxOptions': [{ securityContext: { seLinuxOptions: { level: 's0' } } }, 'SELinux'],
   'SecurityContext.seLinuxOptions': [
@@ -136,7 +139,8 @@ const unenforcedValues: typeof rejectedValues = [
  */
 function fieldName(type: string, field: string): string {
   const shortTypeName = type.slice(coreTypePrefix.length);
-  const isShared = shortTypeName === 'EphemeralContainer' && objectType(`${coreTypePrefix}Container`).has(field);
+  const isShared =
+    shortTypeName === 'EphemeralContainer' && objectType(`${coreTypePrefix}Container`).has(field);
   return `${isShared ? 'Container' : shortTypeName}.${field}`;
 }
 
@@ -153,7 +157,10 @@ function collectFields(type: FieldType, fieldNames = new Set<string>()): Set<str
   return fieldNames;
 }
 
-/** Adds the fields that are read by name to `accessedFields`. Copying or serializing an object reads none of them. */
+/**
+ * Adds the fields that are read by name to `accessedFields`. Copying or serializing an object reads none of
+ * them.
+ */
 function trackReads<T>(value: T, type: FieldType, accessedFields: Set<string>): T {
   if (typeof value !== 'object' || value === null) return value;
   if (type.is === 'list' && Array.isArray(value))
@@ -175,7 +182,8 @@ function trackReads<T>(value: T, type: FieldType, accessedFields: Set<string>): 
       return Reflect.getOwnPropertyDescriptor(target, key);
     },
     get: (target, key) => {
-      if (!enumeratedKeys.delete(key) && typeof key === 'string') accessedFields.add(fieldName(type.name, key));
+      if (!enumeratedKeys.delete(key) && typeof key === 'string')
+        accessedFields.add(fieldName(type.name, key));
       return Reflect.get(target, key);
     },
   });
@@ -252,7 +260,8 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
     t.pass('fsGroupChangePolicy is read', { skip: 'needs root' });
   }
   const accessedFields = new Set<string>();
-  const findUnreadFields = () => [...allFields].filter((name) => !accessedFields.has(name) && !exemptFields.includes(name));
+  const findUnreadFields = () =>
+    [...allFields].filter((name) => !accessedFields.has(name) && !exemptFields.includes(name));
   const deadlineMs = world.clock.monotonicMs() + 10_000;
   for (let round = 0; findUnreadFields().length > 0 && world.clock.monotonicMs() < deadlineMs; round += 1) {
     for (const [name, spec] of Object.entries(
@@ -279,20 +288,31 @@ t.test('the components that carry out other fields read them', async (t) => {
 
 t.test('a pod with a field that is not supported gets a warning, and does not start', async (t) => {
   const { events, reconcile } = await startManager(t);
-  for (const [index, [spec, expectedText]] of [...Object.values(rejectedFields), ...rejectedValues].entries()) {
+  for (const [index, [spec, expectedText]] of [
+    ...Object.values(rejectedFields),
+    ...rejectedValues,
+  ].entries()) {
     const name = `refused-${index}`;
     await reconcile(name, { containers: [], ...specWithContainer({}), ...spec });
     const podEvents = events.get(name) ?? [];
     const isRefused = podEvents.some((event) => event.startsWith('Warning') && event.includes(expectedText));
-    t.ok(isRefused && !podEvents.some((event) => event.includes('Started')), expectedText, { found: podEvents });
+    t.ok(isRefused && !podEvents.some((event) => event.includes('Started')), expectedText, {
+      found: podEvents,
+    });
   }
 });
 
 t.test('a pod with a setting that is not enforced starts with a warning', async (t) => {
   const { events, reconcile } = await startManager(t);
-  for (const [index, [spec, expectedText]] of [...Object.values(unenforcedFields), ...unenforcedValues].entries()) {
+  for (const [index, [spec, expectedText]] of [
+    ...Object.values(unenforcedFields),
+    ...unenforcedValues,
+  ].entries()) {
     await reconcile(`warned-${index}`, { containers: [], ...specWithContainer({}), ...spec });
-    t.match(events.get(`warned-${index}`)?.join(), new RegExp(`Warning NotEnforced .*${expectedText}.*Started`));
+    t.match(
+      events.get(`warned-${index}`)?.join(),
+      new RegExp(`Warning NotEnforced .*${expectedText}.*Started`),
+    );
   }
 });
 

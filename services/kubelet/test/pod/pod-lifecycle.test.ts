@@ -21,7 +21,12 @@ t.test('init containers run in sequence and sidecars keep running; then app cont
   const kubelet = virtualKubelet();
   const initContainers = [
     { name: 'one', image: 'x' },
-    { name: 'side', image: 'x', restartPolicy: 'Always', startupProbe: { ...execAction('up'), periodSeconds: 2 } },
+    {
+      name: 'side',
+      image: 'x',
+      restartPolicy: 'Always',
+      startupProbe: { ...execAction('up'), periodSeconds: 2 },
+    },
     { name: 'two', image: 'x' },
   ];
   let probeCount = 0;
@@ -135,8 +140,15 @@ t.test('an exit is recorded even if the first status of the pod is already Faile
   const originalStart = kubelet.runtime.StartContainer.bind(kubelet.runtime);
   // Delay the start call, so that the container exits before the first status write.
   kubelet.runtime.StartContainer = (id) => originalStart(id).then(() => kubelet.world.timers.sleep(2_000));
-  const exitAnnotations = { ...hollowAnnotation('run-duration', '1s'), ...hollowAnnotation('exit-code', '3') };
-  kubelet.addPod('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exitAnnotations);
+  const exitAnnotations = {
+    ...hollowAnnotation('run-duration', '1s'),
+    ...hollowAnnotation('exit-code', '3'),
+  };
+  kubelet.addPod(
+    'job',
+    { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] },
+    exitAnnotations,
+  );
   await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('job')?.status?.phase, 'Failed');
   t.equal(recordedSteps().filter(({ args }) => args[0].kind === 'container.crashed').length, 1);
@@ -321,8 +333,15 @@ const withRestartAllRule = (operator: string, exitCode: number) => ({
 
 t.test('RestartAllContainers restarts containers in order, even across a kubelet restart', async (t) => {
   const kubelet = virtualKubelet();
-  const sidecar = createContainer({ name: 'side', restartPolicy: 'Always', ...withRestartAllRule('NotIn', 7) });
-  const containers = [createContainer({ lifecycle: { preStop: execAction('bye') } }), createContainer({ name: 'short' })];
+  const sidecar = createContainer({
+    name: 'side',
+    restartPolicy: 'Always',
+    ...withRestartAllRule('NotIn', 7),
+  });
+  const containers = [
+    createContainer({ lifecycle: { preStop: execAction('bye') } }),
+    createContainer({ name: 'short' }),
+  ];
   kubelet.addPod(
     'job',
     { restartPolicy: 'Never', initContainers: [createContainer({ name: 'init' }), sidecar], containers },
@@ -388,7 +407,9 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
 t.test('the resources of a pod and of an init container are resized if the node has room', async (t) => {
   const kubelet = virtualKubelet({ cpu: '2' }, newestVersion);
   const withCpu = (amount: string) => ({ resources: { requests: { cpu: amount }, limits: { cpu: amount } } });
-  const withInitCpu = (amount: string) => ({ initContainers: [createContainer({ name: 'init', ...withCpu(amount) })] });
+  const withInitCpu = (amount: string) => ({
+    initContainers: [createContainer({ name: 'init', ...withCpu(amount) })],
+  });
   kubelet.addPod('whole', withCpu('500m'));
   kubelet.addPod('init', withInitCpu('500m'));
   for (const amount of ['500m', '1', '3']) {

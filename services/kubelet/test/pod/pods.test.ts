@@ -2,7 +2,15 @@
 
 import t from 'tap';
 import { RuntimeError } from '../../src/runtime/cri.js';
-import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet, world } from '../cluster.js';
+import {
+  eventually,
+  freshDirectory,
+  mainContainerStatus,
+  PodApi,
+  shellPod,
+  startKubelet,
+  world,
+} from '../cluster.js';
 
 const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 
@@ -27,8 +35,8 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   api.putPod(shellPod('lives', 'echo $$; sleep 30'));
   api.putPod(shellPod('ends', 'while [ ! -e end ]; do sleep 0.05; done; exit 3', neverRestart));
   const runningStateOf = (name: string) => () => mainContainerStatus(api.pod(name))?.state?.running;
-  const runningState = await eventually("the pod \"lives\" is running", runningStateOf('lives'));
-  await eventually("the pod \"ends\" is running", runningStateOf('ends'));
+  const runningState = await eventually('the pod "lives" is running', runningStateOf('lives'));
+  await eventually('the pod "ends" is running', runningStateOf('ends'));
   const containersBefore = await firstKubelet.runtime.ListContainers('uid-lives');
   await firstKubelet.stop();
 
@@ -40,7 +48,10 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
 
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
-  const terminatedState = await eventually('told', () => mainContainerStatus(api.pod('ends'))?.state?.terminated);
+  const terminatedState = await eventually(
+    'told',
+    () => mainContainerStatus(api.pod('ends'))?.state?.terminated,
+  );
   t.match(terminatedState, { exitCode: 3, reason: 'Error' });
   t.equal(api.pod('ends')?.status?.phase, 'Failed');
   t.equal(mainContainerStatus(api.pod('ends'))?.restartCount, 0);
@@ -63,7 +74,10 @@ t.test('container starts are counted and measured', async (t) => {
         .find((line) => line.startsWith(`${name} `))
         ?.split(' ')[1],
     );
-  await eventually("the kubelet has listed the containers", () => metricValue('kubelet_pleg_relist_duration_seconds_count') > 0);
+  await eventually(
+    'the kubelet has listed the containers',
+    () => metricValue('kubelet_pleg_relist_duration_seconds_count') > 0,
+  );
   const initContainers = [{ name: 'init', image: 'busybox', command: ['true'] }];
   api.putPod(shellPod('counted', 'exec sleep 30', { initContainers }));
   const startedMetricPrefix = 'kubelet_started_containers_total{container_type=';
@@ -79,13 +93,17 @@ t.test('a restarted kubelet keeps the back-offs of the previous process', async 
   const api = new PodApi();
   const firstKubelet = await startKubelet(directory, api);
   api.putPod(shellPod('crashes', 'exit 1'));
-  const isBackingOff = () => mainContainerStatus(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
-  await eventually("the container is in CrashLoopBackOff", isBackingOff);
+  const isBackingOff = () =>
+    mainContainerStatus(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
+  await eventually('the container is in CrashLoopBackOff', isBackingOff);
   await firstKubelet.stop();
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
   await world.timers.sleep(1_500);
-  t.match(mainContainerStatus(api.pod('crashes')), { restartCount: 1, state: { waiting: { reason: 'CrashLoopBackOff' } } });
+  t.match(mainContainerStatus(api.pod('crashes')), {
+    restartCount: 1,
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+  });
   t.equal((await restartedKubelet.runtime.ListContainers()).length, 2, 'the container restarted only once');
 });
 
@@ -114,9 +132,11 @@ t.test('hooks, deadlines and pull policies', async (t) => {
         deletionGracePeriodSeconds: 3,
       },
     });
-    await eventually("the pod is deleted", () => api.pod('hooked') === undefined);
+    await eventually('the pod is deleted', () => api.pod('hooked') === undefined);
     const lastStatusWrite = api.writes.filter(({ request }) => request.path.endsWith('hooked/status')).at(-1);
-    t.match(lastStatusWrite?.body, { status: { containerStatuses: [{ state: { terminated: { exitCode: 0 } } }] } });
+    t.match(lastStatusWrite?.body, {
+      status: { containerStatuses: [{ state: { terminated: { exitCode: 0 } } }] },
+    });
   });
 
   t.test('if postStart fails, the container is stopped', async (t) => {
@@ -124,12 +144,15 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     api.putPod(shellPod('unhooked', 'exec sleep 30', { restartPolicy: 'Never' }, { lifecycle }));
     await eventually('told', () => api.eventReasons().includes('FailedPostStartHook'));
     const waitingState = () => mainContainerStatus(api.pod('unhooked'))?.state?.waiting;
-    t.match(await eventually("the container is waiting", waitingState), { reason: 'PostStartHookError', message: /exited with 7/ });
+    t.match(await eventually('the container is waiting', waitingState), {
+      reason: 'PostStartHookError',
+      message: /exited with 7/,
+    });
   });
 
   t.test('a pod that is active for too long fails', async (t) => {
     api.putPod(shellPod('late', 'exec sleep 30', { activeDeadlineSeconds: 1 }));
-    await eventually("the pod has failed", () => api.pod('late')?.status?.phase === 'Failed');
+    await eventually('the pod has failed', () => api.pod('late')?.status?.phase === 'Failed');
     t.match(api.pod('late')?.status, {
       reason: 'DeadlineExceeded',
       message: 'Pod was active on the node longer than the specified deadline',
@@ -145,7 +168,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
       reason: 'ErrImageNeverPull',
       message: 'Container image "absent" is not present with pull policy of Never',
     });
-    const backoffState = await eventually("the container is in ImagePullBackOff", () => {
+    const backoffState = await eventually('the container is in ImagePullBackOff', () => {
       const state = waitingState('absent')();
       return state?.reason === 'ImagePullBackOff' && state;
     });

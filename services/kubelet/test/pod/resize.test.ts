@@ -1,13 +1,18 @@
 import type { Container, Pod } from '@kubelab/api';
 import t from 'tap';
-import { findResizeProblem, chooseResizeStep } from '../../src/pod/admission/resize.js';
+import { chooseResizeStep, findResizeProblem } from '../../src/pod/admission/resize.js';
 import { toLinuxResources } from '../../src/pod/containers/linux-config.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 /** Tests in-place resize (KEP-1287) in virtual time: allocated, actuated and reported resources. */
 const specWithRequests = (cpu: string, memory = '64Mi', overrides: object = {}) => ({
   containers: [
-    { name: 'main', image: 'web', resources: { requests: { cpu, memory }, limits: { memory } }, ...overrides },
+    {
+      name: 'main',
+      image: 'web',
+      resources: { requests: { cpu, memory }, limits: { memory } },
+      ...overrides,
+    },
   ],
 });
 const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
@@ -130,7 +135,11 @@ t.test('requests and limits determine feasibility, cgroup values and the next re
   const requests = { milliCpu: 1000, memoryBytes: 100 };
   const allocatable = { cpu: '2', memory: '100' };
   t.equal(findResizeProblem(requests, { otherPodRequests: [], allocatable }), undefined);
-  t.equal(findResizeProblem(requests, { otherPodRequests: [], allocatable: {} }), undefined, 'allocatable is unknown');
+  t.equal(
+    findResizeProblem(requests, { otherPodRequests: [], allocatable: {} }),
+    undefined,
+    'allocatable is unknown',
+  );
   t.match(findResizeProblem({ milliCpu: 3000, memoryBytes: 200 }, { otherPodRequests: [], allocatable }), {
     reason: 'Infeasible',
     message: /memory, requested: 200, capacity: 100/,
@@ -146,5 +155,9 @@ t.test('requests and limits determine feasibility, cgroup values and the next re
     cpuShares: 512,
     memoryLimitInBytes: 2 ** 30,
   });
-  t.equal(chooseResizeStep(container, { limits: { cpu: '0.5', memory: '1024Mi' } }), 'none', 'compared by value');
+  t.equal(
+    chooseResizeStep(container, { limits: { cpu: '0.5', memory: '1024Mi' } }),
+    'none',
+    'compared by value',
+  );
 });

@@ -50,13 +50,24 @@ async function setUp() {
   const writeManifest = (name: string, text: string) =>
     awaitDisk(world.disk.writeFileAtomic(`/manifests/${name}`, text));
   const removeManifest = (name: string) => awaitDisk(world.disk.remove(`/manifests/${name}`));
-  return { options, api, pods, staticPods, changedKeys, advance: advance, writeManifest, removeManifest, warnings, disk: world.disk };
+  return {
+    options,
+    api,
+    pods,
+    staticPods,
+    changedKeys,
+    advance,
+    writeManifest,
+    removeManifest,
+    warnings,
+    disk: world.disk,
+  };
 }
 
 t.test(
   'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
-    const { api, pods, staticPods, changedKeys, advance: advance, writeManifest } = await setUp();
+    const { api, pods, staticPods, changedKeys, advance, writeManifest } = await setUp();
     api.injectError = () => 503;
     pods.start();
     await writeManifest('web.yaml', manifestWithImage('one'));
@@ -96,7 +107,7 @@ t.test(
 );
 
 t.test('a deleted mirror pod is recreated without restarting the static pod', async (t) => {
-  const { api, pods, staticPods, changedKeys, advance: advance, writeManifest } = await setUp();
+  const { api, pods, staticPods, changedKeys, advance, writeManifest } = await setUp();
   pods.start();
   await writeManifest('web.yaml', manifestWithImage('one'));
   staticPods.start();
@@ -116,7 +127,7 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
 });
 
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
-  const { api, pods, staticPods, changedKeys, advance: advance, writeManifest, removeManifest } = await setUp();
+  const { api, pods, staticPods, changedKeys, advance, writeManifest, removeManifest } = await setUp();
   pods.start();
   await writeManifest('web.yaml', manifestWithImage('one'));
   staticPods.start();
@@ -132,7 +143,11 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   t.equal(staticPods.get(staticPodKey), undefined, 'an invalid file defines no pod');
   await writeManifest('web.yaml', manifestWithImage('two'));
   await advance(5_000);
-  t.equal(staticPods.get(staticPodKey)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
+  t.equal(
+    staticPods.get(staticPodKey)?.metadata.uid,
+    secondPod?.metadata.uid,
+    'identical contents give the same UID',
+  );
   await removeManifest('web.yaml');
   await advance(2_000);
   t.equal(staticPods.get(staticPodKey), undefined);
@@ -197,7 +212,8 @@ t.test(
       pendingResizeOf: () => undefined,
     });
     const memory = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
-    for (const pod of [staticPods.get(staticPodKey) ?? []].flat()) await reporter.report(pod, memory, undefined);
+    for (const pod of [staticPods.get(staticPodKey) ?? []].flat())
+      await reporter.report(pod, memory, undefined);
     t.match(requests(), [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
   },
 );

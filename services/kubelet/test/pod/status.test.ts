@@ -10,7 +10,9 @@ const secondMs = 1_000;
 const timestampAt = (seconds: number) => `2026-01-02T03:04:${String(seconds).padStart(2, '0')}Z`;
 const msAt = (seconds: number) => Date.parse(timestampAt(seconds));
 
-function makePod(spec: { policy?: string; init?: readonly Container[]; containerNames?: readonly string[] } = {}): Pod {
+function makePod(
+  spec: { policy?: string; init?: readonly Container[]; containerNames?: readonly string[] } = {},
+): Pod {
   const { policy = 'Always', init = [], containerNames = ['c'] } = spec;
   const containers = containerNames.map((name) => ({ name, image: 'busybox' }));
   return {
@@ -53,7 +55,13 @@ function computeStatus(
       { runs: [], started: false, ready: false, ...view },
     ]),
   );
-  return computePodStatus(inputPod, { containers, podIp: '10.0.0.2', hostIp: '10.0.0.1', nowMs: msAt(30), ...overrides });
+  return computePodStatus(inputPod, {
+    containers,
+    podIp: '10.0.0.2',
+    hostIp: '10.0.0.1',
+    nowMs: msAt(30),
+    ...overrides,
+  });
 }
 
 /** Formats one line per condition: `Ready=False ContainersNotReady: containers with unready status: [c]`. */
@@ -156,7 +164,9 @@ t.test('the status of a running pod', async (t) => {
 });
 
 t.test('after a restart, the previous run is lastState', async (t) => {
-  const result = computeStatus(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 1), makeContainerRun('c', 0, 1)] } });
+  const result = computeStatus(makePod(), {
+    c: { ...startedAndReady, runs: [makeContainerRun('c', 1), makeContainerRun('c', 0, 1)] },
+  });
   t.match(result.containerStatuses?.[0], {
     ready: true,
     restartCount: 1,
@@ -168,7 +178,9 @@ t.test('after a restart, the previous run is lastState', async (t) => {
 t.test('the status of a container in CrashLoopBackOff', async (t) => {
   const message = 'back-off 10s restarting failed container=c pod=p_default(u)';
   const waiting = { reason: 'CrashLoopBackOff', message };
-  const result = computeStatus(makePod(), { c: { runs: [makeContainerRun('c', 2, 1), makeContainerRun('c', 1, 1)], waiting } });
+  const result = computeStatus(makePod(), {
+    c: { runs: [makeContainerRun('c', 2, 1), makeContainerRun('c', 1, 1)], waiting },
+  });
   t.equal(result.phase, 'Running');
   t.strictSame(conditionLines(result), unreadyConditions('c'));
   t.match(result.containerStatuses?.[0], {
@@ -236,7 +248,9 @@ t.test('init containers run first', async (t) => {
   );
   t.match(result.initContainerStatuses?.[0], { ready: true, state: terminatedState('i', 0, 0) });
   t.strictSame(result.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
-  const failedStatus = computeStatus(makePod({ init, policy: 'Never' }), { i: { runs: [makeContainerRun('i', 0, 1)] } });
+  const failedStatus = computeStatus(makePod({ init, policy: 'Never' }), {
+    i: { runs: [makeContainerRun('i', 0, 1)] },
+  });
   t.equal(failedStatus.phase, 'Failed');
 });
 
@@ -244,11 +258,16 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
   const init = [{ name: 's', image: 'busybox', restartPolicy: 'Always' }];
   const c = { ...startedAndReady, runs: [makeContainerRun('c', 0)] };
   t.strictSame(
-    conditionLines(computeStatus(makePod({ init }), { s: { ...startedAndReady, runs: [makeContainerRun('s', 0)] }, c })),
+    conditionLines(
+      computeStatus(makePod({ init }), { s: { ...startedAndReady, runs: [makeContainerRun('s', 0)] }, c }),
+    ),
     healthyConditions,
   );
   for (const policy of ['Always', 'Never']) {
-    const result = computeStatus(makePod({ init, policy }), { s: { runs: [makeContainerRun('s', 0, 1)] }, c });
+    const result = computeStatus(makePod({ init, policy }), {
+      s: { runs: [makeContainerRun('s', 0, 1)] },
+      c,
+    });
     t.equal(result.phase, 'Running', policy);
     t.strictSame(conditionLines(result), unreadyConditions('s'), policy);
   }
@@ -256,7 +275,11 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
 
 t.test('the status of a pod that its kubelet has terminated', async (t) => {
   const failed = { reason: 'DeadlineExceeded', message: 'too long' };
-  const result = computeStatus(makePod(), { c: { runs: [makeContainerRun('c', 0, 143)] } }, { failure: failed });
+  const result = computeStatus(
+    makePod(),
+    { c: { runs: [makeContainerRun('c', 0, 143)] } },
+    { failure: failed },
+  );
   t.match(result, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
   t.strictSame(conditionLines(result), finishedConditions('PodFailed'));
 });
@@ -264,7 +287,11 @@ t.test('the status of a pod that its kubelet has terminated', async (t) => {
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
   const firstStatus = computeStatus(makePod(), { c: { runs: [makeContainerRun('c', 0)], started: true } });
   const storedPod = { ...makePod(), status: firstStatus };
-  const result = computeStatus(storedPod, { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } }, { nowMs: msAt(40) });
+  const result = computeStatus(
+    storedPod,
+    { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } },
+    { nowMs: msAt(40) },
+  );
   const transitionTimes = Object.fromEntries(
     (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
   );
@@ -304,7 +331,8 @@ t.test(
 
 t.test('durations are written in Go format', async (t) => {
   const cases = { 10: '10s', 80: '1m20s', 160: '2m40s', 300: '5m0s', 3601: '1h0m1s' };
-  for (const [seconds, text] of Object.entries(cases)) t.equal(formatGoDuration(Number(seconds) * secondMs), text);
+  for (const [seconds, text] of Object.entries(cases))
+    t.equal(formatGoDuration(Number(seconds) * secondMs), text);
 });
 
 t.test('a status and its conditions report observedGeneration', async (t) => {

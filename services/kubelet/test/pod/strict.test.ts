@@ -21,7 +21,8 @@ t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
   const callTimesMs = (text: string) =>
     kubelet.runtime.calls.filter((call) => call.endsWith(text)).map((call) => Number.parseFloat(call));
   const [startMs = 0] = callTimesMs('start a_0');
-  const secondsAfterStart = (name: string) => callTimesMs(name).map((atMs) => Math.round((atMs - startMs) / 500) / 2);
+  const secondsAfterStart = (name: string) =>
+    callTimesMs(name).map((atMs) => Math.round((atMs - startMs) / 500) / 2);
   t.strictSame(['ready', 'live', 'delayed'].map(secondsAfterStart), [[0.5, 1.5, 11.5, 21.5], [10, 20], [20]]);
   kubelet.stop();
 });
@@ -42,9 +43,16 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
   t.strictSame(probeOffsetsSeconds, [0, 10, 20, 30, 40, 50]);
   const containerStatus = () => kubelet.pod('web')?.status?.containerStatuses?.[0];
   await kubelet.advanceTime(66_000);
-  t.equal(containerStatus()?.restartCount, 4, 'no restart delay if the container ran longer than its back-off');
+  t.equal(
+    containerStatus()?.restartCount,
+    4,
+    'no restart delay if the container ran longer than its back-off',
+  );
   await kubelet.advanceTime(60_000);
-  t.strictSame([containerStatus()?.restartCount, containerStatus()?.state?.waiting?.reason], [4, 'CrashLoopBackOff']);
+  t.strictSame(
+    [containerStatus()?.restartCount, containerStatus()?.state?.waiting?.reason],
+    [4, 'CrashLoopBackOff'],
+  );
   kubelet.stop();
 });
 

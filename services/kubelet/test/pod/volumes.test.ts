@@ -19,7 +19,14 @@ import { mountsOf } from '../../src/pod/spec.js';
 import { findNewestLogFiles, NodeLogs } from '../../src/pod/volumes/node-logs.adapter.js';
 import { setUpVolumes } from '../../src/pod/volumes/volumes.js';
 import { createVarLogReader } from '../../src/streaming/var-log.js';
-import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet } from '../cluster.js';
+import {
+  eventually,
+  freshDirectory,
+  mainContainerStatus,
+  PodApi,
+  shellPod,
+  startKubelet,
+} from '../cluster.js';
 
 const world = createRealWorld({ host: 'volumes-test' });
 const toBytes = (text: string) => new TextEncoder().encode(text);
@@ -345,7 +352,10 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
     await mkdir(`${directory}/${path}`, { recursive: true });
   t.equal(await resolvePvFolder('pvc-moved'), '/new/pvc-moved');
   t.equal(await resolvePvFolder('pvc-copied'), '/new/pvc-copied');
-  t.equal(await resolvePvFolder('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }), '/new/pvc-unused');
+  t.equal(
+    await resolvePvFolder('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }),
+    '/new/pvc-unused',
+  );
   t.equal(
     await resolvePvFolder('pvc-of-class'),
     '/old/pvc-of-class',
@@ -361,7 +371,9 @@ t.test(
     const logPath = `${sandbox.directory}/log`;
     await mkdir(logPath, { recursive: true });
     const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
-    const collectorPod = shellPod('collector', '', { volumes: [{ name: 'v', hostPath: { path: '/var/log' } }] });
+    const collectorPod = shellPod('collector', '', {
+      volumes: [{ name: 'v', hostPath: { path: '/var/log' } }],
+    });
     const logs = new NodeLogs();
     for (const logSegment of ['9', '10']) {
       await writeFile(`${logPath}/${logSegment}`, logSegment);
@@ -413,7 +425,13 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
   t.match(mountsFor({ readOnly: true, recursiveReadOnly: 'Enabled' }), [{ recursiveReadOnly: true }]);
   const ifPossibleContainer = mount({ readOnly: true, recursiveReadOnly: 'IfPossible' });
   for (const recursiveReadOnlyMounts of [true, false]) {
-    const [resolvedMount] = mountsOf(ifPossibleContainer, [], new Map([['v', '/host']]), {}, { recursiveReadOnlyMounts });
+    const [resolvedMount] = mountsOf(
+      ifPossibleContainer,
+      [],
+      new Map([['v', '/host']]),
+      {},
+      { recursiveReadOnlyMounts },
+    );
     t.equal(resolvedMount?.recursiveReadOnly === true, recursiveReadOnlyMounts);
   }
   for (const subPath of ['../x', 'a/../../x', '/etc'])
@@ -426,7 +444,9 @@ t.test('termination messages come from terminationMessagePath or a failed contai
   t.teardown(() => kubelet.destroy());
   const neverRestart = { restartPolicy: 'Never' };
   const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };
-  api.putPod(shellPod('writes', 'echo bye > /dev/termination-log; echo log; exit 3', neverRestart, fallbackToLogs));
+  api.putPod(
+    shellPod('writes', 'echo bye > /dev/termination-log; echo log; exit 3', neverRestart, fallbackToLogs),
+  );
   api.putPod(shellPod('logs', 'echo one; echo two; exit 4', neverRestart, fallbackToLogs));
   api.putPod(shellPod('fine', 'echo one', neverRestart, fallbackToLogs));
   api.putPod(shellPod('own', 'echo mine > /tmp/why', neverRestart, { terminationMessagePath: '/tmp/why' }));

@@ -1,4 +1,4 @@
-import type { TestNode, RuntimeUnderTest } from './harness.js';
+import type { RuntimeUnderTest, TestNode } from './harness.js';
 
 /**
  * A test case that the runtime suite runs against each container runtime. Each case is also a row of the

@@ -88,7 +88,9 @@ function importImages(directory: string, socket: string): void {
   const applets = execFileSync(busyboxPath, ['--list'], { encoding: 'utf8' }).trim().split('\n');
   // busybox lacks these programs, or has only limited versions.
   const hostBinaries = ['/usr/bin/perl', '/usr/bin/pgrep', '/usr/bin/ps', '/usr/bin/stty', '/usr/bin/tar'];
-  const appletPaths = applets.map((name) => `usr/bin/${name}`).filter((path) => !hostBinaries.includes(`/${path}`));
+  const appletPaths = applets
+    .map((name) => `usr/bin/${name}`)
+    .filter((path) => !hostBinaries.includes(`/${path}`));
   const baseLayer = {
     programs: [busyboxPath, ...hostBinaries],
     symlinks: Object.fromEntries(appletPaths.map((path) => [path, busyboxPath])),
@@ -113,6 +115,15 @@ function importImages(directory: string, socket: string): void {
     const layoutDirectory = join(directory, 'images', name);
     execFileSync('tar', ['-cf', `${layoutDirectory}.tar`, '-C', layoutDirectory, '.']);
     const baseNameArgs = ['--base-name', `docker.io/library/${name}`];
-    execFileSync('ctr', ['-a', socket, '-n', 'k8s.io', 'images', 'import', ...baseNameArgs, `${layoutDirectory}.tar`]);
+    execFileSync('ctr', [
+      '-a',
+      socket,
+      '-n',
+      'k8s.io',
+      'images',
+      'import',
+      ...baseNameArgs,
+      `${layoutDirectory}.tar`,
+    ]);
   }
 }

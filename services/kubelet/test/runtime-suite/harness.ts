@@ -7,8 +7,8 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { readLogTail } from '../../src/log/reader.js';
 import type { CommandStreams, ContainerRuntime } from '../../src/runtime/cri.js';
 import { stopLogWriter } from '../../src/runtime/log-writer.js';
-import { tearDownNamespaceNode } from '../../src/runtime/namespace/tear-down.js';
 import { NamespaceRuntime } from '../../src/runtime/namespace/runtime.js';
+import { tearDownNamespaceNode } from '../../src/runtime/namespace/tear-down.js';
 import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
 import { RemoteRuntime } from '../../src/runtime/remote/runtime.js';
 import { freshDirectory, log, PodApi, startKubeletWithRuntime, type TestKubelet, world } from '../cluster.js';
@@ -28,7 +28,11 @@ const timeoutMs = 90_000;
 const restartBackoffMs = 600;
 
 export type RuntimeUnderTest = 'process' | 'namespace' | 'cri';
-type RuntimeFactory = (directory: string, subnetOctet: number, ociRuntime?: OciRuntimeName) => Promise<ContainerRuntime>;
+type RuntimeFactory = (
+  directory: string,
+  subnetOctet: number,
+  ociRuntime?: OciRuntimeName,
+) => Promise<ContainerRuntime>;
 
 const runtimeFactories: Readonly<Record<RuntimeUnderTest, RuntimeFactory>> = {
   process: (directory, subnetOctet) =>
@@ -80,7 +84,10 @@ export class TestNode {
 
   readonly #subnetOctet: number;
 
-  private constructor(fields: Pick<TestNode, 'runtimeName' | 'directory' | 'api' | 'kubelet'>, subnetOctet: number) {
+  private constructor(
+    fields: Pick<TestNode, 'runtimeName' | 'directory' | 'api' | 'kubelet'>,
+    subnetOctet: number,
+  ) {
     this.runtimeName = fields.runtimeName;
     this.directory = fields.directory;
     this.api = fields.api;
@@ -101,7 +108,8 @@ export class TestNode {
     }
     if (runtimeName !== 'process') writeAppImage(`${directory}/images/app`);
     const subnetOctet = 1 + world.random.int(250);
-    const openRuntime = (nodeDirectory: string) => runtimeFactories[runtimeName](nodeDirectory, subnetOctet, ociRuntime);
+    const openRuntime = (nodeDirectory: string) =>
+      runtimeFactories[runtimeName](nodeDirectory, subnetOctet, ociRuntime);
     const kubelet = await startKubeletWithRuntime(openRuntime, directory, api, restartBackoffMs);
     return new TestNode({ runtimeName, directory, api, kubelet }, subnetOctet);
   }
@@ -137,7 +145,8 @@ export class TestNode {
   /** Restarts the kubelet as if its process had exited. */
   async restart(ociRuntime = this.ociRuntime): Promise<void> {
     await this.kubelet.stop();
-    const openRuntime = (nodeDirectory: string) => runtimeFactories[this.runtimeName](nodeDirectory, this.#subnetOctet, ociRuntime);
+    const openRuntime = (nodeDirectory: string) =>
+      runtimeFactories[this.runtimeName](nodeDirectory, this.#subnetOctet, ociRuntime);
     this.kubelet = await startKubeletWithRuntime(openRuntime, this.directory, this.api, restartBackoffMs);
   }
 
@@ -221,7 +230,9 @@ export class TestPod {
       if (found !== undefined && found !== false) return found;
       if (world.clock.monotonicMs() - startedAtMs > timeoutMs) {
         const { status } = this.pod ?? {};
-        assert.fail(`${this.name}: never ${description}; ${JSON.stringify(status)}; ${this.events().join('; ')}`);
+        assert.fail(
+          `${this.name}: never ${description}; ${JSON.stringify(status)}; ${this.events().join('; ')}`,
+        );
       }
       await world.timers.sleep(20);
     }
@@ -260,7 +271,8 @@ export class TestPod {
     const instances = (await this.node.kubelet.runtime.ListContainers(`uid-${this.name}`))
       .filter(({ name }) => name === container)
       .sort((a, b) => b.attempt - a.attempt);
-    const instance = attempt === undefined ? instances[0] : instances.find((container) => container.attempt === attempt);
+    const instance =
+      attempt === undefined ? instances[0] : instances.find((container) => container.attempt === attempt);
     return instance === undefined ? '' : readLogTail(world, instance.logPath, Number.POSITIVE_INFINITY);
   }
 

@@ -14,7 +14,8 @@ import { runScript } from './run-script.js';
 const listNetworkScript = `ip -o addr show scope global; ip route show table all; nft list ruleset
   iptables -S 2>/dev/null; iptables -t nat -S 2>/dev/null; :`;
 
-const skipReason = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
+const skipReason =
+  (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
 if (skipReason !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${skipReason}` });
 else {
   t.test('stopping an old cluster does not affect a new one with the same addresses', async (t) => {
@@ -22,7 +23,8 @@ else {
     const machine = await startMachine('machine');
     // Ignore link-local addresses, because Linux adds them asynchronously.
     const linkLocalLines = /^.*\bfe80::.*\n?/gm;
-    const dumpNetwork = async () => (await runScript(machine.world, listNetworkScript)).replace(linkLocalLines, '');
+    const dumpNetwork = async () =>
+      (await runScript(machine.world, listNetworkScript)).replace(linkLocalLines, '');
     const network = { ...networkOf(1, '10.95.0.0/16'), ipv6Cidr: 'fd00:0:0:1::/64' };
     await setUpPodNetwork(machine.world, network);
     for (const table of ['ip kubelab_10.94.1.0', 'ip6 kubelab_10.94.1.0', 'ip kube-proxy_10.94.1.1'])

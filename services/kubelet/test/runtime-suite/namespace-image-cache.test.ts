@@ -20,7 +20,7 @@ import t, { type Test } from 'tap';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { copyTools } from '../../src/runtime/namespace/host/tools.js';
 import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
-import { TestNode, scriptContainer, TestPod, world } from './harness.js';
+import { scriptContainer, TestNode, TestPod, world } from './harness.js';
 import { tarArchive } from './tar-archive.js';
 
 const missingPrerequisites = await findNamespaceRuntimeProblems(world);
@@ -114,67 +114,77 @@ for (const cacheParent of [tmpdir(), '/dev/shm']) {
   );
 }
 
-testWithCache('a tree that a process has modified, or that CI has restored badly, is replaced', async (t, {
-  loadImage,
-  unpackedDirectory,
-}) => {
-  await loadImage();
-  const tamperScripts = {
-    content: 'printf owe >app; touch -r large app',
-    owner: 'chown 0 data/owned',
-    mode: 'chmod u+s app',
-    whiteout: 'touch -r . ../time; touch deleted; touch -r ../time .',
-    attribute:
-      'touch -r data ../time; cp -p data/owned ../copy; mv ../copy data/owned; touch -r ../time data',
-    record: ': >../tree.json',
-  };
-  for (const [name, tamperScript] of Object.entries(tamperScripts)) {
-    const cacheEntry = readdirSync(unpackedDirectory).find((key) => existsSync(`${unpackedDirectory}/${key}/rootfs/app`));
-    execFileSync('sh', ['-ec', tamperScript], { cwd: `${unpackedDirectory}/${cacheEntry}/rootfs` });
-    const { root, warning } = await loadImage();
-    t.match(warning, /discarded: its files, owners or attributes have changed/, name);
-    t.strictSame(inspectRootfs(root), ['one', 70, false]);
-  }
-  t.equal((await loadImage(removeBaseBlob)).warning, undefined);
-});
+testWithCache(
+  'a tree that a process has modified, or that CI has restored badly, is replaced',
+  async (t, { loadImage, unpackedDirectory }) => {
+    await loadImage();
+    const tamperScripts = {
+      content: 'printf owe >app; touch -r large app',
+      owner: 'chown 0 data/owned',
+      mode: 'chmod u+s app',
+      whiteout: 'touch -r . ../time; touch deleted; touch -r ../time .',
+      attribute:
+        'touch -r data ../time; cp -p data/owned ../copy; mv ../copy data/owned; touch -r ../time data',
+      record: ': >../tree.json',
+    };
+    for (const [name, tamperScript] of Object.entries(tamperScripts)) {
+      const cacheEntry = readdirSync(unpackedDirectory).find((key) =>
+        existsSync(`${unpackedDirectory}/${key}/rootfs/app`),
+      );
+      execFileSync('sh', ['-ec', tamperScript], { cwd: `${unpackedDirectory}/${cacheEntry}/rootfs` });
+      const { root, warning } = await loadImage();
+      t.match(warning, /discarded: its files, owners or attributes have changed/, name);
+      t.strictSame(inspectRootfs(root), ['one', 70, false]);
+    }
+    t.equal((await loadImage(removeBaseBlob)).warning, undefined);
+  },
+);
 
-testWithCache('stored blobs are verified, also those of earlier releases, which have no checksum', async (t, {
-  writeArchive,
-  loadImage,
-}) => {
-  const corruptBaseLayer = (store: ImageStore) =>
-    writeFileSync(store.blobPath(digestOf(baseLayer)), Buffer.from(baseLayer).fill('y', 600, 601));
-  const removeChecksums = (store: ImageStore) => rmSync(`${store.directory}/checksums`, { recursive: true });
-  await t.rejects(loadImage(corruptBaseLayer), /its blob is damaged/);
-  await t.rejects(
-    loadImage((store) => {
-      removeChecksums(store);
-      corruptBaseLayer(store);
-    }),
-    /its blob is damaged/,
-  );
-  t.strictSame(inspectRootfs((await loadImage(removeChecksums)).root), ['one', 70, false]);
-  writeArchive([gzipSync(baseLayer)]);
-  await t.rejects(
-    loadImage(),
-    /does not match the image configuration/,
-    'the digest of gzip data is not a valid diff ID',
-  );
-});
+testWithCache(
+  'stored blobs are verified, also those of earlier releases, which have no checksum',
+  async (t, { writeArchive, loadImage }) => {
+    const corruptBaseLayer = (store: ImageStore) =>
+      writeFileSync(store.blobPath(digestOf(baseLayer)), Buffer.from(baseLayer).fill('y', 600, 601));
+    const removeChecksums = (store: ImageStore) =>
+      rmSync(`${store.directory}/checksums`, { recursive: true });
+    await t.rejects(loadImage(corruptBaseLayer), /its blob is damaged/);
+    await t.rejects(
+      loadImage((store) => {
+        removeChecksums(store);
+        corruptBaseLayer(store);
+      }),
+      /its blob is damaged/,
+    );
+    t.strictSame(inspectRootfs((await loadImage(removeChecksums)).root), ['one', 70, false]);
+    writeArchive([gzipSync(baseLayer)]);
+    await t.rejects(
+      loadImage(),
+      /does not match the image configuration/,
+      'the digest of gzip data is not a valid diff ID',
+    );
+  },
+);
 
-testWithCache('a container cannot write to the cache or to its hard links, even through a hostPath volume', async (t) => {
-  const node = await TestNode.start('namespace');
-  const { directory } = node;
-  const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
-  t.teardown(() => cache.close().finally(() => node.destroy()));
-  await new ImageStore(world, `${directory}/store`).bindCache(cache.binding);
-  const hostPaths = Object.entries({ above: directory, within: `${cache.binding.root}/unpacked` });
-  const writeScript =
-    'for path in /above /above/layers-1 /above/store /within; do touch $path/new 2>/dev/null && echo $path; done; true';
-  const pod = TestPod.create(node, 'writer', {
-    restartPolicy: 'Never',
-    volumes: hostPaths.map(([name, path]) => ({ name, hostPath: { path } })),
-    containers: [scriptContainer(writeScript, { volumeMounts: hostPaths.map(([name]) => ({ name, mountPath: `/${name}` })) })],
-  });
-  t.equal((await pod.output()).trim(), '/above');
-});
+testWithCache(
+  'a container cannot write to the cache or to its hard links, even through a hostPath volume',
+  async (t) => {
+    const node = await TestNode.start('namespace');
+    const { directory } = node;
+    const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
+    t.teardown(() => cache.close().finally(() => node.destroy()));
+    await new ImageStore(world, `${directory}/store`).bindCache(cache.binding);
+    const hostPaths = Object.entries({ above: directory, within: `${cache.binding.root}/unpacked` });
+    const writeScript =
+      'for path in /above /above/layers-1 /above/store /within; do touch $path/new 2>/dev/null && echo $path; done; true';
+    const pod = TestPod.create(node, 'writer', {
+      restartPolicy: 'Never',
+      volumes: hostPaths.map(([name, path]) => ({ name, hostPath: { path } })),
+      containers: [
+        scriptContainer(writeScript, {
+          volumeMounts: hostPaths.map(([name]) => ({ name, mountPath: `/${name}` })),
+        }),
+      ],
+    });
+    t.equal((await pod.output()).trim(), '/above');
+  },
+);

@@ -60,7 +60,10 @@ t.test('all nodes of a machine share images', async (t) => {
     readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
 
   await t.test('two nodes that need an image at the same time fetch and unpack it once', async (t) => {
-    const [imageOnA, imageOnB] = await Promise.all([nodeA.pull(appImage, undefined), nodeB.pull(appImage, undefined)]);
+    const [imageOnA, imageOnB] = await Promise.all([
+      nodeA.pull(appImage, undefined),
+      nodeB.pull(appImage, undefined),
+    ]);
     t.equal(imageOnA.rootfs, imageOnB.rootfs);
     t.equal(registry.countRequests(/GET .*blobs/), 3);
     t.equal(readFileSync(`${imageOnA.rootfs}/etc/name`, 'utf8'), 'app');
@@ -135,7 +138,12 @@ t.test('all nodes of a machine share images', async (t) => {
     // An image with missing files must not block the clean-up of the others.
     const missingManifest = { digest: `sha256:${'0'.repeat(64)}`, size: 1 };
     if (image !== undefined)
-      await store.put({ ...image, ...oldTimestamp, name: 'docker.io/library/gone:1', manifest: missingManifest });
+      await store.put({
+        ...image,
+        ...oldTimestamp,
+        name: 'docker.io/library/gone:1',
+        manifest: missingManifest,
+      });
     t.equal(await nodeA.findLocal('gone:1'), undefined);
     await nodeA.collectGarbage(diskNeverFull);
     t.equal((await store.list()).length, 3);
@@ -195,7 +203,8 @@ t.test('all nodes of a machine share images', async (t) => {
       { ...timeoutResult, isStandIn: true },
       'the registry is remembered as unreachable',
     );
-    while ((await shortTimeoutImages.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);
+    while ((await shortTimeoutImages.pull('node:18', undefined)).isStandIn === true)
+      await world.timers.sleep(10);
     t.match(await shortTimeoutImages.findLocal('node:18'), { rootfs: String }, 'the registry is back');
   });
 

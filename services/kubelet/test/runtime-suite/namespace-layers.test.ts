@@ -71,7 +71,7 @@ function testWithNamespaces(name: string, run: (t: Test) => Promise<void>): void
   });
 }
 
-testWithNamespaces("links in an image cannot redirect writes outside its rootfs", async (t) => {
+testWithNamespaces('links in an image cannot redirect writes outside its rootfs', async (t) => {
   mkdirSync(outsideDirectory);
   writeFileSync(join(outsideDirectory, 'file'), 'the machine’s');
   const { root, readText } = await unpack([
@@ -112,7 +112,8 @@ testWithNamespaces("links in an image cannot redirect writes outside its rootfs"
 testWithNamespaces(
   'device nodes are left out; pipes, hard links, modes and file capabilities are kept',
   async (t) => {
-    const capabilityXattr = '\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00';
+    const capabilityXattr =
+      '\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00';
     const { root, readText } = await unpack([
       [
         { name: 'disk', type: '4' },
@@ -183,37 +184,49 @@ testWithNamespaces('an upper layer replaces entries of another type, and applies
   t.strictSame(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout affects only lower layers');
 });
 
-testWithNamespaces("modes do not depend on the umask, and linkTree makes an identical hard-linked copy", async (t) => {
-  const originalUmask = process.umask(0o077);
-  t.teardown(() => void process.umask(originalUmask));
-  const { root } = await unpack([
-    [
-      { name: 'implied/\xff/setuid', text: 'x', mode: 0o4755 },
-      { name: 'owned/', type: '5', mode: 0o2750, pax: { uid: '70', gid: '71', 'SCHILY.xattr.user.a': 'b' } },
-      { name: '-tmp\n\xc3\xa4/', type: '5', mode: 0o1777 },
-      { name: 'to-folder', type: '2', target: 'owned' },
-      { name: 'to-nothing', type: '2', target: '/nowhere' },
-      { name: 'pipe', type: '6', mode: 0o644 },
-    ],
-  ]);
-  const modeOf = (path: string) => lstatSync(join(root, path)).mode & 0o7777;
-  t.strictSame(['', 'implied', 'owned', 'pipe'].map(modeOf), [0o755, 0o755, 0o2750, 0o644]);
-  const describeTree = (cwd: string) => {
-    const options = { cwd, encoding: 'latin1' } as const;
-    const findArgs = ['-type', 'd', '-printf', '%p %m %U:%G %Ts\\0', '-o', '-printf', '%p %i %m %U:%G\\0'];
-    const archive = execFileSync('tar', ['--create', '--xattrs', 'owned'], options);
-    return [execFileSync('find', findArgs, options).split('\0').sort(), archive.match(/xattr\.user\..*/g)];
-  };
-  const originalTree = describeTree(root);
-  mkdirSync(`${root}-linked`);
-  await linkTree(world, { from: root, to: `${root}-linked` });
-  t.strictSame(describeTree(`${root}-linked`), originalTree);
-  t.strictSame(describeTree(root), originalTree);
-});
+testWithNamespaces(
+  'modes do not depend on the umask, and linkTree makes an identical hard-linked copy',
+  async (t) => {
+    const originalUmask = process.umask(0o077);
+    t.teardown(() => void process.umask(originalUmask));
+    const { root } = await unpack([
+      [
+        { name: 'implied/\xff/setuid', text: 'x', mode: 0o4755 },
+        {
+          name: 'owned/',
+          type: '5',
+          mode: 0o2750,
+          pax: { uid: '70', gid: '71', 'SCHILY.xattr.user.a': 'b' },
+        },
+        { name: '-tmp\n\xc3\xa4/', type: '5', mode: 0o1777 },
+        { name: 'to-folder', type: '2', target: 'owned' },
+        { name: 'to-nothing', type: '2', target: '/nowhere' },
+        { name: 'pipe', type: '6', mode: 0o644 },
+      ],
+    ]);
+    const modeOf = (path: string) => lstatSync(join(root, path)).mode & 0o7777;
+    t.strictSame(['', 'implied', 'owned', 'pipe'].map(modeOf), [0o755, 0o755, 0o2750, 0o644]);
+    const describeTree = (cwd: string) => {
+      const options = { cwd, encoding: 'latin1' } as const;
+      const findArgs = ['-type', 'd', '-printf', '%p %m %U:%G %Ts\\0', '-o', '-printf', '%p %i %m %U:%G\\0'];
+      const archive = execFileSync('tar', ['--create', '--xattrs', 'owned'], options);
+      return [execFileSync('find', findArgs, options).split('\0').sort(), archive.match(/xattr\.user\..*/g)];
+    };
+    const originalTree = describeTree(root);
+    mkdirSync(`${root}-linked`);
+    await linkTree(world, { from: root, to: `${root}-linked` });
+    t.strictSame(describeTree(`${root}-linked`), originalTree);
+    t.strictSame(describeTree(root), originalTree);
+  },
+);
 
 t.test('the error explains a file owner outside the mapped id range', async (t) => {
-  const tarMessage = '/.kubelab/bin/tar: app/x: Cannot change ownership to uid 100001, gid 5: Invalid argument';
-  const error = toTarError('sha256:1', `${tarMessage}\ntar: Exiting with failure status due to previous errors`);
+  const tarMessage =
+    '/.kubelab/bin/tar: app/x: Cannot change ownership to uid 100001, gid 5: Invalid argument';
+  const error = toTarError(
+    'sha256:1',
+    `${tarMessage}\ntar: Exiting with failure status due to previous errors`,
+  );
   t.type(error, MissingIdsError);
   t.match(error.message, /app\/x belongs to 100001:5, .* at least 100001 ids in \/etc\/subuid/);
 });
@@ -236,7 +249,10 @@ testWithNamespaces(
       applyLayer(join(directory, 'other'), { blobPath, diffId: undefined, sizeBytes: 0, ...layer }, options);
     await t.rejects(applyBlob({ digest }), /its blob is damaged/);
     const actualDigest = `sha256:${createHash('sha256').update(readFileSync(blobPath)).digest('hex')}`;
-    await t.rejects(applyBlob({ digest: actualDigest, diffId: digest }), /does not match the image configuration/);
+    await t.rejects(
+      applyBlob({ digest: actualDigest, diffId: digest }),
+      /does not match the image configuration/,
+    );
   },
 );
 

@@ -24,7 +24,7 @@ import {
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
 import { readRecordedProcess } from '../../src/runtime/recorded-process.js';
-import { TestNode, scriptContainer, TestPod, world } from './harness.js';
+import { scriptContainer, TestNode, TestPod, world } from './harness.js';
 import { enableForwardingScript } from './network-lab.js';
 import { writeOciLayout } from './oci-layout.js';
 import { skipCgroupTests } from './without-cgroups.js';
@@ -115,7 +115,9 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       ...neverRestart,
       containers: [{ name: 'main', image: 'lab/tool:9' }],
     });
-    await unknownTagPod.until("reported a missing image", () => unknownTagPod.status()?.state?.waiting?.message?.includes('not found'));
+    await unknownTagPod.until('reported a missing image', () =>
+      unknownTagPod.status()?.state?.waiting?.message?.includes('not found'),
+    );
     await node.deletePods();
   });
 
@@ -251,16 +253,23 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       ...[5, 6, 7, 8, 9, 10, 11, 12].map((number) => `fd/${number}`),
     ];
     const dataMount = { name: 'data', mountPath: '/data' };
-    const linkCommands = linkTargets.map((target, index) => `ln -s /proc/self/${target}${outsideDirectory} /data/${index}`);
+    const linkCommands = linkTargets.map(
+      (target, index) => `ln -s /proc/self/${target}${outsideDirectory} /data/${index}`,
+    );
     const pod = createPod(node, 'magic-links', {
       ...neverRestart,
       hostPID: true,
       volumes: ['data', 'more'].map((name) => ({ name, emptyDir: {} })),
       initContainers: [
-        { ...scriptContainer(linkCommands.join('; ').replace('self/1/', '1/'), { volumeMounts: [dataMount] }), name: 'first' },
+        {
+          ...scriptContainer(linkCommands.join('; ').replace('self/1/', '1/'), { volumeMounts: [dataMount] }),
+          name: 'first',
+        },
       ],
       containers: linkTargets.map((_, index) => ({
-        ...scriptContainer('true', { volumeMounts: [dataMount, { name: 'more', mountPath: `/data/${index}/new` }] }),
+        ...scriptContainer('true', {
+          volumeMounts: [dataMount, { name: 'more', mountPath: `/data/${index}/new` }],
+        }),
         name: `link-${index}`,
       })),
     });
@@ -288,7 +297,9 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a restarted kubelet finds running containers, and reports exits that it missed',
     async (t) => {
-      const runningPod = createPod(node, 'lives', { containers: [scriptContainer('echo up; exec sleep 300')] });
+      const runningPod = createPod(node, 'lives', {
+        containers: [scriptContainer('echo up; exec sleep 300')],
+      });
       const exitingPod = createPod(node, 'ends', {
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
@@ -332,7 +343,8 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       JSON.stringify({ ...containerRecord, startedAtMs: 0, process: undefined }),
     );
     await node.restart();
-    for (let attempt = 0; attempt < 1_000 && (await world.processes.isAlive(initProcess)); attempt += 1) await world.timers.sleep(25);
+    for (let attempt = 0; attempt < 1_000 && (await world.processes.isAlive(initProcess)); attempt += 1)
+      await world.timers.sleep(25);
     t.notOk(await world.processes.isAlive(initProcess));
     // The killed process stays a zombie until it is reaped, so look for a process with a different start
     // time.
@@ -385,7 +397,10 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a container’s first process can be killed, although it is not a process group leader',
     async (t) => {
-      await createPod(node, 'first', { ...neverRestart, containers: [scriptContainer('exec sleep 300')] }).untilReady();
+      await createPod(node, 'first', {
+        ...neverRestart,
+        containers: [scriptContainer('exec sleep 300')],
+      }).untilReady();
       const initProcess = await readRecordedProcess(
         world,
         `${node.directory}/node/pods/uid-first/containers/main_0/init`,

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Namespace, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
-import { type FilterTable, buildFilterTable, diffTables } from '@kubelab/kube-proxy';
+import { buildFilterTable, diffTables, type FilterTable } from '@kubelab/kube-proxy';
 import { allowed, filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
@@ -177,7 +177,8 @@ async function probe(child: ChildProcess, probes: readonly Probe[]): Promise<rea
 const runNft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
 
 t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
-  const skipReason = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
+  const skipReason =
+    (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
   if (skipReason !== undefined)
     return void t.pass(t.name, { skip: `needs namespaces and nftables: ${skipReason}` });
   const probers: ChildProcess[] = [];
@@ -188,7 +189,9 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
   for (const { network } of nodes) await setUpPodNetwork(world, network);
   const startAttachedPod = (address: string, podIndex: number) =>
     startPod(address, (pid) => attachPod(world, nodeOf(podIndex).network, { pid, address }));
-  probers.push(...(await Promise.all(pods.map((pod, podIndex) => startAttachedPod(addressOf(pod), podIndex)))));
+  probers.push(
+    ...(await Promise.all(pods.map((pod, podIndex) => startAttachedPod(addressOf(pod), podIndex)))),
+  );
 
   const appliedTables = new Map<string, FilterTable>();
   const applyPolicies = async (index: PolicyIndex, isKnown = (_pod: Pod) => true) => {
@@ -217,7 +220,12 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
                 ['UDP', 80],
               ] as const
             ).map(([protocol, port]) => {
-              const isAllowed = allowed(index, { from: { pod: from }, to: { pod: to }, protocol, port }).allowed;
+              const isAllowed = allowed(index, {
+                from: { pod: from },
+                to: { pod: to },
+                protocol,
+                port,
+              }).allowed;
               const waitMs = isAllowed ? allowedTimeoutMs : blockedTimeoutMs;
               const name = `${podKeys[podIndex]} -> ${to.metadata.namespace}/${to.metadata.name}:${port}/${protocol}`;
               return { address: addressOf(to), port, protocol, waitMs, isOpen: isAllowed, name };

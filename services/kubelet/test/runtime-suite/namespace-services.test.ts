@@ -3,7 +3,7 @@
 
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { NftablesWatch } from '@kubelab/component';
-import { buildFilterTable, NodeServices, diffTables } from '@kubelab/kube-proxy';
+import { buildFilterTable, diffTables, NodeServices } from '@kubelab/kube-proxy';
 import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { missingPrograms } from '@kubelab/world/needs';
@@ -18,10 +18,10 @@ import {
   type Host,
   ipv6Of,
   killHosts,
-  networkOf,
+  makeEndpointSlice,
   makeNode,
   makeService,
-  makeEndpointSlice,
+  networkOf,
   startHost,
   startMachine,
   startPod,
@@ -180,7 +180,11 @@ async function testSharedMachine(t: Test): Promise<void> {
 async function testFamily(t: Test, lab: SharedMachine, addresses: FamilyAddresses): Promise<void> {
   const { machine, a, b, c, outside, applyServices } = lab;
   const { family, fromIpv4 } = addresses;
-  const webService = makeService('web', { clusterIP: addresses.clusterIp, type: 'NodePort', ports: nodePorts });
+  const webService = makeService('web', {
+    clusterIP: addresses.clusterIp,
+    type: 'NodePort',
+    ports: nodePorts,
+  });
   const serviceAddress = joinHostPort(addresses.clusterIp, 80);
   const [nodePort1, nodePort2] = ['10.94.1.1', '10.94.2.1'].map((address) =>
     joinHostPort(fromIpv4(address), 30_080),
@@ -190,9 +194,27 @@ async function testFamily(t: Test, lab: SharedMachine, addresses: FamilyAddresse
     await applyServices([webService], { web: [ipA, ipC] });
     for (const options of [{}, udp]) {
       const expectedResponses = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
-      t.equal(await expectResponses({ from: b, to: serviceAddress }, expectedResponses(fromIpv4(ipB)), options), 'all', 'a pod');
-      t.equal(await expectResponses({ from: outside, to: nodePort1 }, expectedResponses(addresses.outsideClientIp), options), 'all');
-      t.equal(await expectResponses({ from: outside, to: nodePort2 }, expectedResponses(addresses.outsideClientIp), options), 'all');
+      t.equal(
+        await expectResponses({ from: b, to: serviceAddress }, expectedResponses(fromIpv4(ipB)), options),
+        'all',
+        'a pod',
+      );
+      t.equal(
+        await expectResponses(
+          { from: outside, to: nodePort1 },
+          expectedResponses(addresses.outsideClientIp),
+          options,
+        ),
+        'all',
+      );
+      t.equal(
+        await expectResponses(
+          { from: outside, to: nodePort2 },
+          expectedResponses(addresses.outsideClientIp),
+          options,
+        ),
+        'all',
+      );
       const [, client = ''] = (await machine.request(serviceAddress, options)).split(' ');
       t.ok([fromIpv4('10.94.1.1'), fromIpv4('10.94.2.1')].includes(client), `the node itself, as ${client}`);
     }
@@ -259,7 +281,10 @@ async function testFamily(t: Test, lab: SharedMachine, addresses: FamilyAddresse
       { loadBalancer: { ingress: [{ ip: addresses.loadBalancerIp }] } },
     );
     await applyServices([loadBalancer], { web: [ipA] });
-    t.equal(await outside.request(joinHostPort(addresses.externalIp, 80)), `${ipA} ${addresses.outsideClientIp}`);
+    t.equal(
+      await outside.request(joinHostPort(addresses.externalIp, 80)),
+      `${ipA} ${addresses.outsideClientIp}`,
+    );
     t.equal(await outside.request(joinHostPort(addresses.loadBalancerIp, 80), shortWait), 'no answer');
     t.equal(await b.request(joinHostPort(addresses.loadBalancerIp, 80)), `${ipA} ${fromIpv4(ipB)}`);
   });
@@ -332,7 +357,12 @@ async function testTwoMachines(t: Test): Promise<void> {
     proxy.apply(
       {
         services: [
-          makeService('web', { clusterIP: '10.95.0.1', type: 'NodePort', ports, externalTrafficPolicy: policy }),
+          makeService('web', {
+            clusterIP: '10.95.0.1',
+            type: 'NodePort',
+            ports,
+            externalTrafficPolicy: policy,
+          }),
         ],
         slices: [makeEndpointSlice('web', endpoints)],
       },
@@ -390,7 +420,8 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`, "a policy allows the node's address");
 }
 
-const skipReason = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
+const skipReason =
+  (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
 if (skipReason !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${skipReason}` });
 else {
   t.teardown(killHosts);

@@ -133,7 +133,11 @@ export async function startPod(machine: Host, network: PodNetwork, lastOctet: nu
   return pod;
 }
 
-export const makeService = (name: string, spec: Partial<ServiceSpec>, status?: Service['status']): Service => ({
+export const makeService = (
+  name: string,
+  spec: Partial<ServiceSpec>,
+  status?: Service['status'],
+): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, namespace: 'default' },

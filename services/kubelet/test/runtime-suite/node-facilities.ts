@@ -13,7 +13,9 @@ const createTestPod = TestPod.create;
 export const nodeFacilities: readonly Behaviour[] = [
   {
     name: 'a Memory emptyDir has the size of its sizeLimit, or of the pod’s memory limit',
-    unsupportedBy: { process: 'only if the kubelet may mount; otherwise a pod that exceeds sizeLimit is evicted' },
+    unsupportedBy: {
+      process: 'only if the kubelet may mount; otherwise a pod that exceeds sizeLimit is evicted',
+    },
     run: async (node) => {
       const prefix = uniqueName('sized');
       const runWithMemoryVolume = (name: string, emptyDir: object, limits: Record<string, string>) =>
@@ -22,10 +24,13 @@ export const nodeFacilities: readonly Behaviour[] = [
           securityContext: { runAsUser: 1000, fsGroup: 2000 },
           volumes: [{ name: 'data', emptyDir: { medium: 'Memory', ...emptyDir } }],
           containers: [
-            scriptContainer('touch /data/x; stat -c %g /data/x; echo $(($(stat -f -c "%b * %S" /data) >> 20))', {
-              volumeMounts: [{ name: 'data', mountPath: '/data' }],
-              resources: { limits },
-            }),
+            scriptContainer(
+              'touch /data/x; stat -c %g /data/x; echo $(($(stat -f -c "%b * %S" /data) >> 20))',
+              {
+                volumeMounts: [{ name: 'data', mountPath: '/data' }],
+                resources: { limits },
+              },
+            ),
           ],
         }).output();
       const outputs = await Promise.all([
@@ -56,14 +61,18 @@ export const nodeFacilities: readonly Behaviour[] = [
       const name = 'fqdn.db.default.svc.cluster.local';
       assert.equal(await fqdnPod.output(), `${name}\n${name}\tfqdn\n`);
       assert.equal(await overridePod.output(), 'a.example\na.example\n');
-      await tooLongPod.until('refused', () => tooLongPod.events().some((text) => /SandBox .* is too long/.test(text)));
+      await tooLongPod.until('refused', () =>
+        tooLongPod.events().some((text) => /SandBox .* is too long/.test(text)),
+      );
     },
   },
   {
     name: 'hostPath /var/log, /var/log/pods and /var/log/containers show the logs of the node’s pods',
     unsupportedBy: { process: 'only in arguments that begin with the mount path' },
     run: async (node) => {
-      const loggingPod = createTestPod(node, 'talker', { containers: [scriptContainer('echo collect me; exec sleep 300')] });
+      const loggingPod = createTestPod(node, 'talker', {
+        containers: [scriptContainer('echo collect me; exec sleep 300')],
+      });
       const logFiles = [
         '/host/pods/default_talker_uid-talker/main/0.log',
         '/var/log/pods/default_talker_*/main/0.log',
@@ -92,7 +101,8 @@ export const nodeFacilities: readonly Behaviour[] = [
       await eventually(async () => /^(\S+ stdout F collect me\n){3}$/.test(await readLogs()));
       const visibleEntries = (await collector.exec('ls', '-A', '/host')).split('\n');
       for (const entry of await readdir('/var/log', { withFileTypes: true }))
-        if (entry.isDirectory()) assert.ok(visibleEntries.includes(entry.name), `the machine’s ${entry.name}`);
+        if (entry.isDirectory())
+          assert.ok(visibleEntries.includes(entry.name), `the machine’s ${entry.name}`);
       await loggingPod.delete(0);
       await eventually(
         async () => !(await collector.exec('ls', '/containers', '/host/pods')).includes('talker'),
@@ -102,11 +112,16 @@ export const nodeFacilities: readonly Behaviour[] = [
   {
     name: 'an ephemeral container sees the processes of its targetContainerName',
     run: async (node) => {
-      const pod = createTestPod(node, 'debugged', { containers: [scriptContainer('echo up; exec sleep 7654')] });
+      const pod = createTestPod(node, 'debugged', {
+        containers: [scriptContainer('echo up; exec sleep 7654')],
+      });
       await pod.untilLogged('up');
       // A minimal Debian has no ps.
       const listProcessesScript = String.raw`ps -eo args || cat /proc/[0-9]*/cmdline | tr '\0' '\n'`;
-      const debugContainer = scriptContainer(`${listProcessesScript}; echo; echo end`, { name: 'debug', image: 'busybox' });
+      const debugContainer = scriptContainer(`${listProcessesScript}; echo; echo end`, {
+        name: 'debug',
+        image: 'busybox',
+      });
       const ephemeralContainers = [{ ...debugContainer, targetContainerName: 'main' }];
       node.api.changePod(pod.name, (currentPod) => ({
         ...currentPod,

@@ -116,7 +116,10 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
     [true],
     'a one-way partition allows the reverse direction',
   );
-  t.strictSame(await probePods(podA, [podB, podC], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
+  t.strictSame(await probePods(podA, [podB, podC], { isKept: true, waitMs: blockedTimeoutMs }), [
+    false,
+    false,
+  ]);
 
   await setFaults();
   const kernelState = await runScript(world, 'nft list tables; ip -o link; ip rule', []);

@@ -48,7 +48,8 @@ if (process.send !== undefined) {
 const persistentSockets = new Map<string, Socket>();
 
 function probePersistentTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
-  const socket: Socket = persistentSockets.get(host) ?? connect({ host, port }).on('error', () => socket.destroy());
+  const socket: Socket =
+    persistentSockets.get(host) ?? connect({ host, port }).on('error', () => socket.destroy());
   persistentSockets.set(host, socket);
   return new Promise((resolve) => {
     const finish = (isReachable: boolean) => {

@@ -12,12 +12,12 @@ import { imageSettings } from './behaviours/image-settings.js';
 import { isolationBehaviours } from './behaviours/isolation.js';
 import { lifecycleBehaviours } from './behaviours/lifecycle.js';
 import { limitBehaviours } from './behaviours/limits.js';
-import { volumeOwnership } from './behaviours/volume-ownership.js';
 import { processBehaviours } from './behaviours/processes.js';
 import { podSettingBehaviours } from './behaviours/settings.js';
 import { usageBehaviours } from './behaviours/usage.js';
+import { volumeOwnership } from './behaviours/volume-ownership.js';
 import { hasContainerd } from './containerd.js';
-import { TestNode, type RuntimeUnderTest, world } from './harness.js';
+import { type RuntimeUnderTest, TestNode, world } from './harness.js';
 import { nodeFacilities } from './node-facilities.js';
 import { skipCgroupTests } from './without-cgroups.js';
 
@@ -55,7 +55,8 @@ export async function runSuite(
   if (noLimitsReason !== undefined) skipCgroupTests(t, noLimitsReason);
   const supportedBehaviours = behaviours.filter(
     (behaviour) =>
-      behaviour.unsupportedBy?.[runtime] === undefined && (noLimitsReason === undefined || !limitBehaviours.includes(behaviour)),
+      behaviour.unsupportedBy?.[runtime] === undefined &&
+      (noLimitsReason === undefined || !limitBehaviours.includes(behaviour)),
   );
   const queue = [...supportedBehaviours];
   const runWorker = async () => {
@@ -87,10 +88,13 @@ export async function runNamespaceSuite(t: Test, ociRuntime: OciRuntimeName): Pr
 async function verifyBehaviour(behaviour: Behaviour, node: TestNode): Promise<void> {
   const rejectionPattern = behaviour.rejectedBy?.[node.runtimeName];
   const { sinceContainerd } = behaviour;
-  const isContainerdNewEnough = node.runtimeName === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);
+  const isContainerdNewEnough =
+    node.runtimeName === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);
   if (rejectionPattern === undefined || isContainerdNewEnough) return behaviour.run(node);
   const name = `refused-${behaviours.indexOf(behaviour)}`;
   const pod = behaviour.createRejectedPod?.(node, name);
   assert.ok(pod, `${behaviour.name} needs a refusedPod`);
-  await pod.until(`refused: ${rejectionPattern}`, () => pod.events().some((event) => rejectionPattern.test(event)));
+  await pod.until(`refused: ${rejectionPattern}`, () =>
+    pod.events().some((event) => rejectionPattern.test(event)),
+  );
 }

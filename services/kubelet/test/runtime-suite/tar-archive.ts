@@ -60,6 +60,7 @@ function encodeMember({ name, type = '0', text = '', target = '', mode = 0o755, 
 export function paxRecord([key, value]: readonly [string, string]): string {
   const recordBody = ` ${key}=${value}\n`;
   let length = recordBody.length;
-  while (String(length).length + recordBody.length !== length) length = String(length).length + recordBody.length;
+  while (String(length).length + recordBody.length !== length)
+    length = String(length).length + recordBody.length;
   return `${length}${recordBody}`;
 }

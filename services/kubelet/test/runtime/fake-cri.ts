@@ -25,6 +25,9 @@ export async function serveCri(socketPath: string, handlers: Handlers): Promise<
     ...handlers,
   };
   const emptyHandlers = Object.fromEntries(Object.keys(criMethods).map((name) => [name, () => ({})]));
-  const server = await serveGrpc(socketPath, createDispatcher(criMethods, { ...emptyHandlers, ...mergedHandlers }));
+  const server = await serveGrpc(
+    socketPath,
+    createDispatcher(criMethods, { ...emptyHandlers, ...mergedHandlers }),
+  );
   return () => void server.close();
 }

@@ -16,7 +16,10 @@ async function parseArchive(archive: Buffer, chunkBytes = 1000) {
   for await (const item of readTar(splitIntoChunks(archive, chunkBytes)))
     if (Buffer.isBuffer(item)) dataChunks.push(item);
     else entries.push(item);
-  return { entries, outputBytes: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...dataChunks]) };
+  return {
+    entries,
+    outputBytes: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...dataChunks]),
+  };
 }
 
 t.test('entries are parsed correctly for any chunk size', async (t) => {
@@ -71,17 +74,25 @@ t.test('more than 16 MiB of trailing data is rejected', async (t) => {
 
 t.test('invalid archives are rejected', async (t) => {
   const cases: [string, readonly TarMember[], RegExp][] = [
-    ["a name that escapes the layer", [{ name: '../x' }], /"..\/x" points outside the layer/],
-    ["a pax path that escapes the layer", [{ name: 'x', pax: { path: 'a/../../x' } }], /points outside the layer/],
-    ["a hard link that escapes the layer", [{ name: 'x', type: '1', target: '../x' }], /points outside the layer/],
+    ['a name that escapes the layer', [{ name: '../x' }], /"..\/x" points outside the layer/],
+    [
+      'a pax path that escapes the layer',
+      [{ name: 'x', pax: { path: 'a/../../x' } }],
+      /points outside the layer/,
+    ],
+    [
+      'a hard link that escapes the layer',
+      [{ name: 'x', type: '1', target: '../x' }],
+      /points outside the layer/,
+    ],
     ['a sparse file', [{ name: 'x', pax: { 'GNU.sparse.major': '1' } }], /sparse/],
     ['an unknown type', [{ name: 'x', type: 'S' }], /unknown type "S"/],
     ['a folder with data', [{ name: 'x', type: '5', text: 'x' }], /directory with data/],
-    ["a name with a NUL byte", [{ name: 'x', pax: { path: 'x\0y' } }], /zero byte/],
+    ['a name with a NUL byte', [{ name: 'x', pax: { path: 'x\0y' } }], /zero byte/],
     ['a very long name', [{ name: 'x', pax: { path: 'x'.repeat(5000) } }], /more than 4096 bytes/],
     ['a very long header', [{ name: 'x', type: 'L', size: 2 ** 30 }], /1073741824 bytes/],
     ['endless global headers', Array(3000).fill({ name: 'x', type: 'g' }), /global headers of/],
-    ["a truncated file", [{ name: 'x', size: 1_000_000 }], /ends in the middle/],
+    ['a truncated file', [{ name: 'x', size: 1_000_000 }], /ends in the middle/],
   ];
   for (const [title, members, message] of cases) {
     const error = await parseArchive(tarArchive(members)).catch((thrown: unknown) => thrown);

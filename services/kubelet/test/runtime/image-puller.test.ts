@@ -5,8 +5,11 @@ import { credentialsHash } from '../../src/runtime/pull-records.js';
 import { mainContainerStatus } from '../cluster.js';
 import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 
-const specWithImage = (name: string, overrides: object = {}) => ({ containers: [{ name: 'main', image: name, ...overrides }] });
-const waitingState = (kubelet: VirtualKubelet, name: string) => mainContainerStatus(kubelet.pod(name))?.state?.waiting;
+const specWithImage = (name: string, overrides: object = {}) => ({
+  containers: [{ name: 'main', image: name, ...overrides }],
+});
+const waitingState = (kubelet: VirtualKubelet, name: string) =>
+  mainContainerStatus(kubelet.pod(name))?.state?.waiting;
 
 /**
  * Creates a virtual kubelet without images. Each image pull calls `pull` and records the username of its
@@ -190,7 +193,10 @@ t.test('a cached private image needs credentials if the user chose Kubernetes 1.
     kubelet.addPod('other', specWithImage('r.io/app'));
     await kubelet.advanceTime(3_000);
     const ready = ['owner', 'other'].map((name) => mainContainerStatus(kubelet.pod(name))?.ready);
-    t.strictSame([...ready, kubelet.api.eventReasons().includes('NotEnforced')], [true, runsWithoutSecret, expectsWarning]);
+    t.strictSame(
+      [...ready, kubelet.api.eventReasons().includes('NotEnforced')],
+      [true, runsWithoutSecret, expectsWarning],
+    );
     kubelet.stop();
   }
 });

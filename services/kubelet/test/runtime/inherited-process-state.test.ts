@@ -4,8 +4,8 @@ import t from 'tap';
 const kubeletMainUrl = new URL('../../src/main.js', import.meta.url).href;
 
 /**
- * Runs `shellSetup` in a shell, starts the kubelet from that shell, and runs `command` as a child process of the
- * kubelet. Returns the command's output.
+ * Runs `shellSetup` in a shell, starts the kubelet from that shell, and runs `command` as a child process of
+ * the kubelet. Returns the command's output.
  */
 function runInKubeletChild(shellSetup: string, command: string): string {
   const program = `process.argv.push('kubelet', '--help');

@@ -11,7 +11,7 @@ import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { scriptPath } from '../../src/runtime/namespace/shell.js';
 import { resolveIdentity } from '../../src/runtime/namespace/user.js';
-import { firstHostIdOf, findUserNamespaceProblem } from '../../src/runtime/namespace/user-namespace.js';
+import { findUserNamespaceProblem, firstHostIdOf } from '../../src/runtime/namespace/user-namespace.js';
 import { freshDirectory, shellPod, world } from '../cluster.js';
 
 const container = { name: 'main', image: 'busybox' };
@@ -46,7 +46,10 @@ t.test("a pod's cgroup gets the sum of the CPU requests, and no container's limi
 
 t.test('the securityContext of a container overrides that of the pod', async (t) => {
   const pod = shellPod('p', 'true', { securityContext: { runAsUser: 1, runAsNonRoot: true, fsGroup: 9 } });
-  const { securityContext } = toLinuxContainerConfig(pod, { ...container, securityContext: { runAsUser: 2 } });
+  const { securityContext } = toLinuxContainerConfig(pod, {
+    ...container,
+    securityContext: { runAsUser: 2 },
+  });
   t.match(securityContext, { runAsUser: 2, runAsNonRoot: true, supplementalGroups: [9], noNewPrivs: false });
   t.equal(toLinuxSandboxConfig(shellPod(`${'a'.repeat(62)}.b`, 'true')).hostname, 'a'.repeat(62));
 });
@@ -182,9 +185,13 @@ t.test('an ordinary user has a copy of /etc without its private files', async (t
     '/bin/sh',
     '-ec',
   ];
-  const { status, stderr } = spawnSync(program, [...args, `echo made >&2\n${copyScript}`, 'copy', '/etc', target], {
-    encoding: 'utf8',
-  });
+  const { status, stderr } = spawnSync(
+    program,
+    [...args, `echo made >&2\n${copyScript}`, 'copy', '/etc', target],
+    {
+      encoding: 'utf8',
+    },
+  );
   if (!stderr.includes('made'))
     return void t.pass(t.name, { skip: `needs user namespaces: ${stderr.trim()}` });
   t.equal(status, 0, stderr);

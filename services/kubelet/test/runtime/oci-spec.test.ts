@@ -6,16 +6,16 @@ import { capabilityNames } from '@kubelab/launcher';
 import t from 'tap';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
 import { Launcher } from '../../src/runtime/namespace/host/launcher.js';
-import { parseRuntimeLogError, buildRunCommand } from '../../src/runtime/namespace/monitor.js';
+import { buildRunCommand, parseRuntimeLogError } from '../../src/runtime/namespace/monitor.js';
 import {
+  buildOciSpec,
   capabilitiesOf,
   missingCapabilities,
-  buildOciSpec,
   type SpecInput,
 } from '../../src/runtime/namespace/spec.js';
 import { findSysctlProblem, sysctlsOf } from '../../src/runtime/namespace/sysctls.js';
 import { assertIdsExist } from '../../src/runtime/namespace/user.js';
-import { type VolumeMountsOptions, planVolumeMounts } from '../../src/runtime/namespace/volume-mounts.js';
+import { planVolumeMounts, type VolumeMountsOptions } from '../../src/runtime/namespace/volume-mounts.js';
 import { freshDirectory, shellPod, world } from '../cluster.js';
 
 const makeSandbox = (spec: object = {}) => ({
@@ -119,7 +119,10 @@ t.test('an ID outside the pod’s user namespace is rejected, with the valid ran
 t.test('default capabilities, and the effect of add and drop', async (t) => {
   const availableCapabilities = capabilityNames.filter((name) => name !== 'CAP_SYS_RESOURCE');
   const capabilitiesFor = (add: string[], drop: string[], privileged = false) =>
-    capabilitiesOf(makeLinuxConfig({ privileged, capabilities: { add, drop } }).securityContext, availableCapabilities);
+    capabilitiesOf(
+      makeLinuxConfig({ privileged, capabilities: { add, drop } }).securityContext,
+      availableCapabilities,
+    );
   t.equal(capabilitiesFor([], []).length, 13);
   t.notOk(capabilitiesFor([], []).includes('CAP_MKNOD'));
   t.ok(capabilitiesFor(['cap_sys_time'], []).includes('CAP_SYS_TIME'));
@@ -215,7 +218,10 @@ t.test('errors of every OCI runtime are normalized to the wording of containerd 
     expectedError,
   );
   t.equal(parseRuntimeLogError('exec: "x": executable file not found in $PATH\n'), expectedError);
-  t.equal(parseRuntimeLogError(`${logLine('warning', 'first')}the runtime was killed\n`), 'the runtime was killed');
+  t.equal(
+    parseRuntimeLogError(`${logLine('warning', 'first')}the runtime was killed\n`),
+    'the runtime was killed',
+  );
 });
 
 t.test('a privileged container gets a writable sysfs only where the node can mount one', async (t) => {

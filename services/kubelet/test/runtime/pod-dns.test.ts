@@ -56,7 +56,10 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
 
 t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {
   const dnsSetup = new PodDnsSetup(world, { serviceIps: [], endpoints: [] });
-  t.strictSame(await dnsSetup.wrapCommand(makeSandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
+  t.strictSame(
+    await dnsSetup.wrapCommand(makeSandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']),
+    ['true'],
+  );
 });
 
 t.test('every program uses the resolv.conf of the pod, if mount namespaces are allowed', async (t) => {
@@ -65,7 +68,14 @@ t.test('every program uses the resolv.conf of the pod, if mount namespaces are a
   await dnsSetup.prepare(pod);
   const [program = '', ...args] = await dnsSetup.wrapCommand(pod, ['cat', '/etc/resolv.conf']);
   const bindMountCommand = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
-  const canMount = await execFileAsync('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bindMountCommand]).then(
+  const canMount = await execFileAsync('unshare', [
+    '--mount',
+    '--propagation',
+    'slave',
+    'sh',
+    '-c',
+    bindMountCommand,
+  ]).then(
     () => true,
     () => false,
   );
@@ -89,7 +99,11 @@ async function startDnsServer(t: { teardown(after: () => void): void }, knownNam
     headerAndQuestion.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);
     headerAndQuestion.writeUInt32BE(0, 8);
     const answerRecord = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 127, 0, 0, 77]);
-    socket.send(isFound ? Buffer.concat([headerAndQuestion, answerRecord]) : headerAndQuestion, port, address);
+    socket.send(
+      isFound ? Buffer.concat([headerAndQuestion, answerRecord]) : headerAndQuestion,
+      port,
+      address,
+    );
   });
   await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
   t.teardown(() => socket.close());
@@ -112,9 +126,13 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
     KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: [serverAddress] }),
     POD_IP: '127.0.0.1',
   };
-  const { stdout } = await execFileAsync(process.execPath, ['--require', preloadPath, '--input-type=module', '-e', lookupScript], {
-    env,
-  });
+  const { stdout } = await execFileAsync(
+    process.execPath,
+    ['--require', preloadPath, '--input-type=module', '-e', lookupScript],
+    {
+      env,
+    },
+  );
   const address = { address: '127.0.0.77', family: 4 };
   t.strictSame(JSON.parse(stdout), [
     ['127.0.0.77', 4],
@@ -139,7 +157,10 @@ t.test('names with many dots are tried as they are first, then with the search l
   const directory = t.testdir({ 'machine.cjs': hostResolverStub });
   const preloadPath = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   const options = ['ndots:1'];
-  const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, options, servers: [serverAddress] }) };
+  const env = {
+    ...process.env,
+    KUBELAB_DNS: JSON.stringify({ ...dnsConfig, options, servers: [serverAddress] }),
+  };
   const lookupScript = `
     const { lookup } = require('node:dns');
     for (const name of ['db.shop.svc', 'a.example', 'b.example'])
@@ -158,6 +179,8 @@ t.test('Node.js programs get EAI_AGAIN if the DNS server is unreachable', async 
   // Nothing listens on port 1.
   const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: ['127.0.0.1:1'] }) };
   const lookupScript = "require('dns').lookup('db', (error) => console.log(error.message))";
-  const { stdout } = await execFileAsync(process.execPath, ['--require', preloadPath, '-e', lookupScript], { env });
+  const { stdout } = await execFileAsync(process.execPath, ['--require', preloadPath, '-e', lookupScript], {
+    env,
+  });
   t.equal(stdout, 'getaddrinfo EAI_AGAIN db\n');
 });

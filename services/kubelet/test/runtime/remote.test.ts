@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { promisify } from 'node:util';
-import { GrpcError, grpcCode, formatGrpcTimeout } from '@kubelab/wire/grpc';
+import { formatGrpcTimeout, GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
@@ -97,7 +97,9 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     await endRemoteNode(world, ${quotedDataDirectory}).catch(() => undefined);
     await world.disk.remove(${quotedDataDirectory});`;
   t.equal(await runInMountNamespace(`${createTwiceScript}${removeNodeScript}`), '');
-  await assertRetained("the node is torn down while its runtime is unreachable, and its data directory is deleted");
+  await assertRetained(
+    'the node is torn down while its runtime is unreachable, and its data directory is deleted',
+  );
 });
 
 t.test('a sandbox is privileged if one of its containers is', async (t) => {
@@ -121,7 +123,7 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
   const stopServer = await serveCri(`${directory}/s`, {
     runtimeConfig: () => {
       if (cgroupDriver === undefined) throw new GrpcError(grpcCode.unimplemented, 'containerd 1');
-      return { linux: { cgroupDriver: cgroupDriver } };
+      return { linux: { cgroupDriver } };
     },
     status: ({ verbose }) => {
       const runtimes = { runc: { options: hasSystemdCgroup ? { SystemdCgroup: true } : null } };
@@ -265,9 +267,13 @@ t.test('names of sysctls are sent with dots', async (t) => {
     'net/ipv4/conf/eth0.7/rp_filter',
     'net.ipv4.conf.eth0/8.rp_filter',
   ];
-  const spec = { containers: [], securityContext: { sysctls: sysctlNames.map((name) => ({ name, value: '1' })) } };
+  const spec = {
+    containers: [],
+    securityContext: { sysctls: sysctlNames.map((name) => ({ name, value: '1' })) },
+  };
   const linux = toLinuxSandboxConfig({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
-  const sentSysctls = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux?.sysctls;
+  const sentSysctls = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux
+    ?.sysctls;
   t.strictSame(
     sentSysctls?.map(({ key }) => key),
     ['kernel.shm_rmid_forced', 'net.ipv4.conf.eth0/7.rp_filter', 'net.ipv4.conf.eth0/8.rp_filter'],
@@ -329,7 +335,11 @@ t.test('on a full disk, unused images are removed, the least recently used first
     runtime.CollectImages(async () => removalAttempts.length < 3),
     /busy/,
   );
-  t.strictSame(removalAttempts, ['sha256:b', 'sha256:c', 'sha256:a'], 'one failure does not stop the other removals');
+  t.strictSame(
+    removalAttempts,
+    ['sha256:b', 'sha256:c', 'sha256:a'],
+    'one failure does not stop the other removals',
+  );
 });
 
 t.test('a node whose runtime was removed can be ended, with a message', async (t) => {
@@ -348,7 +358,8 @@ t.test('a pod that the runtime cannot measure does not hide the traffic of the o
   let uidWithStats = pod.uid;
   const stopServer = await serveCri(socket, {
     listPodSandboxStats: ({ filter }) => {
-      if (!filter?.labelSelector.some(({ value }) => value === uidWithStats)) throw new Error('cgroup deleted');
+      if (!filter?.labelSelector.some(({ value }) => value === uidWithStats))
+        throw new Error('cgroup deleted');
       const network = { defaultInterface: { name: 'eth0', txBytes: { value: 7 } } };
       return { stats: [{ attributes: { id: 'remote' }, linux: { network } }] };
     },

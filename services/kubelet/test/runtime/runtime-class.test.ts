@@ -65,7 +65,8 @@ function createApiWithClasses(...classNames: readonly string[]): PodApi {
 
 const eventsOf = (api: PodApi, pod: string) =>
   api.events.flatMap(({ name, reason, message }) => (name === pod ? [`${reason}: ${message}`] : []));
-const isRunning = (api: PodApi, name: string) => () => mainContainerStatus(api.pod(name))?.state?.running !== undefined;
+const isRunning = (api: PodApi, name: string) => () =>
+  mainContainerStatus(api.pod(name))?.state?.running !== undefined;
 
 t.test(
   'a pod whose RuntimeClass has an unknown handler waits, with the same Event as in Kubernetes',
@@ -81,7 +82,9 @@ t.test(
     const eventPrefix = 'FailedCreatePodSandBox: Failed to create pod sandbox: ';
     const unknownHandlerError =
       'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "kata" is configured';
-    await eventually('an event', () => eventsOf(api, 'kata').includes(`${eventPrefix}${unknownHandlerError}`));
+    await eventually('an event', () =>
+      eventsOf(api, 'kata').includes(`${eventPrefix}${unknownHandlerError}`),
+    );
     const missingClassError = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
     await eventually('an event', () => eventsOf(api, 'gone').includes(`${eventPrefix}${missingClassError}`));
     t.equal(mainContainerStatus(api.pod('kata'))?.state?.running, undefined);
@@ -128,10 +131,15 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
     const container = { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } };
     api.putPod(shellPod(name, `exec '${process.execPath}' -e '${serverScript}'`, spec, container));
   }
-  for (const name of podNames) await eventually(`${name} is ready`, () => mainContainerStatus(api.pod(name))?.ready);
+  for (const name of podNames)
+    await eventually(`${name} is ready`, () => mainContainerStatus(api.pod(name))?.ready);
 
   await checkPodAccess(t, kubelet.runtime);
-  t.equal(new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each pod has a distinct IP');
+  t.equal(
+    new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size,
+    3,
+    'each pod has a distinct IP',
+  );
 
   await kubelet.stop();
   kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
@@ -146,7 +154,8 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
     'a restarted kubelet keeps the pods of both runtimes',
   );
 
-  const shimOf = ({ logPath }: ContainerStatus) => readRecordedProcess(world, logPath.replace(/log$/, 'shim'));
+  const shimOf = ({ logPath }: ContainerStatus) =>
+    readRecordedProcess(world, logPath.replace(/log$/, 'shim'));
   const shims = await Promise.all((await kubelet.runtime.ListContainers()).map(shimOf));
   t.equal(shims.filter((shim) => shim !== undefined).length, 4);
   await kubelet.stop();

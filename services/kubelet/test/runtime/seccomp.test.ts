@@ -49,7 +49,8 @@ t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability
     assert.equal(runFilter(defaultFilter, name), allowAction, name);
   for (const name of ['mount', 'unshare', 'keyctl', 'bpf', 'chroot', 'io_uring_setup'])
     assert.equal(runFilter(defaultFilter, name), errno + 1, name);
-  for (const name of ['mount', 'unshare', 'bpf', 'clone3']) assert.equal(runFilter(adminFilter, name), allowAction, name);
+  for (const name of ['mount', 'unshare', 'bpf', 'clone3'])
+    assert.equal(runFilter(adminFilter, name), allowAction, name);
   assert.equal(runFilter(adminFilter, 'keyctl'), errno + 1);
   assert.equal(runFilter(defaultFilter, 'clone3'), errno + 38);
   assert.equal(runFilter(defaultFilter, 'clone', [0x11n]), allowAction);
@@ -61,10 +62,18 @@ t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability
   assert.equal(runFilter(defaultFilter, 'personality', [0xffffffffn]), allowAction);
   assert.equal(runFilter(defaultFilter, 'personality', [0x400000n]), errno + 38);
   assert.equal(runFilter(defaultFilter, '9999'), errno + 38, 'a call of a later kernel');
-  assert.equal(runFilter(defaultFilter, String(0x40000000 + 165)), errno + 38, 'mount through the x32 interface');
+  assert.equal(
+    runFilter(defaultFilter, String(0x40000000 + 165)),
+    errno + 38,
+    'mount through the x32 interface',
+  );
   assert.equal(runFilter(defaultFilter, 'mount', [], x86), errno + 1);
   assert.equal(runFilter(defaultFilter, 'read', [], x86), allowAction);
-  assert.equal(runFilter(defaultFilter, 'read', [], { ...x64, auditArch: 1 }), errno + 38, 'another architecture');
+  assert.equal(
+    runFilter(defaultFilter, 'read', [], { ...x64, auditArch: 1 }),
+    errno + 38,
+    'another architecture',
+  );
 });
 
 t.test('each operator compares all 64 bits of an argument', async () => {
@@ -83,7 +92,18 @@ t.test('each operator compares all 64 bits of an argument', async () => {
     const args = [{ index: 0, op: 'SCMP_CMP_EQ', value: 7 }, conditionUnderTest];
     const syscalls = [{ names: ['read', 'of_a_later_kernel'], action: 'SCMP_ACT_ALLOW', args }];
     const program = compileProfile({ defaultAction: 'SCMP_ACT_KILL_PROCESS', syscalls }, syscallTables);
-    for (const value of [0n, 4n, 5n, 6n, 2n ** 32n, largeValue - 1n, largeValue, largeValue + 1n, 2n ** 34n, 2n ** 34n + 5n]) {
+    for (const value of [
+      0n,
+      4n,
+      5n,
+      6n,
+      2n ** 32n,
+      largeValue - 1n,
+      largeValue,
+      largeValue + 1n,
+      2n ** 34n,
+      2n ** 34n + 5n,
+    ]) {
       assert.equal(
         runFilter(program, 'read', [7n, value]),
         predicate(value) ? allowAction : 0x80000000,
@@ -102,7 +122,10 @@ t.test('an invalid profile is refused with its name and the reason', async () =>
     ['{"defaultAction":"SCMP_ACT_ALLOW","syscalls":[null]}', /needs names and an action/],
   ] as const)
     assert.throws(() => parseProfile('a.json', Buffer.from(text)), expectedError);
-  const notifyProfile = parseProfile('a.json', Buffer.from('\uFEFF{"defaultAction":"SCMP_ACT_NOTIFY"}', 'utf16le'));
+  const notifyProfile = parseProfile(
+    'a.json',
+    Buffer.from('\uFEFF{"defaultAction":"SCMP_ACT_NOTIFY"}', 'utf16le'),
+  );
   assert.throws(() => compileProfile(notifyProfile, syscallTables), {
     name: 'UnsupportedFeatureError',
     message: /SCMP_ACT_NOTIFY/,

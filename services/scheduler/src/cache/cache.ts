@@ -93,7 +93,8 @@ export class SchedulerCache {
    */
   finishBinding(info: PodInfo, nowMs: number): void {
     const assumedPod = this.#findAssumed(info);
-    if (assumedPod !== undefined) this.#pods.set(info.key, { ...assumedPod, deadlineMs: nowMs + assumedTtlMs });
+    if (assumedPod !== undefined)
+      this.#pods.set(info.key, { ...assumedPod, deadlineMs: nowMs + assumedTtlMs });
   }
 
   /** Called when the binding failed. Removes the assumption. */

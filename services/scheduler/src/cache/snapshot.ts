@@ -105,7 +105,8 @@ export class Snapshot {
       if (nodes > 0) this.#nodeCountByImage.set(name, nodes);
       else this.#nodeCountByImage.delete(name);
     }
-    for (const name of newNode?.imageSizes.keys() ?? []) this.#nodeCountByImage.set(name, this.countNodesWithImage(name) + 1);
+    for (const name of newNode?.imageSizes.keys() ?? [])
+      this.#nodeCountByImage.set(name, this.countNodesWithImage(name) + 1);
   }
 
   /** Orders the nodes by taking one of each zone in turn. */

@@ -55,7 +55,11 @@ export const defaultConfiguration: Configuration = {
  * Throws UserFileError for invalid YAML, and a ConfigError that names the field for an invalid configuration.
  */
 export function parseConfiguration(text: string): Configuration {
-  const root = new ConfigReader(parseFirstDocument(text), 'config', parseYamlNodes(text, { firstOnly: true })[0]);
+  const root = new ConfigReader(
+    parseFirstDocument(text),
+    'config',
+    parseYamlNodes(text, { firstOnly: true })[0],
+  );
   if (root.field('apiVersion').string() !== apiVersion)
     root.field('apiVersion').fail(`must be ${apiVersion}`);
   root.field('kind').oneOf(['KubeSchedulerConfiguration']);
@@ -76,7 +80,8 @@ export function parseConfiguration(text: string): Configuration {
   const profileReaders = root.field('profiles').list();
   const profiles = profileReaders.map((reader) => parseProfile(reader, percentage));
   const schedulerNames = profiles.map(({ schedulerName }) => schedulerName);
-  if (new Set(schedulerNames).size !== schedulerNames.length) root.field('profiles').fail('schedulerName must be unique');
+  if (new Set(schedulerNames).size !== schedulerNames.length)
+    root.field('profiles').fail('schedulerName must be unique');
   const defaultProfiles = defaultConfiguration.profiles.map((profile) => ({
     ...profile,
     percentageOfNodesToScore: percentage,

@@ -54,7 +54,10 @@ export class ConfigReader {
     if (typeof this.value !== 'object' || Array.isArray(this.value)) this.fail('must be an object');
     const unknownField = Object.keys(propertiesOf(this.value)).find((name) => !names.includes(name));
     if (unknownField !== undefined)
-      throw new ConfigError(`${this.path}: unknown field "${unknownField}"`, this.#yamlField(unknownField)?.line);
+      throw new ConfigError(
+        `${this.path}: unknown field "${unknownField}"`,
+        this.#yamlField(unknownField)?.line,
+      );
     return this;
   }
 

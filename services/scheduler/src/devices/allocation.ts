@@ -25,10 +25,14 @@ export function allocationOf(claim: ResourceClaim, podChoices: readonly DeviceCh
     }),
   );
   const chosenAlternatives = [...new Set(choices.map(({ alternative }) => alternative))];
-  const classConfigs = [...new Set(chosenAlternatives.map(({ deviceClass }) => deviceClass))].flatMap((deviceClass) => {
-    const requests = chosenAlternatives.filter((other) => other.deviceClass === deviceClass).map(({ name }) => name);
-    return (deviceClass.spec?.config ?? []).map((entry) => ({ requests, ...entry }));
-  });
+  const classConfigs = [...new Set(chosenAlternatives.map(({ deviceClass }) => deviceClass))].flatMap(
+    (deviceClass) => {
+      const requests = chosenAlternatives
+        .filter((other) => other.deviceClass === deviceClass)
+        .map(({ name }) => name);
+      return (deviceClass.spec?.config ?? []).map((entry) => ({ requests, ...entry }));
+    },
+  );
   const claimConfigs = (claim.spec?.devices?.config ?? []).filter((entry) =>
     chosenAlternatives.some((alternative) => appliesTo(entry, alternative)),
   );

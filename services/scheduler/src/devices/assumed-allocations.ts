@@ -22,7 +22,11 @@ export class AssumedAllocations {
   }
 
   assume(claim: ResourceClaim, allocation: AllocationResult): void {
-    this.#byUid.set(claim.metadata.uid, { claimKey: keyOf(claim), allocation, version: Number.POSITIVE_INFINITY });
+    this.#byUid.set(claim.metadata.uid, {
+      claimKey: keyOf(claim),
+      allocation,
+      version: Number.POSITIVE_INFINITY,
+    });
   }
 
   /** Records the resourceVersion of the claim after its allocation was written to the apiserver. */
@@ -52,7 +56,8 @@ export class AssumedAllocations {
   #dropObserved(): void {
     for (const [uid, { claimKey, version }] of this.#byUid) {
       const observedMetadata = this.#claims.get(claimKey)?.metadata;
-      if (observedMetadata?.uid !== uid || Number(observedMetadata?.resourceVersion) >= version) this.#byUid.delete(uid);
+      if (observedMetadata?.uid !== uid || Number(observedMetadata?.resourceVersion) >= version)
+        this.#byUid.delete(uid);
     }
   }
 }

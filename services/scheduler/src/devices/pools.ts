@@ -41,8 +41,13 @@ export function createPoolFinder(
     matches: compileNodeTerms(slice.spec.nodeSelector?.nodeSelectorTerms ?? []),
   }));
   return (node) => {
-    const accessibleSlices = multiNodeSlices.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
-    const usableSlices = [...(slicesByNode.get(node.metadata.name) ?? []), ...accessibleSlices.map(({ slice }) => slice)];
+    const accessibleSlices = multiNodeSlices.filter(
+      ({ slice, matches }) => slice.spec.allNodes === true || matches(node),
+    );
+    const usableSlices = [
+      ...(slicesByNode.get(node.metadata.name) ?? []),
+      ...accessibleSlices.map(({ slice }) => slice),
+    ];
     const slicesByPool = groupBy(usableSlices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
     return [...slicesByPool].map(([id, poolSlices]) => buildPool(id, poolSlices, rules));
   };
@@ -61,15 +66,25 @@ function groupBy(slices: readonly ResourceSlice[], keyOf: (slice: ResourceSlice)
 function buildPool(id: string, slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[]): Pool {
   const generationOf = ({ spec }: ResourceSlice) => Number(spec.pool.generation ?? 0);
   const latestGeneration = Math.max(...slices.map(generationOf));
-  const currentSlices = slices.filter((slice) => generationOf(slice) === latestGeneration).map(({ spec }) => spec);
+  const currentSlices = slices
+    .filter((slice) => generationOf(slice) === latestGeneration)
+    .map(({ spec }) => spec);
   const devices = currentSlices.flatMap((slice) =>
     (slice.devices ?? []).map((device) => {
       const deviceIdentity = { driver: slice.driver, pool: slice.pool.name, device: device.name };
-      const ruleTaints = rules.filter((rule) => taintsDevice(rule, deviceIdentity)).map(({ spec }) => spec.taint);
+      const ruleTaints = rules
+        .filter((rule) => taintsDevice(rule, deviceIdentity))
+        .map(({ spec }) => spec.taint);
       return { id: `${id}/${device.name}`, device, slice, taints: [...(device.taints ?? []), ...ruleTaints] };
     }),
   );
   const lastByName = new Map(devices.map(({ device }) => [device.name, device]));
-  const duplicateDeviceName = devices.find(({ device }) => lastByName.get(device.name) !== device)?.device.name;
-  return { id, devices, duplicateDeviceName, isComplete: currentSlices.length === currentSlices[0]?.pool.resourceSliceCount };
+  const duplicateDeviceName = devices.find(({ device }) => lastByName.get(device.name) !== device)?.device
+    .name;
+  return {
+    id,
+    devices,
+    duplicateDeviceName,
+    isComplete: currentSlices.length === currentSlices[0]?.pool.resourceSliceCount,
+  };
 }

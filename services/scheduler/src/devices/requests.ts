@@ -103,8 +103,11 @@ export function matchesDevice(
   offeredDevice: OfferedDevice,
 ): boolean {
   return (
-    allSelectorsMatch(deviceClass.spec?.selectors ?? [], offeredDevice, `class ${deviceClass.metadata.name}`) &&
-    allSelectorsMatch(selectors, offeredDevice, `claim ${keyOf(claim)}`)
+    allSelectorsMatch(
+      deviceClass.spec?.selectors ?? [],
+      offeredDevice,
+      `class ${deviceClass.metadata.name}`,
+    ) && allSelectorsMatch(selectors, offeredDevice, `claim ${keyOf(claim)}`)
   );
 }
 
@@ -138,7 +141,10 @@ function allSelectorsMatch(
  * Caches each selector's compiled CEL program and its result per device. Informer objects are immutable, so
  * object identity is a safe cache key.
  */
-const selectorCache = new WeakMap<DeviceSelector, { program: CelProgram; results: WeakMap<Device, boolean> }>();
+const selectorCache = new WeakMap<
+  DeviceSelector,
+  { program: CelProgram; results: WeakMap<Device, boolean> }
+>();
 
 function selectorMatches(selector: DeviceSelector, { device, slice }: OfferedDevice): boolean {
   const cacheEntry = selectorCache.get(selector) ?? {

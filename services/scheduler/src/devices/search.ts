@@ -33,7 +33,11 @@ export class DeviceSearch {
   readonly #choices: DeviceChoice[] = [];
   #stepsLeft = stepsMax;
 
-  constructor(requests: readonly RequestAlternatives[], pools: readonly Pool[], usedDeviceIds: ReadonlySet<string>) {
+  constructor(
+    requests: readonly RequestAlternatives[],
+    pools: readonly Pool[],
+    usedDeviceIds: ReadonlySet<string>,
+  ) {
     this.#requests = requests;
     this.#pools = pools;
     this.#usedDeviceIds = usedDeviceIds;
@@ -97,19 +101,27 @@ export class DeviceSearch {
   #canChoose({ alternative, offeredDevice }: DeviceChoice): boolean {
     const sameClaimChoices = this.#choicesOfClaim(alternative);
     const competingChoices = alternative.adminAccess ? sameClaimChoices : this.#choices;
-    if (!this.#isAvailable(alternative, offeredDevice) || competingChoices.some((choice) => choice.offeredDevice === offeredDevice))
+    if (
+      !this.#isAvailable(alternative, offeredDevice) ||
+      competingChoices.some((choice) => choice.offeredDevice === offeredDevice)
+    )
       return false;
     return (alternative.claim.spec.devices?.constraints ?? []).every((constraint) => {
       const { matchAttribute } = constraint;
       if (matchAttribute === undefined || !appliesTo(constraint, alternative)) return true;
-      const referenceDevice = sameClaimChoices.find((choice) => appliesTo(constraint, choice.alternative))?.offeredDevice ?? offeredDevice;
+      const referenceDevice =
+        sameClaimChoices.find((choice) => appliesTo(constraint, choice.alternative))?.offeredDevice ??
+        offeredDevice;
       const value = attributeOf(offeredDevice, matchAttribute);
       return value !== undefined && deepEqual(value, attributeOf(referenceDevice, matchAttribute));
     });
   }
 
   #isAvailable(alternative: Alternative, offered: OfferedDevice): boolean {
-    return (alternative.adminAccess || !this.#usedDeviceIds.has(offered.id)) && toleratesDevice(alternative, offered);
+    return (
+      (alternative.adminAccess || !this.#usedDeviceIds.has(offered.id)) &&
+      toleratesDevice(alternative, offered)
+    );
   }
 
   #choicesOfClaim({ claim }: Alternative): DeviceChoice[] {
@@ -132,7 +144,10 @@ export class DeviceSearch {
    * Returns the pool's matching devices. With allocationMode All, unavailable devices are included, so that
    * the request fails instead of getting a subset.
    */
-  #candidatesIn({ id, devices, duplicateDeviceName, isComplete }: Pool, alternative: Alternative): OfferedDevice[] {
+  #candidatesIn(
+    { id, devices, duplicateDeviceName, isComplete }: Pool,
+    alternative: Alternative,
+  ): OfferedDevice[] {
     const wantsAll = alternative.count === 'all';
     if (wantsAll && (!isComplete || duplicateDeviceName !== undefined)) {
       const request = `claim ${keyOf(alternative.claim)}, request ${alternative.name}`;
@@ -155,5 +170,8 @@ export class DeviceSearch {
 /** An attribute's name may omit the domain if that is the device's driver. */
 function attributeOf({ device: { attributes }, slice }: OfferedDevice, name: string) {
   const [domain, unqualifiedName = ''] = name.split('/');
-  return getField(attributes, name) ?? (domain === slice.driver ? getField(attributes, unqualifiedName) : undefined);
+  return (
+    getField(attributes, name) ??
+    (domain === slice.driver ? getField(attributes, unqualifiedName) : undefined)
+  );
 }

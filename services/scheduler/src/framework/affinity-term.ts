@@ -1,5 +1,5 @@
 import type { Pod, PodAffinityTerm } from '@kubelab/api';
-import { compileSelector, type Labels, type Selector, compileSelectorWithKeys } from './selector.js';
+import { compileSelector, compileSelectorWithKeys, type Labels, type Selector } from './selector.js';
 
 /**
  * A compiled PodAffinityTerm. Equal terms of different pods have the same `text` and are counted together.

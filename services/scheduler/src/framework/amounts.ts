@@ -87,7 +87,8 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
   const totals: ResourceTotals = new Map();
   const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   const status = statuses.find(({ name }) => name === container.name);
-  if (status?.allocatedResources === undefined || !isResizeInfeasible(pod)) addQuantities(totals, container.resources?.requests);
+  if (status?.allocatedResources === undefined || !isResizeInfeasible(pod))
+    addQuantities(totals, container.resources?.requests);
   for (const statusRequests of [status?.allocatedResources, status?.resources?.requests]) {
     const statusTotals: ResourceTotals = new Map();
     addQuantities(statusTotals, statusRequests);
@@ -113,11 +114,18 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
     for (const [name, value] of other) target.set(name, (target.get(name) ?? 0) + value);
   };
   for (const container of spec?.containers ?? [])
-    addTotals(total, containerRequests(pod, container, options.withDefaults && podLevelRequests === undefined));
+    addTotals(
+      total,
+      containerRequests(pod, container, options.withDefaults && podLevelRequests === undefined),
+    );
   const sidecarTotals: ResourceTotals = new Map();
   const initPeak: ResourceTotals = new Map();
   for (const container of spec?.initContainers ?? []) {
-    const initRequests = containerRequests(pod, container, options.withDefaults && podLevelRequests === undefined);
+    const initRequests = containerRequests(
+      pod,
+      container,
+      options.withDefaults && podLevelRequests === undefined,
+    );
     if (container.restartPolicy === 'Always') {
       addTotals(total, initRequests);
       addTotals(sidecarTotals, initRequests);
@@ -130,8 +138,12 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
   raiseToMax(total, initPeak);
   for (const name in podLevelRequests) {
     const currentQuantity = pod.status?.resources?.requests?.[name];
-    const desiredQuantity = currentQuantity !== undefined && isResizeInfeasible(pod) ? currentQuantity : podLevelRequests[name];
-    total.set(name, Math.max(quantityOf(name, desiredQuantity ?? '0'), quantityOf(name, currentQuantity ?? '0')));
+    const desiredQuantity =
+      currentQuantity !== undefined && isResizeInfeasible(pod) ? currentQuantity : podLevelRequests[name];
+    total.set(
+      name,
+      Math.max(quantityOf(name, desiredQuantity ?? '0'), quantityOf(name, currentQuantity ?? '0')),
+    );
   }
   addQuantities(total, spec?.overhead);
   return toAmounts(total);

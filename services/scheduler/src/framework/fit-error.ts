@@ -19,14 +19,17 @@ export interface Diagnosis {
 /** Returns a summary: `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` */
 export function formatFitError(diagnosis: Diagnosis): string {
   const prefix = `0/${diagnosis.nodes} nodes are available:`;
-  if (diagnosis.preFilterRejection !== undefined) return `${prefix} ${diagnosis.preFilterRejection.reasons.join(', ')}.`;
+  if (diagnosis.preFilterRejection !== undefined)
+    return `${prefix} ${diagnosis.preFilterRejection.reasons.join(', ')}.`;
   const nodeCountByReason = new Map<string, number>();
   const countReasons = (status: Status, nodes: number) => {
-    for (const reason of status.reasons) nodeCountByReason.set(reason, (nodeCountByReason.get(reason) ?? 0) + nodes);
+    for (const reason of status.reasons)
+      nodeCountByReason.set(reason, (nodeCountByReason.get(reason) ?? 0) + nodes);
   };
   for (const [status, nodes] of countStatuses(diagnosis.rejectedNodes)) countReasons(status, nodes);
   const excludedCount = diagnosis.nodes - diagnosis.rejectedNodes.length;
-  if (excludedCount > 0 && diagnosis.exclusionStatus !== undefined) countReasons(diagnosis.exclusionStatus, excludedCount);
+  if (excludedCount > 0 && diagnosis.exclusionStatus !== undefined)
+    countReasons(diagnosis.exclusionStatus, excludedCount);
   // Sorts as text, like Kubernetes: `10 x` is before `2 y`.
   const reasons = [...nodeCountByReason].map(([reason, count]) => `${count} ${reason}`).sort();
   return reasons.length === 0 ? prefix : `${prefix} ${reasons.join(', ')}.`;

@@ -14,7 +14,8 @@ export function requiredNodeNames(pod: Pod): ReadonlySet<string> | undefined {
     );
     const [firstNameList, ...otherNameLists] = nameRequirements.map(({ values }) => values ?? []);
     if (firstNameList === undefined) return undefined;
-    for (const name of firstNameList) if (otherNameLists.every((values) => values.includes(name))) nodeNames.add(name);
+    for (const name of firstNameList)
+      if (otherNameLists.every((values) => values.includes(name))) nodeNames.add(name);
   }
   return nodeNames;
 }

@@ -1,4 +1,10 @@
-import { type HostPort, hostPortsOf, type NodeMatcher, type Pod, compileRequiredAffinity } from '@kubelab/api';
+import {
+  compileRequiredAffinity,
+  type HostPort,
+  hostPortsOf,
+  type NodeMatcher,
+  type Pod,
+} from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { type AffinityTerm, compileTerm } from './affinity-term.js';
 import { type Amounts, podRequests } from './amounts.js';

@@ -66,7 +66,12 @@ export function feasibleNodesToFind(nodes: number, percentage: number | undefine
 export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const { profile, snapshot } = context;
   if (snapshot.nodes.length === 0) {
-    const diagnosis = { nodes: 0, rejectedNodes: [], exclusionStatus: undefined, preFilterRejection: undefined };
+    const diagnosis = {
+      nodes: 0,
+      rejectedNodes: [],
+      exclusionStatus: undefined,
+      preFilterRejection: undefined,
+    };
     return {
       kind: 'unfit',
       message: 'no nodes available to schedule pods',
@@ -84,7 +89,8 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   }
   const [firstFeasible] = feasibleNodes;
   if (firstFeasible === undefined) return unschedulableDecision(context, search);
-  if (feasibleNodes.length === 1) return { kind: 'fits', node: firstFeasible, feasibleNodes, refused, nodeScores: undefined };
+  if (feasibleNodes.length === 1)
+    return { kind: 'fits', node: firstFeasible, feasibleNodes, refused, nodeScores: undefined };
   const nodeScores = scoreNodes(profile, pod, feasibleNodes, snapshot);
   return {
     kind: 'fits',
@@ -119,10 +125,17 @@ function selectBestNode(
 
 function unschedulableDecision(context: CycleContext, search: NodeSearch): Decision {
   const { exclusionStatus, preFilterRejection, rejectedNodes } = search;
-  const diagnosis = { nodes: context.snapshot.nodes.length, rejectedNodes, exclusionStatus, preFilterRejection };
+  const diagnosis = {
+    nodes: context.snapshot.nodes.length,
+    rejectedNodes,
+    exclusionStatus,
+    preFilterRejection,
+  };
   const plugins = new Set([...countStatuses(rejectedNodes).keys()].map(({ plugin }) => plugin));
-  for (const status of [exclusionStatus, preFilterRejection]) if (status !== undefined) plugins.add(status.plugin);
-  const postFilterResult = context.dryRun === true ? undefined : runPostFilterPlugins(context.profile, search.toFailedCycle());
+  for (const status of [exclusionStatus, preFilterRejection])
+    if (status !== undefined) plugins.add(status.plugin);
+  const postFilterResult =
+    context.dryRun === true ? undefined : runPostFilterPlugins(context.profile, search.toFailedCycle());
   const message = postFilterResult?.message
     ? `${formatFitError(diagnosis)} ${postFilterResult.message}`
     : formatFitError(diagnosis);
@@ -203,7 +216,10 @@ class NodeSearch {
     }
     const [firstPlugin] = limitingPlugins;
     if (firstPlugin !== undefined)
-      this.exclusionStatus = unresolvable(firstPlugin, `node(s) didn't satisfy plugin(s) [${limitingPlugins.sort().join(' ')}]`);
+      this.exclusionStatus = unresolvable(
+        firstPlugin,
+        `node(s) didn't satisfy plugin(s) [${limitingPlugins.sort().join(' ')}]`,
+      );
   }
 
   /**
@@ -245,7 +261,8 @@ class NodeSearch {
         return [];
       } else this.rejectedNodes.push({ node: node.name, status });
     }
-    if (allowedNodes === undefined && nodes.length > 0) start.index = (startIndex + checkedCount) % nodes.length;
+    if (allowedNodes === undefined && nodes.length > 0)
+      start.index = (startIndex + checkedCount) % nodes.length;
     return feasible;
   }
 

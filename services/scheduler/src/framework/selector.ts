@@ -29,7 +29,12 @@ export function compileRequirements(requirements: readonly Requirement[]): Selec
   const text = requirements.map(requirementText).sort().join(' & ');
   const isEmpty = requirements.length === 0;
   // Fast path for the most common selector, a single `key=value` label.
-  if (firstRequirement !== undefined && requirements.length === 1 && firstRequirement.operator === 'In' && firstRequirement.values.length === 1) {
+  if (
+    firstRequirement !== undefined &&
+    requirements.length === 1 &&
+    firstRequirement.operator === 'In' &&
+    firstRequirement.values.length === 1
+  ) {
     const { key } = firstRequirement;
     const [value] = firstRequirement.values;
     return { text, isEmpty, matches: (labels) => labels !== undefined && labels[key] === value };
@@ -54,5 +59,9 @@ export function compileSelectorWithKeys(
       const value = getField(labels, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     });
-  return compileRequirements([...requirements, ...requirementsForKeys(keys.match, 'In'), ...requirementsForKeys(keys.mismatch, 'NotIn')]);
+  return compileRequirements([
+    ...requirements,
+    ...requirementsForKeys(keys.match, 'In'),
+    ...requirementsForKeys(keys.mismatch, 'NotIn'),
+  ]);
 }

@@ -7,11 +7,11 @@ import { type RejectedNode, type Status, unresolvable } from '../framework/statu
 import {
   type Budget,
   type Candidate,
+  compareByImportance,
   compileBudgets,
   pickCandidate,
   splitByBudget,
   type Victims,
-  compareByImportance,
 } from './preemption-order.js';
 
 const name = 'DefaultPreemption';
@@ -39,8 +39,8 @@ export interface PreemptionArgs {
  */
 export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin {
   /**
-   * Ongoing preemptions, by the preemptor's key. `retryRequested` is set if the queue tried to requeue the preemptor
-   * while its victims were being deleted.
+   * Ongoing preemptions, by the preemptor's key. `retryRequested` is set if the queue tried to requeue the
+   * preemptor while its victims were being deleted.
    */
   const activePreemptions = new Map<string, { retryRequested: boolean }>();
   return {
@@ -93,16 +93,28 @@ function isUnresolvableOn(refusals: readonly RejectedNode[], nodeName: string): 
 
 function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
   const disruptionCondition = pod.status?.conditions?.find(({ type }) => type === 'DisruptionTarget');
-  return terminating && disruptionCondition?.status === 'True' && disruptionCondition.reason === 'PreemptionByScheduler';
+  return (
+    terminating &&
+    disruptionCondition?.status === 'True' &&
+    disruptionCondition.reason === 'PreemptionByScheduler'
+  );
 }
 
 /**
  * Builds the result when preemption helps on no node, which also clears the pod's nomination. Nodes that were
  * not evaluated get the reason `notHelpfulStatus`.
  */
-function noCandidateResult({ snapshot }: FailedCycle, rejectedNodes: readonly RejectedNode[]): PostFilterResult {
+function noCandidateResult(
+  { snapshot }: FailedCycle,
+  rejectedNodes: readonly RejectedNode[],
+): PostFilterResult {
   const nodes = snapshot.nodes.length;
-  const text = formatFitError({ nodes, rejectedNodes, exclusionStatus: notHelpfulStatus, preFilterRejection: undefined });
+  const text = formatFitError({
+    nodes,
+    rejectedNodes,
+    exclusionStatus: notHelpfulStatus,
+    preFilterRejection: undefined,
+  });
   return { nominatedNode: '', message: `preemption: ${text}` };
 }
 
@@ -185,7 +197,11 @@ function selectVictims(
 }
 
 /** Deletes the victims. Returns false if an API call failed, so that some victims may remain. */
-async function evictVictims({ node, victims }: Candidate, preemptor: PodInfo, handle: Handle): Promise<boolean> {
+async function evictVictims(
+  { node, victims }: Candidate,
+  preemptor: PodInfo,
+  handle: Handle,
+): Promise<boolean> {
   handle.onPreemption?.(victims.length);
   try {
     // Clear the nominations of lower-priority pods on this node, so that they are rescheduled immediately.
@@ -198,7 +214,9 @@ async function evictVictims({ node, victims }: Candidate, preemptor: PodInfo, ha
       for (let victim = remainingVictims.shift(); victim !== undefined; victim = remainingVictims.shift())
         await handle.actions.preempt(victim, preemptor, node.name);
     };
-    await Promise.all(Array.from({ length: Math.min(concurrentDeletionsMax, remainingVictims.length) }, deleteRemaining));
+    await Promise.all(
+      Array.from({ length: Math.min(concurrentDeletionsMax, remainingVictims.length) }, deleteRemaining),
+    );
     return true;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

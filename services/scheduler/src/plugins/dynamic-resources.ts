@@ -84,7 +84,8 @@ export function dynamicResources(handle: Handle): Plugin {
       return undefined;
     },
     unreserve: (info) => {
-      for (const claim of attempts.get(info)?.allocations.keys() ?? []) assumedAllocations.forgetUnconfirmed(claim);
+      for (const claim of attempts.get(info)?.allocations.keys() ?? [])
+        assumedAllocations.forgetUnconfirmed(claim);
     },
     needsPreBind: (info) => attempts.has(info),
     preBind: async (info) => {
@@ -93,7 +94,9 @@ export function dynamicResources(handle: Handle): Plugin {
       try {
         for (const claim of attempt.claims)
           if (!isReservedFor(claim, info.pod))
-            assumedAllocations.confirm(await actions.reserveClaim(claim, info, attempt.allocations.get(claim)));
+            assumedAllocations.confirm(
+              await actions.reserveClaim(claim, info, attempt.allocations.get(claim)),
+            );
         return undefined;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;

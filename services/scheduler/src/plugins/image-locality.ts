@@ -36,7 +36,8 @@ export function imageLocality(): Plugin {
       return {
         score: (node) => {
           let weightedBytes = 0;
-          for (const { image, spread } of presentImages) weightedBytes += Math.trunc((node.imageSizes.get(image) ?? 0) * spread);
+          for (const { image, spread } of presentImages)
+            weightedBytes += Math.trunc((node.imageSizes.get(image) ?? 0) * spread);
           const clampedBytes = Math.min(thresholdMax, Math.max(thresholdMin, weightedBytes));
           return Math.trunc((100 * (clampedBytes - thresholdMin)) / (thresholdMax - thresholdMin));
         },

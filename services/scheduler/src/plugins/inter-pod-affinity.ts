@@ -101,7 +101,8 @@ function countMatchingPods(
       for (const otherPod of pods) {
         if (
           selectors.every(
-            ({ term, namespaces }) => namespaces.has(otherPod.namespace) && term.selector.matches(otherPod.labels),
+            ({ term, namespaces }) =>
+              namespaces.has(otherPod.namespace) && term.selector.matches(otherPod.labels),
           )
         )
           count += 1;
@@ -142,7 +143,8 @@ class AffinityFilter implements NodeFilter {
       counts: countMatchingPods(required, topologyKey, snapshot, lookup),
       added: new Map<string, number>(),
     }));
-    const matchesAffinity = (otherPod: PodInfo) => required.every((term) => termMatches(term, otherPod, labelsOf));
+    const matchesAffinity = (otherPod: PodInfo) =>
+      required.every((term) => termMatches(term, otherPod, labelsOf));
     this.#affinity = affinityCounts.map(({ topologyKey, counts, added: adjustments }) => ({
       topologyKey,
       podsIn: (domain) => counts.podsIn(domain),
@@ -264,7 +266,11 @@ function createAffinityScorer(
     for (const { term, domains } of byKind[kind].values()) {
       const weight = weightOf(term);
       if (weight !== 0 && termMatches(term, info, lookup.labelsOf))
-        weightedTerms.push({ topologyKey: term.topologyKey, weight, in: (domain) => domains.get(domain) ?? 0 });
+        weightedTerms.push({
+          topologyKey: term.topologyKey,
+          weight,
+          in: (domain) => domains.get(domain) ?? 0,
+        });
     }
   };
   if (hasPreferredTerms || args.ignorePreferredTermsOfExistingPods !== true) {

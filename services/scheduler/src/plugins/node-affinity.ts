@@ -37,7 +37,8 @@ const preferredTermsOf = (pod: Pod) =>
  */
 export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {}): Plugin {
   const addedRequirement = args.addedAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  const matchesAddedAffinity = addedRequirement === undefined ? undefined : compileNodeTerms(addedRequirement.nodeSelectorTerms);
+  const matchesAddedAffinity =
+    addedRequirement === undefined ? undefined : compileNodeTerms(addedRequirement.nodeSelectorTerms);
   const addedPreferences = compilePreferences(
     args.addedAffinity?.preferredDuringSchedulingIgnoredDuringExecution,
   );
@@ -52,7 +53,9 @@ export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {
       const filter: NodeFilter = {
         filter: ({ node }) => {
           if (matchesAddedAffinity !== undefined && !matchesAddedAffinity(node)) return addedAffinityMismatch;
-          return matchesPodAffinity !== undefined && !matchesPodAffinity(node) ? nodeAffinityMismatch : undefined;
+          return matchesPodAffinity !== undefined && !matchesPodAffinity(node)
+            ? nodeAffinityMismatch
+            : undefined;
         },
       };
       const nodes = requiredNodeNames(info.pod);
@@ -77,7 +80,9 @@ export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {
         shouldRequeue: (info, event) => {
           if (!('node' in event) || event.node.after === undefined) return false;
           const { before, after } = event.node;
-          return matchesAllAffinity(info, after) && (before === undefined || !matchesAllAffinity(info, before));
+          return (
+            matchesAllAffinity(info, after) && (before === undefined || !matchesAllAffinity(info, before))
+          );
         },
       },
     ],

@@ -19,7 +19,8 @@ export function nodeName(): Plugin {
     hints: [
       {
         on: ['Node/Add'],
-        shouldRequeue: ({ pod }, event) => 'node' in event && event.node.after?.metadata.name === pod.spec?.nodeName,
+        shouldRequeue: ({ pod }, event) =>
+          'node' in event && event.node.after?.metadata.name === pod.spec?.nodeName,
       },
     ],
   };

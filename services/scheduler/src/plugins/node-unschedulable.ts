@@ -27,7 +27,8 @@ export function nodeUnschedulable(): Plugin {
       },
       {
         on: ['TargetPod/UpdateToleration'],
-        shouldRequeue: (_info, event) => 'pod' in event && toleratesCordon(event.pod.after?.spec?.tolerations),
+        shouldRequeue: (_info, event) =>
+          'pod' in event && toleratesCordon(event.pod.after?.spec?.tolerations),
       },
     ],
   };

@@ -58,7 +58,10 @@ export function splitByBudget(
     for (const budget of remainingBudgets) {
       if (budget.namespace !== info.namespace || budget.selector.isEmpty) continue;
       // A pod that the apiserver is already evicting must not count twice.
-      if (!budget.selector.matches(info.labels) || Object.hasOwn(budget.disruptedPods, info.pod.metadata.name))
+      if (
+        !budget.selector.matches(info.labels) ||
+        Object.hasOwn(budget.disruptedPods, info.pod.metadata.name)
+      )
         continue;
       budget.disruptionsAllowed -= 1;
       if (budget.disruptionsAllowed < 0) isViolated = true;

@@ -105,7 +105,8 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   const ignoredResources = new Set(args.ignoredResources ?? []);
   const ignoredGroups = new Set(args.ignoredResourceGroups ?? []);
   const isIgnored = (resource: string) =>
-    ignoredResources.has(resource) || (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''));
+    ignoredResources.has(resource) ||
+    (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''));
   const strategy = args.scoringStrategy ?? { type: 'LeastAllocated' };
   const scoredResources = strategy.resources ?? defaultResources;
   const scoreShares = createScorer(strategy);

@@ -4,11 +4,11 @@ import type { Listers } from '../framework/contract.js';
 import type { NodeInfo } from '../framework/node-info.js';
 import type { PodInfo } from '../framework/pod-info.js';
 import {
+  compileRequirements,
   compileSelector,
+  compileSelectorWithKeys,
   type Labels,
   type Selector,
-  compileRequirements,
-  compileSelectorWithKeys,
 } from '../framework/selector.js';
 import { untoleratedTaint } from '../framework/tolerations.js';
 
@@ -63,7 +63,9 @@ export function defaultConstraints(
   unsatisfiableAction: string,
   listers: Listers,
 ): SpreadConstraint[] {
-  const matchingDefaults = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === unsatisfiableAction);
+  const matchingDefaults = defaults.filter(
+    ({ whenUnsatisfiable }) => whenUnsatisfiable === unsatisfiableAction,
+  );
   if (matchingDefaults.length === 0) return [];
   const selector = defaultSelector(pod, listers);
   if (selector === undefined) return [];
@@ -103,7 +105,10 @@ function defaultSelector({ metadata }: Pod, listers: Listers): Selector | undefi
   if (ownerWorkload?.spec?.selector === undefined)
     return requirements.length === 0 ? undefined : compileRequirements(requirements);
   if (requirements.length === 0) return compileSelector(ownerWorkload.spec.selector);
-  const mergedSelector = { ...ownerWorkload.spec.selector, matchLabels: { ...ownerWorkload.spec.selector.matchLabels, ...labels } };
+  const mergedSelector = {
+    ...ownerWorkload.spec.selector,
+    matchLabels: { ...ownerWorkload.spec.selector.matchLabels, ...labels },
+  };
   return compileSelector(mergedSelector);
 }
 
@@ -136,8 +141,8 @@ export function countMatchingPods(node: NodeInfo, namespace: string, selector: S
 
 /**
  * Returns a query that counts the pods selected by the constraint in each topology domain. Only nodes that
- * have every topology key in `requiredConstraints` are counted. Pods of one template produce the same query key, so they
- * share cached counts.
+ * have every topology key in `requiredConstraints` are counted. Pods of one template produce the same query
+ * key, so they share cached counts.
  */
 export function spreadQuery(
   constraint: SpreadConstraint,
@@ -162,7 +167,8 @@ export function spreadQuery(
   return {
     key,
     topologyKey: constraint.topologyKey,
-    includesNode: (node) => hasAllTopologyKeys(node.labels, requiredConstraints) && includesNode(constraint, info, node),
+    includesNode: (node) =>
+      hasAllTopologyKeys(node.labels, requiredConstraints) && includesNode(constraint, info, node),
     countPods: (node) => countMatchingPods(node, info.namespace, selector),
   };
 }

@@ -52,7 +52,8 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
       if (constraints.length === 0) return undefined;
       // With the system's default constraints, a node need not have every topology key, so that pods are
       // spread over hosts in a cluster without zones.
-      const requiresAllKeys = !usesSystemDefaults || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
+      const requiresAllKeys =
+        !usesSystemDefaults || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
       return createSpreadScorer(info, constraints, { nodes, snapshot, requiresAllKeys });
     },
     hints: [
@@ -122,7 +123,11 @@ class SpreadFilter implements NodeFilter {
       if (domain === undefined) return missingLabelStatus;
       const pods = counts.podsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
       const hasMinDomains = counts.domainCount >= constraint.minDomains;
-      const minPods = hasMinDomains ? (adjustments.size === 0 ? counts.minPods() : counts.minPods(domain, pods)) : 0;
+      const minPods = hasMinDomains
+        ? adjustments.size === 0
+          ? counts.minPods()
+          : counts.minPods(domain, pods)
+        : 0;
       if (pods + selfMatch - minPods > constraint.maxSkew) return skewExceededStatus;
     }
     return undefined;
@@ -159,14 +164,22 @@ class SpreadFilter implements NodeFilter {
 function createSpreadScorer(
   info: PodInfo,
   constraints: readonly SpreadConstraint[],
-  options: { readonly nodes: readonly NodeInfo[]; readonly snapshot: Snapshot; readonly requiresAllKeys: boolean },
+  options: {
+    readonly nodes: readonly NodeInfo[];
+    readonly snapshot: Snapshot;
+    readonly requiresAllKeys: boolean;
+  },
 ): NodeScorer {
   const { nodes, snapshot, requiresAllKeys } = options;
   const requiredConstraints = requiresAllKeys ? constraints : [];
-  const eligibleNodes = requiresAllKeys ? nodes.filter(({ labels }) => hasAllTopologyKeys(labels, constraints)) : nodes;
+  const eligibleNodes = requiresAllKeys
+    ? nodes.filter(({ labels }) => hasAllTopologyKeys(labels, constraints))
+    : nodes;
   const softConstraints = constraints.map((constraint) => {
     const isHostnameKey = constraint.topologyKey === hostnameLabel;
-    const domainCount = isHostnameKey ? eligibleNodes.length : countDomains(eligibleNodes, constraint.topologyKey);
+    const domainCount = isHostnameKey
+      ? eligibleNodes.length
+      : countDomains(eligibleNodes, constraint.topologyKey);
     const counts = snapshot.countByDomain(spreadQuery(constraint, info, requiredConstraints));
     return { constraint, counts, weight: Math.log(domainCount + 2) };
   });

@@ -12,9 +12,9 @@ import { errorStatus, type Status, unresolvable } from '../framework/status.js';
 import { type Shape, shapeFunction } from './resources-fit.js';
 import {
   canProvision,
-  findStorageCapacity,
   claimKey,
   claimsOf,
+  findStorageCapacity,
   findVolume,
   hasCapacity,
   isBound,
@@ -49,7 +49,10 @@ const defaultShape: Shape = [
 
 /** How a pod's unbound PVCs get volumes on a given node: by binding to an existing PV, or by provisioning. */
 interface BindingPlan {
-  readonly staticBindings: readonly { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[];
+  readonly staticBindings: readonly {
+    readonly claim: PersistentVolumeClaim;
+    readonly volume: PersistentVolume;
+  }[];
   readonly claimsToProvision: readonly PersistentVolumeClaim[];
 }
 
@@ -147,9 +150,14 @@ class VolumeBinder {
   utilizations(claims: readonly PersistentVolumeClaim[], node: Node): number[] {
     const plan = this.plan(claims, node);
     if ('code' in plan) return [];
-    const usageByClass = new Map<string, { readonly requestedBytes: number; readonly capacityBytes: number }>();
+    const usageByClass = new Map<
+      string,
+      { readonly requestedBytes: number; readonly capacityBytes: number }
+    >();
     const claimVolumes =
-      plan.staticBindings.length > 0 ? plan.staticBindings : plan.claimsToProvision.map((claim) => ({ claim, volume: undefined }));
+      plan.staticBindings.length > 0
+        ? plan.staticBindings
+        : plan.claimsToProvision.map((claim) => ({ claim, volume: undefined }));
     for (const { claim, volume } of claimVolumes) {
       const { requestedBytes = 0, capacityBytes = 0 } = usageByClass.get(storageClassOf(claim)) ?? {};
       usageByClass.set(storageClassOf(claim), {
@@ -212,7 +220,8 @@ class VolumeBinder {
     const plan = this.plan(claims, node);
     if ('code' in plan) return plan;
     if (plan.staticBindings.length + plan.claimsToProvision.length > 0) this.#plans.set(info.uid, plan);
-    for (const { claim, volume } of plan.staticBindings) this.#claimByVolume.set(volume.metadata.name, claimKey(claim));
+    for (const { claim, volume } of plan.staticBindings)
+      this.#claimByVolume.set(volume.metadata.name, claimKey(claim));
     for (const claim of plan.claimsToProvision) this.#nodeByClaim.set(claimKey(claim), node.metadata.name);
     return undefined;
   }
@@ -248,7 +257,9 @@ class VolumeBinder {
    * Checks the new volumes, because a provisioner may have made a volume that the selected node cannot reach.
    */
   #checkProvisioned(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
-    const inaccessibleClaim = claims.find((claim) => this.#checkBoundClaims([claim], node) === affinityConflict);
+    const inaccessibleClaim = claims.find(
+      (claim) => this.#checkBoundClaims([claim], node) === affinityConflict,
+    );
     if (inaccessibleClaim === undefined) return undefined;
     const mismatch = `pv "${inaccessibleClaim.spec?.volumeName}" node affinity doesn't match node "${node.metadata.name}"`;
     return errorStatus(name, `binding volumes: ${mismatch}: no matching NodeSelectorTerms`);

@@ -46,7 +46,9 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
             const missingDriver = requiredDrivers.find(({ driver }) => !limitByDriver.has(driver));
             if (missingDriver !== undefined) return missingDriver.status;
             if (podVolumes.every(({ driver }) => limitByDriver.get(driver) === undefined)) return undefined;
-            const claimsInUse = [...(node.podCountByClaim ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
+            const claimsInUse = [...(node.podCountByClaim ?? [])]
+              .filter(([, pods]) => pods > 0)
+              .map(([key]) => key);
             const volumeIdsByDriver = new Map<string, Set<string>>();
             for (const { driver, id } of [...volumesOf(claimsInUse), ...volumesAttachedTo(node.name)])
               volumeIdsByDriver.set(driver, (volumeIdsByDriver.get(driver) ?? new Set()).add(id));
@@ -55,7 +57,8 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
               volumeIdsByDriver.set(driver, volumeIds);
               if (volumeIds.has(id)) continue;
               volumeIds.add(id);
-              if (volumeIds.size > (limitByDriver.get(driver) ?? Number.POSITIVE_INFINITY)) return limitExceeded;
+              if (volumeIds.size > (limitByDriver.get(driver) ?? Number.POSITIVE_INFINITY))
+                return limitExceeded;
             }
             return undefined;
           },

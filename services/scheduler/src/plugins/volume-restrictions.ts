@@ -50,19 +50,24 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
       if (missingPvc !== undefined)
         return { refused: unresolvable(name, `persistentvolumeclaim "${missingPvc.name}" not found`) };
       const exclusivePvcs = new Set(
-        info.claimKeys.filter((key) => listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod')),
+        info.claimKeys.filter((key) =>
+          listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod'),
+        ),
       );
       if (exclusivePvcs.size === 0 && disks.length === 0) return undefined;
       let conflictingUses = 0;
       for (const node of exclusivePvcs.size === 0 ? [] : snapshot.nodes)
         for (const claim of exclusivePvcs) conflictingUses += node.podCountByClaim?.get(claim) ?? 0;
-      const exclusiveUsesOf = (other: PodInfo) => other.claimKeys.filter((claim) => exclusivePvcs.has(claim)).length;
+      const exclusiveUsesOf = (other: PodInfo) =>
+        other.claimKeys.filter((claim) => exclusivePvcs.has(claim)).length;
       return {
         filter: {
           filter: (node) => {
             const hasDiskConflict = (other: PodInfo) =>
               disksOf(other).some((otherDisk) =>
-                disks.some((podDisk) => podDisk.id === otherDisk.id && !(podDisk.readOnly && otherDisk.readOnly)),
+                disks.some(
+                  (podDisk) => podDisk.id === otherDisk.id && !(podDisk.readOnly && otherDisk.readOnly),
+                ),
               );
             if (disks.length > 0 && node.pods.some(hasDiskConflict)) return diskConflict;
             return conflictingUses > 0 ? pvcConflict : undefined;

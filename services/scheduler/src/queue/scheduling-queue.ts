@@ -92,7 +92,10 @@ export class SchedulingQueue {
   }
 
   start(): void {
-    this.#flushTimer = this.#options.world.timers.setInterval(() => this.#flushUnschedulable(), flushIntervalMs);
+    this.#flushTimer = this.#options.world.timers.setInterval(
+      () => this.#flushUnschedulable(),
+      flushIntervalMs,
+    );
   }
 
   get sizes(): QueueSizes {
@@ -129,7 +132,8 @@ export class SchedulingQueue {
     if (backoffPod !== undefined) this.#startBackoff({ ...backoffPod, info });
     const inFlight = this.#inFlightPods.get(key);
     // The current attempt uses the old version of the pod, so if it fails the pod is tried again.
-    if (inFlight !== undefined && events.length > 0) this.#inFlightPods.set(key, { ...inFlight, firstEventIndex: -1 });
+    if (inFlight !== undefined && events.length > 0)
+      this.#inFlightPods.set(key, { ...inFlight, firstEventIndex: -1 });
     const waitingPod = this.#unschedulablePods.get(key);
     if (waitingPod === undefined) return;
     const updatedPod = { ...waitingPod, info };
@@ -188,7 +192,10 @@ export class SchedulingQueue {
     const nextPod = this.#closed ? undefined : this.#activeQueue.pop();
     if (nextPod === undefined) return undefined;
     const queuedPod = { info: nextPod.info, addedAtMs: nextPod.addedAtMs, attempts: nextPod.attempts + 1 };
-    this.#inFlightPods.set(nextPod.info.key, { queuedPod, firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length });
+    this.#inFlightPods.set(nextPod.info.key, {
+      queuedPod,
+      firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length,
+    });
     return queuedPod;
   }
 
@@ -211,9 +218,9 @@ export class SchedulingQueue {
   }
 
   /**
-   * Returns a pod to the queue after a failed attempt. The pod waits for an event that matters to `rejectingPlugins`,
-   * the plugins that rejected the pod. Events that arrived during the attempt count too. If `rejectingPlugins` is
-   * empty, an error occurred, and the pod is tried again after its backoff.
+   * Returns a pod to the queue after a failed attempt. The pod waits for an event that matters to
+   * `rejectingPlugins`, the plugins that rejected the pod. Events that arrived during the attempt count too.
+   * If `rejectingPlugins` is empty, an error occurred, and the pod is tried again after its backoff.
    */
   markUnschedulable(queued: QueuedPod, info: PodInfo, rejectingPlugins: ReadonlySet<string>): void {
     const inFlight = this.#inFlightPods.get(info.key);
@@ -221,10 +228,16 @@ export class SchedulingQueue {
     if (inFlight === undefined || inFlight.queuedPod.info.uid !== info.uid) return;
     const waitingPod: WaitingPod = { ...queued, info, lastAttemptAtMs: this.#nowMs, rejectingPlugins };
     const hasMissedEvents = inFlight.firstEventIndex < this.#firstEventIndex;
-    const eventsDuringAttempt = this.#bufferedEvents.slice(Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex));
+    const eventsDuringAttempt = this.#bufferedEvents.slice(
+      Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex),
+    );
     this.done(info);
     this.#addUnschedulable(waitingPod);
-    if (rejectingPlugins.size === 0 || hasMissedEvents || eventsDuringAttempt.some((event) => this.#shouldRequeue(waitingPod, event)))
+    if (
+      rejectingPlugins.size === 0 ||
+      hasMissedEvents ||
+      eventsDuringAttempt.some((event) => this.#shouldRequeue(waitingPod, event))
+    )
       this.#requeue(waitingPod);
   }
 
@@ -316,7 +329,11 @@ export class SchedulingQueue {
   }
 
   #flushBackoff(): void {
-    for (let nextPod = this.#backoffQueue.peek(); nextPod !== undefined; nextPod = this.#backoffQueue.peek()) {
+    for (
+      let nextPod = this.#backoffQueue.peek();
+      nextPod !== undefined;
+      nextPod = this.#backoffQueue.peek()
+    ) {
       if (this.#backoffEndMs(nextPod) > this.#nowMs) break;
       this.#endBackoff(nextPod.info.key);
       this.#enqueue(nextPod);
@@ -335,7 +352,8 @@ export class SchedulingQueue {
     // Trim the buffer only once every 1,000 events.
     if (this.#bufferedEvents.length % 1_000 !== 0) return;
     let oldestNeededIndex = this.#firstEventIndex + this.#bufferedEvents.length;
-    for (const { firstEventIndex } of this.#inFlightPods.values()) if (firstEventIndex >= 0) oldestNeededIndex = Math.min(oldestNeededIndex, firstEventIndex);
+    for (const { firstEventIndex } of this.#inFlightPods.values())
+      if (firstEventIndex >= 0) oldestNeededIndex = Math.min(oldestNeededIndex, firstEventIndex);
     const excess = this.#bufferedEvents.length - eventsMax;
     this.#dropEvents(Math.max(oldestNeededIndex - this.#firstEventIndex, excess));
   }

@@ -85,7 +85,9 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
     case 'unfit': {
       const { rejectedNodes: nodeRefusals, preFilterRejection } = decision.diagnosis;
       const preFilterRefusals =
-        preFilterRejection === undefined ? [] : [{ ...describeStatus(preFilterRejection), nodes: [], more: metadata.nodes }];
+        preFilterRejection === undefined
+          ? []
+          : [{ ...describeStatus(preFilterRejection), nodes: [], more: metadata.nodes }];
       return {
         ...metadata,
         outcome: 'unschedulable',

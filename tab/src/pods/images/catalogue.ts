@@ -6,20 +6,20 @@ import { kill } from '../programs/basic.js';
 import { commonPrograms } from '../programs/index.js';
 import type { Program } from '../system/contract.js';
 import { findProgram, runProgram } from '../system/task.js';
-import { mysqld, acceptOnlyServer, pgIsReady, postgres, redisCli, redisServer } from './databases.js';
-import { appServer, echoGet, echoServer, createNodeProgram, webServer } from './kubelab.js';
+import { acceptOnlyServer, mysqld, pgIsReady, postgres, redisCli, redisServer } from './databases.js';
+import { appServer, createNodeProgram, echoGet, echoServer, webServer } from './kubelab.js';
 import { nginx } from './nginx.js';
 import { nginxFiles } from './nginx-config.js';
 import {
   agnhost,
   bootcampServer,
   busyServer,
+  createEchoServer,
   failingServer,
   helloApp,
   hostnameServer,
   nodeHello,
   perl,
-  createEchoServer,
 } from './samples.js';
 import { mebibyte, waitForSigterm } from './serve.js';
 import { stress } from './stress.js';
@@ -33,7 +33,8 @@ export interface SimulatedImage extends Image {
   readonly memoryBytes: number;
 }
 
-interface ImageDefinition extends Partial<Pick<SimulatedImage, 'entrypoint' | 'cmd' | 'optionsTo' | 'files' | 'user'>> {
+interface ImageDefinition
+  extends Partial<Pick<SimulatedImage, 'entrypoint' | 'cmd' | 'optionsTo' | 'files' | 'user'>> {
   /** The programs that the image has besides `commonPrograms`. */
   readonly programs?: Readonly<Record<string, Program>>;
   readonly memoryMi?: number;
@@ -50,7 +51,10 @@ const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): ImageDefin
 });
 const shellImage: ImageDefinition = { cmd: ['sh'], optionsTo: ['sh'] };
 const nodeImage: ImageDefinition = { entrypoint: ['node'], programs: { node: createNodeProgram({}) } };
-const pauseImage: ImageDefinition = { entrypoint: ['pause'], programs: { pause: (task) => waitForSigterm(task) } };
+const pauseImage: ImageDefinition = {
+  entrypoint: ['pause'],
+  programs: { pause: (task) => waitForSigterm(task) },
+};
 const serverImage = (name: string, program: Program): ImageDefinition => ({
   cmd: [name],
   optionsTo: [name],
@@ -117,7 +121,10 @@ const imageDefinitions: ReadonlyMap<string, ImageDefinition> = new Map(
     'registry.k8s.io/busybox': shellImage,
     'kicbase/echo-server': serverImage('server', createEchoServer(8080)),
     'traefik/whoami': serverImage('server', createEchoServer(80)),
-    'nginxdemos/hello': { ...serverImage('server', createEchoServer(80)), tags: /^(latest|plain-text|0\.\d)$/ },
+    'nginxdemos/hello': {
+      ...serverImage('server', createEchoServer(80)),
+      tags: /^(latest|plain-text|0\.\d)$/,
+    },
     'hello-world': { cmd: ['echo', 'Hello from Docker!'] },
     mysql: serverImage('mysqld', mysqld),
     mariadb: serverImage('mysqld', mysqld),
@@ -187,7 +194,10 @@ export function findImage(reference: string): SimulatedImage | undefined {
   const tag = /:([^:/]+)$/.exec(reference.split('@')[0] ?? '')?.[1] ?? 'latest';
   if (definition === undefined || (name === 'nginx' && /^1\.9\d/.test(tag))) return undefined;
   const { programs, memoryMi = 1, version, tags, ...image } = definition;
-  if (!isPreloaded(reference) && !(tags?.test(tag) ?? tag.split('-').every((part) => tagPartPattern.test(part))))
+  if (
+    !isPreloaded(reference) &&
+    !(tags?.test(tag) ?? tag.split('-').every((part) => tagPartPattern.test(part)))
+  )
     return undefined;
   return {
     entrypoint: [],

@@ -1,11 +1,11 @@
 // Minimal imitations of Redis, MySQL, PostgreSQL and their client tools, for simulated pods.
 
-import { returnConnectError, ConnectError, type Server } from '../network/contract.js';
+import { ConnectError, returnConnectError, type Server } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError, textLengthMax } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
-import { resolvePath, printLines, sleep } from '../system/task.js';
+import { printLines, resolvePath, sleep } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { matchesWildcards } from '../system/wildcards.js';
 import { listen, waitForSigterm } from './serve.js';

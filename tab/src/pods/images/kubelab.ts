@@ -5,7 +5,7 @@ import { fetchUrl, parseUrl } from '../programs/http-clients.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { requireContainer, resolvePath, sleep } from '../system/task.js';
-import { listen, mebibyte, readRequestedFile, waitForSigterm, pathWithoutQuery } from './serve.js';
+import { listen, mebibyte, pathWithoutQuery, readRequestedFile, waitForSigterm } from './serve.js';
 
 /** The servers still respond for this time after SIGTERM. */
 const drainMs = 1_000;
@@ -34,7 +34,12 @@ export function createNodeProgram(scripts: Readonly<Record<string, Program>>): P
 
 export const echoServer: Program = (task) => {
   const { env } = task;
-  const podInfo = { pod: env.get('POD_NAME'), node: env.get('NODE_NAME'), address: env.get('POD_IP'), pid: 1 };
+  const podInfo = {
+    pod: env.get('POD_NAME'),
+    node: env.get('NODE_NAME'),
+    address: env.get('POD_IP'),
+    pid: 1,
+  };
   listen(task, portOf(task), {
     http: ({ method, path, headers }) => {
       if (path === '/healthz') return textResponse(200, 'ok');
@@ -63,7 +68,9 @@ export const webServer: Program = (task, [root = task.env.get('WEB_ROOT') ?? '.'
   listen(task, portOf(task), {
     http: (request) => {
       const body = readRequestedFile(task, root, request);
-      const contentType = contentTypes.get(pathWithoutQuery(request).replace(/\/$/, '.html').split('.').at(-1) ?? '');
+      const contentType = contentTypes.get(
+        pathWithoutQuery(request).replace(/\/$/, '.html').split('.').at(-1) ?? '',
+      );
       return body === undefined
         ? textResponse(404, 'not found')
         : { status: 200, body, headers: { 'content-type': contentType ?? 'application/octet-stream' } };
@@ -98,7 +105,8 @@ function findStartupProblem(task: Task): string | undefined {
     .find((name) => name !== '' && !env.get(name));
   if (missingVariable !== undefined) return `the variable ${missingVariable} is not set`;
   const requiredPath = env.get('REQUIRED_FILE');
-  if (requiredPath && !system.files.exists(resolvePath(task, requiredPath))) return `the file ${requiredPath} does not exist`;
+  if (requiredPath && !system.files.exists(resolvePath(task, requiredPath)))
+    return `the file ${requiredPath} does not exist`;
   const url = env.get('UPSTREAM');
   return url && !(url.startsWith('http://') && parseUrl(url)) ? 'UPSTREAM is no http:// URL' : undefined;
 }
@@ -109,7 +117,9 @@ async function handleAppRequest(task: Task, request: HttpRequest): Promise<HttpR
   if (path !== '/' && path !== '/ready') return textResponse(404, 'not found');
   const successResponse = textResponse(200, path === '/' ? (task.env.get('MESSAGE') ?? 'hello') : 'ok');
   const url = task.env.get('UPSTREAM');
-  const response = url ? await fetchUrl(task, { url, timeoutMs: upstreamTimeoutMs, userAgent: 'node' }) : successResponse;
+  const response = url
+    ? await fetchUrl(task, { url, timeoutMs: upstreamTimeoutMs, userAgent: 'node' })
+    : successResponse;
   if (!(response instanceof ConnectError) && response.status === 200) return successResponse;
   const failure =
     response instanceof ConnectError

@@ -5,9 +5,9 @@ import { ProgramError } from '../system/errors.js';
 import { controlCharacters } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { compileRe2 } from '../system/regex.js';
-import { requireContainer, printLines, readFile } from '../system/task.js';
-import { type Directive, mainConfigPath, directivesNamed, readConfig } from './nginx-config.js';
-import { listen, readRequestedFile, waitForSigterm, pathWithoutQuery } from './serve.js';
+import { printLines, readFile, requireContainer } from '../system/task.js';
+import { type Directive, directivesNamed, mainConfigPath, readConfig } from './nginx-config.js';
+import { listen, pathWithoutQuery, readRequestedFile, waitForSigterm } from './serve.js';
 import { errorPage, logRequest } from './web-servers.js';
 
 const upstreamTimeoutMs = 5_000;
@@ -45,7 +45,9 @@ export const nginx: Program = (task, args) => {
     const http = directivesNamed(readConfig(task, path, []), 'http').flatMap(({ block }) => block);
     for (const close of listenerClosers.splice(0)) close();
     for (const port of new Set(directivesNamed(http, 'server').flatMap(portsOf))) {
-      listenerClosers.push(listen(task, port, { http: (request) => respond(task, { http, port, name }, request) }));
+      listenerClosers.push(
+        listen(task, port, { http: (request) => respond(task, { http, port, name }, request) }),
+      );
       printToStderr(`${name} (simulated) listens on port ${port}`);
     }
   };
@@ -75,7 +77,11 @@ function selectLocation(block: readonly Directive[], path: string): Directive | 
     modifier.startsWith('~') &&
     longestPrefixMatch?.args[0] !== '^~' &&
     compileRe2(`${modifier === '~*' ? '(?i)' : ''}${source}`).test(path);
-  return locations.find(({ args }) => args.join('') === `=${path}`) ?? locations.find(matchesRegex) ?? longestPrefixMatch;
+  return (
+    locations.find(({ args }) => args.join('') === `=${path}`) ??
+    locations.find(matchesRegex) ??
+    longestPrefixMatch
+  );
 }
 
 async function respond(
@@ -112,17 +118,24 @@ async function respond(
   const response = await buildResponse(task, directives, request, uri.slice(location?.args.at(-1)?.length));
   const extraHeaders = Object.fromEntries(directivesNamed(directives, 'add_header').map(({ args }) => args));
   const headers = { 'Content-Type': 'text/html', ...response.headers, Server: name, ...extraHeaders };
-  return logRequest({ ...task, stdout: createAccessLogWriter(task, directivesNamed(directives, 'access_log')[0]?.args[0]) }, request, {
-    ...response,
-    headers,
-  });
+  return logRequest(
+    { ...task, stdout: createAccessLogWriter(task, directivesNamed(directives, 'access_log')[0]?.args[0]) },
+    request,
+    {
+      ...response,
+      headers,
+    },
+  );
 }
 
 /**
  * Returns the access log writer. The real image symlinks the log file to stdout, so a file is written only if
  * a volume is mounted over the log directory.
  */
-function createAccessLogWriter({ system: { files }, stdout }: Task, path = '/var/log/nginx/access.log'): Task['stdout'] {
+function createAccessLogWriter(
+  { system: { files }, stdout }: Task,
+  path = '/var/log/nginx/access.log',
+): Task['stdout'] {
   if (path === 'off') return () => {};
   if (!files.mounts.some((mount) => !mount.isReadOnly && path.startsWith(`${mount.path}/`))) return stdout;
   return (line) => {
@@ -163,5 +176,7 @@ async function buildResponse(
     .flatMap((path) => [...argsOf('index').map((index) => `${path}/${index}`), path])
     .map((path) => readRequestedFile(task, alias ?? root, { ...request, path }))
     .find((file) => file !== undefined);
-  return body === undefined ? errorPage(pathWithoutQuery(request) === '/' ? 403 : 404) : { status: 200, body };
+  return body === undefined
+    ? errorPage(pathWithoutQuery(request) === '/' ? 403 : 404)
+    : { status: 200, body };
 }

@@ -4,8 +4,8 @@ import type { HttpRequest } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { requireContainer, printLines } from '../system/task.js';
-import { listen, waitForSigterm, pathWithoutQuery } from './serve.js';
+import { printLines, requireContainer } from '../system/task.js';
+import { listen, pathWithoutQuery, waitForSigterm } from './serve.js';
 import { logRequest } from './web-servers.js';
 
 const healthyMs = 10_000;
@@ -28,11 +28,13 @@ const createHttpServer =
 
 export const bootcampServer = createHttpServer(
   8080,
-  (task) => `Hello Kubernetes bootcamp! | Running on: ${hostnameOf(task)} | v=${task.env.get('APP_VERSION')}\n`,
+  (task) =>
+    `Hello Kubernetes bootcamp! | Running on: ${hostnameOf(task)} | v=${task.env.get('APP_VERSION')}\n`,
 );
 
 export const helloApp: Program = (task, args) => {
-  const renderPage = () => `Hello, world!\nVersion: ${task.env.get('APP_VERSION')}.0\nHostname: ${hostnameOf(task)}\n`;
+  const renderPage = () =>
+    `Hello, world!\nVersion: ${task.env.get('APP_VERSION')}.0\nHostname: ${hostnameOf(task)}\n`;
   return createHttpServer(Number(task.env.get('PORT') ?? 8080), renderPage)(task, args);
 };
 

@@ -4,7 +4,7 @@ import type { HttpRequest, Server } from '../network/contract.js';
 import type { Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { diskPath } from '../system/files.js';
-import { requireContainer, onAbort, resolvePath } from '../system/task.js';
+import { onAbort, requireContainer, resolvePath } from '../system/task.js';
 
 export const mebibyte = 2 ** 20;
 

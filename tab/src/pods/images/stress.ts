@@ -15,7 +15,9 @@ export const stress: Program = async (task, args) => {
   const seconds = options.has('t')
     ? parseNumber(options.text('t')?.replace(/s$/, ''))
     : Number.POSITIVE_INFINITY;
-  task.stdout(`stress: info: [1] dispatching hogs: ${workerCount('c')} cpu, 0 io, ${workerCount('m')} vm, 0 hdd\n`);
+  task.stdout(
+    `stress: info: [1] dispatching hogs: ${workerCount('c')} cpu, 0 io, ${workerCount('m')} vm, 0 hdd\n`,
+  );
   container.allocate(bytes);
   try {
     for (let second = 0; second < seconds; second += 1) {

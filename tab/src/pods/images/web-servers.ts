@@ -8,7 +8,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { waitForever } from '../system/task.js';
-import { listen, readRequestedFile, waitForSigterm, pathWithoutQuery } from './serve.js';
+import { listen, pathWithoutQuery, readRequestedFile, waitForSigterm } from './serve.js';
 
 export const apacheRoot = '/usr/local/apache2/htdocs';
 
@@ -40,7 +40,10 @@ function serveFolder(
       const content = readRequestedFile(task, root, request);
       const missingStatus = pathWithoutQuery(request) === '/' ? 403 : 404;
       const response = content === undefined ? errorPage(missingStatus) : { status: 200, body: content };
-      return logRequest(task, request, { ...response, headers: { Server: name, 'Content-Type': 'text/html' } });
+      return logRequest(task, request, {
+        ...response,
+        headers: { Server: name, 'Content-Type': 'text/html' },
+      });
     },
   });
   task.stderr(`${name} (simulated) serves ${root} on port ${port}\n`);

@@ -3,11 +3,11 @@ import type { DnsConfig } from '@kubelab/kubelet/machine';
 import type { Address, World } from '@kubelab/world';
 import { type Answer, decode, encode, RECURSION_DESIRED, type RecordType } from 'dns-packet';
 import {
-  returnConnectError,
   ConnectError,
-  neverRespond,
   type HttpRequest,
   type HttpResponse,
+  neverRespond,
+  returnConnectError,
   type Server,
   type Source,
 } from './contract.js';
@@ -75,7 +75,9 @@ export class NetworkClient {
   async lookup(name: string, type: RecordType, servers = this.nameservers): Promise<LookupResult> {
     const qualifiedNames = (this.#options.dns?.searches ?? []).map((domain) => `${name}.${domain}`);
     const orderedNames =
-      name.split('.').length > this.#resolverOption('ndots', 1) ? [name, ...qualifiedNames] : [...qualifiedNames, name];
+      name.split('.').length > this.#resolverOption('ndots', 1)
+        ? [name, ...qualifiedNames]
+        : [...qualifiedNames, name];
     const candidates = name.endsWith('.') ? [name.slice(0, -1)] : orderedNames;
     let outcome: 'NXDOMAIN' | 'SERVFAIL' = 'NXDOMAIN';
     for (const candidate of candidates.filter((text) => validNamePattern.test(text))) {
@@ -150,7 +152,10 @@ export class NetworkClient {
 }
 
 /** Formats a failure as Node.js does. */
-export function nodeErrorText({ failure, target: { host, port } }: ConnectError, timeoutText: string): string {
+export function nodeErrorText(
+  { failure, target: { host, port } }: ConnectError,
+  timeoutText: string,
+): string {
   return {
     refused: `connect ECONNREFUSED ${host}:${port}`,
     unreachable: `connect EHOSTUNREACH ${host}:${port}`,

@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import { ConnectError, neverRespond, keyOf, type Server, type Source, type Target } from './contract.js';
+import { ConnectError, keyOf, neverRespond, type Server, type Source, type Target } from './contract.js';
 import type { SimulatedDataPlane } from './service-plane.js';
 
 const connectLatencyMs = 1;
@@ -83,8 +83,9 @@ export class PodNetwork {
   #localhostOf({ ip, nodeIp }: Source): string {
     if (nodeIp !== undefined) return ip;
     return (
-      [...this.#dataPlanes].find(([node, plane]) => this.#isHostUp(plane.host) && !this.#isIsolated(node))?.[0] ??
-      ip
+      [...this.#dataPlanes].find(
+        ([node, plane]) => this.#isHostUp(plane.host) && !this.#isIsolated(node),
+      )?.[0] ?? ip
     );
   }
 

@@ -1,6 +1,6 @@
 import type { ProbeClient } from '@kubelab/kubelet/machine';
 import type { NetworkClient } from './client.js';
-import { returnConnectError, ConnectError } from './contract.js';
+import { ConnectError, returnConnectError } from './contract.js';
 
 /** Sends a kubelet's probes into the simulated network. No simulated server speaks TLS or gRPC. */
 export function createProbeClient(client: NetworkClient): ProbeClient {
@@ -14,7 +14,8 @@ export function createProbeClient(client: NetworkClient): ProbeClient {
         .catch(returnConnectError);
       const errorPrefix = `Get "${isSecure ? 'https' : 'http'}://${host}:${port}${path}": `;
       if (response instanceof ConnectError) return toProbeFailure(response, errorPrefix);
-      if (isSecure) return { ok: false, output: `${errorPrefix}http: server gave HTTP response to HTTPS client` };
+      if (isSecure)
+        return { ok: false, output: `${errorPrefix}http: server gave HTTP response to HTTPS client` };
       const ok = response.status < 400;
       return {
         ok,

@@ -7,7 +7,7 @@ import {
   type ServicePlane,
 } from '@kubelab/kube-proxy';
 import { ConnectionCounter } from '@kubelab/telemetry/connections';
-import { ConnectError, neverRespond, keyOf, type Server, type Target } from './contract.js';
+import { ConnectError, keyOf, neverRespond, type Server, type Target } from './contract.js';
 import { createTracedServer } from './traced-server.js';
 
 /** The host of the listeners for NodePorts. */
@@ -174,7 +174,10 @@ async function awaitLinkDelay(
     holdMs: link.scheduleChunk(direction, messageBytes),
   }));
   for (;;) {
-    const dueAtMs = queueDelays.reduce((sum, { direction, holdMs }) => sum + holdMs() + link.delayMs(direction), startedAtMs);
+    const dueAtMs = queueDelays.reduce(
+      (sum, { direction, holdMs }) => sum + holdMs() + link.delayMs(direction),
+      startedAtMs,
+    );
     const remainingMs = dueAtMs - link.monotonicMs();
     if (remainingMs <= 0) return;
     if (!Number.isFinite(remainingMs)) {

@@ -44,7 +44,9 @@ export function createContainerSystem(
     ...image.files,
     '/etc/hostname': `${hostnameOf(sandbox)}\n`,
     '/etc/hosts': [...hosts].map(([name, ip]) => `${ip}\t${name}\n`).join(''),
-    '/etc/resolv.conf': resolvConfLines.map((words) => (words.length > 1 ? `${words.join(' ')}\n` : '')).join(''),
+    '/etc/resolv.conf': resolvConfLines
+      .map((words) => (words.length > 1 ? `${words.join(' ')}\n` : ''))
+      .join(''),
   };
   const rootFiles = new Map(Object.entries(initialFiles).map(([path, text]) => [diskPath(path), text]));
   for (const folder of ['bin', 'dev', 'home', 'mnt', 'opt', 'root', 'tmp', 'usr', 'var/log'])

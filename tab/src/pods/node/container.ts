@@ -12,7 +12,7 @@ import { ConnectError, type HttpRequest, type Server } from '../network/contract
 import { type ContainerControl, nodeSize, type Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { runInterruptible, runKillable, findProgram, runProgram } from '../system/task.js';
+import { findProgram, runInterruptible, runKillable, runProgram } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { createCommandStreams, type OutputPipes } from './command-streams.js';
 import { ContainerLog } from './container-log.js';
@@ -114,7 +114,10 @@ export class Container implements ContainerControl {
   /** Sends SIGTERM, and SIGKILL after the grace period. */
   async stop(graceMs: number): Promise<void> {
     if (!this.isRunning) return;
-    const killTimer = this.#dependencies.node.world.timers.setTimeout(() => this.exit(killedExitCode), graceMs);
+    const killTimer = this.#dependencies.node.world.timers.setTimeout(
+      () => this.exit(killedExitCode),
+      graceMs,
+    );
     this.freezer.whenRunning(() => this.terminate());
     await this.exited;
     killTimer.cancel();
@@ -154,7 +157,10 @@ export class Container implements ContainerControl {
 
   allocate(bytes: number): void {
     this.#memoryBytes += bytes;
-    const limitBytes = Math.min(this.resources?.memoryLimitInBytes || nodeSize.memoryBytes, nodeSize.memoryBytes);
+    const limitBytes = Math.min(
+      this.resources?.memoryLimitInBytes || nodeSize.memoryBytes,
+      nodeSize.memoryBytes,
+    );
     if (this.#memoryBytes > limitBytes) this.exit(killedExitCode, { reason: 'OOMKilled' });
   }
 
@@ -182,7 +188,8 @@ export class Container implements ContainerControl {
     const { name, cpuNanoCores, memoryBytes } = this.usage();
     const previousSample = this.#lastSample ?? { atMs: startedAtMs, cpuNanoSeconds: 0 };
     const atMs = world.clock.nowMs();
-    const cpuNanoSeconds = previousSample.cpuNanoSeconds + (cpuNanoCores * (atMs - previousSample.atMs)) / 1000;
+    const cpuNanoSeconds =
+      previousSample.cpuNanoSeconds + (cpuNanoCores * (atMs - previousSample.atMs)) / 1000;
     this.#lastSample = { atMs, cpuNanoSeconds };
     return { id, podSandboxId, name, cpuNanoSeconds, memoryBytes, processes: tasks.size };
   }
@@ -201,7 +208,9 @@ export class Container implements ContainerControl {
       try {
         return await server.http(request);
       } catch (error) {
-        throw isAbortError(error) || error instanceof ProgramError ? new ConnectError('reset', address) : error;
+        throw isAbortError(error) || error instanceof ProgramError
+          ? new ConnectError('reset', address)
+          : error;
       } finally {
         this.#openRequests -= 1;
       }
@@ -222,7 +231,11 @@ export class Container implements ContainerControl {
     this.#assertCanExec(command);
     const stdin = tty ? new Tty() : new Pipe();
     return createCommandStreams(stdin, ({ stdout, stderr }, abortController) =>
-      this.#run(command, { stdin, stdout: stdout.write, stderr: (tty ? stdout : stderr).write }, abortController),
+      this.#run(
+        command,
+        { stdin, stdout: stdout.write, stderr: (tty ? stdout : stderr).write },
+        abortController,
+      ),
     );
   }
 
@@ -263,7 +276,11 @@ export class Container implements ContainerControl {
     });
   }
 
-  #run(command: readonly string[], streams: Partial<Task>, abortController: AbortController): Promise<number> {
+  #run(
+    command: readonly string[],
+    streams: Partial<Task>,
+    abortController: AbortController,
+  ): Promise<number> {
     return runKillable({ ...this.#task, ...streams }, abortController, killedExitCode, (task) =>
       runInterruptible(task, (child) => runProgram(child, command)),
     ).catch(exitCodeOf);

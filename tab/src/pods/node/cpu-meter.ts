@@ -17,7 +17,8 @@ export class CpuMeter {
   add(cpuMs: number): void {
     const currentWindow = this.#currentWindowIndex();
     this.#cpuMsByWindow.set(currentWindow, (this.#cpuMsByWindow.get(currentWindow) ?? 0) + cpuMs);
-    for (const window of this.#cpuMsByWindow.keys()) if (window < currentWindow - 1) this.#cpuMsByWindow.delete(window);
+    for (const window of this.#cpuMsByWindow.keys())
+      if (window < currentWindow - 1) this.#cpuMsByWindow.delete(window);
   }
 
   /** The usage in the last complete window. */

@@ -38,7 +38,8 @@ export class MachineFaults implements FaultableNode {
     );
     for (const container of this.#machine.containersOf()) {
       container.freezer.setFrozen(
-        container.isRunning && this.#faults.some(({ frozenContainers }) => frozenContainers.includes(container)),
+        container.isRunning &&
+          this.#faults.some(({ frozenContainers }) => frozenContainers.includes(container)),
       );
     }
   }
@@ -89,10 +90,14 @@ export class MachineFaults implements FaultableNode {
         const [isSourceInside, isTargetInside] = [source, target.host].map((host) =>
           ranges.some((range) => rangeContains(range, host)),
         );
-        return isSourceInside !== isTargetInside && (isSourceInside ? isPeer(target.host, target.port) : isPeer(source));
+        return (
+          isSourceInside !== isTargetInside &&
+          (isSourceInside ? isPeer(target.host, target.port) : isPeer(source))
+        );
       };
       return (
-        pods?.some((uid) => crossesBoundary([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ?? crossesBoundary(this.#addressRanges)
+        pods?.some((uid) => crossesBoundary([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ??
+        crossesBoundary(this.#addressRanges)
       );
     });
     if (matchingFault !== undefined) matchingFault.hits += 1;

@@ -10,14 +10,14 @@ import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
 import {
-  requireContainer,
-  waitForever,
-  runKillable,
   printLines,
   readFile,
+  requireContainer,
+  runKillable,
   runProgram,
   sleep,
   terminatedCode,
+  waitForever,
 } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { recordData, reverseLookupName } from './network-tools.js';
@@ -43,8 +43,10 @@ const sh: Program = async (task, args) => {
   const scriptPath = inlineScript === undefined && !flags.includes('s') ? words[0] : undefined;
   // A shell never inherits IFS.
   task.env.delete('IFS');
-  if ((inlineScript ?? scriptPath) === undefined && task.stdin instanceof Tty) return runInteractiveShell(task, task.stdin);
-  const script = inlineScript ?? (scriptPath === undefined ? await readAllText(task.stdin) : readFile(task, scriptPath));
+  if ((inlineScript ?? scriptPath) === undefined && task.stdin instanceof Tty)
+    return runInteractiveShell(task, task.stdin);
+  const script =
+    inlineScript ?? (scriptPath === undefined ? await readAllText(task.stdin) : readFile(task, scriptPath));
   const hasScriptName = (inlineScript ?? scriptPath) !== undefined && words.length > 0;
   const [firstTask] = task.system.tasks;
   const isInitProcess = task.system.container !== undefined && firstTask === task;
@@ -123,7 +125,8 @@ const seq: Program = (task, args) => {
   const first = args.length > 1 ? parseNumber(args[0]) : 1;
   const step = args.length > 2 ? parseNumber(args[1]) : 1;
   const length = Math.floor((parseNumber(args.at(-1)) - first) / step) + 1;
-  if (length > sequenceLengthMax) throw new ProgramError(`a sequence may have at most ${sequenceLengthMax} numbers`);
+  if (length > sequenceLengthMax)
+    throw new ProgramError(`a sequence may have at most ${sequenceLengthMax} numbers`);
   return printLines(
     task,
     Array.from({ length }, (_, at) => String(first + at * step)),
@@ -133,8 +136,8 @@ const seq: Program = (task, args) => {
 const timeout: Program = (task, [time, ...command]) => {
   const abortController = new AbortController();
   const timer = task.system.world.timers.setTimeout(() => abortController.abort(), parseDurationMs(time));
-  return runKillable(task, abortController, terminatedCode, (child) => runProgram(child, command)).finally(() =>
-    timer.cancel(),
+  return runKillable(task, abortController, terminatedCode, (child) => runProgram(child, command)).finally(
+    () => timer.cancel(),
   );
 };
 

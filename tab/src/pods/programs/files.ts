@@ -4,7 +4,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
-import { readInputs, resolvePath, printLines, readFile } from '../system/task.js';
+import { printLines, readFile, readInputs, resolvePath } from '../system/task.js';
 import { matchesWildcards } from '../system/wildcards.js';
 
 const cat: Program = async (task, args) => {
@@ -51,7 +51,10 @@ const ls: Program = (task, args) => {
       : files.list(path)?.filter((entry) => options.has('a') || !entry.startsWith('.'));
     if (entries && names.length > 1) task.stdout(`${at > 0 ? '\n' : ''}${name}:\n`);
     if (options.has('r')) entries?.reverse();
-    printLines(task, entries?.map((entry) => formatEntry(entry, `${path}/${entry}`)) ?? [formatEntry(name, path)]);
+    printLines(
+      task,
+      entries?.map((entry) => formatEntry(entry, `${path}/${entry}`)) ?? [formatEntry(name, path)],
+    );
   }
   return 0;
 };
@@ -64,7 +67,8 @@ const find: Program = (task, args) => {
     'name= type= maxdepth=',
   );
   const depthOf = (name: string) => name.split('/').filter(Boolean).length;
-  const typeOf = (name: string) => (task.system.files.read(resolvePath(task, name)) === undefined ? 'd' : 'f');
+  const typeOf = (name: string) =>
+    task.system.files.read(resolvePath(task, name)) === undefined ? 'd' : 'f';
   const matchingPaths = (options.positionals.length === 0 ? ['.'] : options.positionals)
     .flatMap((rootPath) =>
       listTree(task, rootPath).filter(
@@ -88,7 +92,8 @@ const ignoreModeChange: Program = (task, args) => {
 const du: Program = (task, args) => {
   const options = new Options(args, 's h k');
   const readText = (name: string) => task.system.files.read(resolvePath(task, name));
-  const sizeOf = (rootPath: string) => listTree(task, rootPath).reduce((sum, name) => sum + (readText(name)?.length ?? 0), 0);
+  const sizeOf = (rootPath: string) =>
+    listTree(task, rootPath).reduce((sum, name) => sum + (readText(name)?.length ?? 0), 0);
   const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((rootPath) =>
     listTree(task, rootPath)
       .filter((name) => name === rootPath || (!options.has('s') && readText(name) === undefined))
@@ -131,7 +136,8 @@ function copyOrMove(
   const target = resolvePath(task, sources.pop() ?? '');
   if (sources.length === 0) throw new ProgramError('specify a source and a destination');
   for (const source of sources) {
-    const path = files.list(target) === undefined ? target : resolvePath(task, `${target}/${baseName(source)}`);
+    const path =
+      files.list(target) === undefined ? target : resolvePath(task, `${target}/${baseName(source)}`);
     const rootPath = resolvePath(task, source);
     if (path.startsWith(`${rootPath.replace(/\/$/, '')}/`))
       throw new ProgramError(`cannot copy '${source}' into itself`);
@@ -152,7 +158,8 @@ const touch: Program = (task, args) => {
 };
 
 const mkdir: Program = (task, args) => {
-  for (const name of new Options(args, 'p').positionals) task.system.files.makeFolder(resolvePath(task, name));
+  for (const name of new Options(args, 'p').positionals)
+    task.system.files.makeFolder(resolvePath(task, name));
   return 0;
 };
 

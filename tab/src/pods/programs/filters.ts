@@ -8,7 +8,7 @@ import { checkLength, ProgramError } from '../system/errors.js';
 import { resolveEscapes } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
-import { readInputs, printLines } from '../system/task.js';
+import { printLines, readInputs } from '../system/task.js';
 import { readAllLines } from './text.js';
 
 const characterClasses = new Map(
@@ -37,7 +37,10 @@ function expandCharacterSet(set = ''): string[] {
 
 const tr: Program = async (task, args) => {
   const options = new Options(args, 'd s c');
-  const [sourceSet, targetSet] = [expandCharacterSet(options.positionals[0]), expandCharacterSet(options.positionals[1])];
+  const [sourceSet, targetSet] = [
+    expandCharacterSet(options.positionals[0]),
+    expandCharacterSet(options.positionals[1]),
+  ];
   const setsMin = options.has('d') === options.has('s') ? 2 : 1;
   const setsMax = options.has('d') ? setsMin : 2;
   if (sourceSet.length === 0 || options.positionals.length < setsMin || options.positionals.length > setsMax)
@@ -51,7 +54,10 @@ const tr: Program = async (task, args) => {
     // With -c, the characters outside of the set are selected.
     const isSelected = at < 0 === options.has('c');
     const result = isSelected ? (targetSet[at] ?? targetSet.at(-1) ?? character) : character;
-    if ((isSelected && options.has('d')) || (options.has('s') && result === lastOutput && squeezeSet.has(result)))
+    if (
+      (isSelected && options.has('d')) ||
+      (options.has('s') && result === lastOutput && squeezeSet.has(result))
+    )
       return '';
     lastOutput = result;
     return result;
@@ -108,8 +114,11 @@ const diff: Program = async (task, args) => {
 
 const envsubst: Program = async (task, [shellFormat]) => {
   const expandVariable = (reference: string, braced?: string, name = braced ?? '') =>
-    shellFormat === undefined || shellFormat.split(/\W+/).includes(name) ? (task.env.get(name) ?? '') : reference;
-  for await (const text of task.stdin) task.stdout(text.replace(/\$\{(\w+)\}|\$([A-Za-z_]\w*)/g, expandVariable));
+    shellFormat === undefined || shellFormat.split(/\W+/).includes(name)
+      ? (task.env.get(name) ?? '')
+      : reference;
+  for await (const text of task.stdin)
+    task.stdout(text.replace(/\$\{(\w+)\}|\$([A-Za-z_]\w*)/g, expandVariable));
   return 0;
 };
 

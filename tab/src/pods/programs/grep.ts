@@ -3,7 +3,7 @@ import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
 import { compilePosix, compileRe2, escapeRegex, translateRegex } from '../system/regex.js';
-import { readInputs, resolvePath, printLines } from '../system/task.js';
+import { printLines, readInputs, resolvePath } from '../system/task.js';
 
 const contextLinesMax = 1_000;
 /** In this notation, `|` separates aliases, and `=` marks an option that takes a value. */
@@ -29,7 +29,8 @@ function compilePattern(options: Options) {
  * how many lines of trailing context remain to be printed.
  */
 function createPrinter(task: Task, options: Options, prefixParts: readonly string[]) {
-  const contextSize = (name: string) => Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
+  const contextSize = (name: string) =>
+    Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
   const leadingContext: string[] = [];
   let lineNumber = 0;
   let lastPrintedLine = 0;
@@ -58,7 +59,9 @@ function listInputFiles(task: Task, options: Options): string[] {
   const { files } = task.system;
   if (!options.has('r')) return options.positionals.length > 0 ? options.positionals : ['-'];
   return (options.positionals.length > 0 ? options.positionals : ['.'])
-    .flatMap((name) => files.walk(resolvePath(task, name)).map((subpath) => name.replace(/\/$/, '') + subpath))
+    .flatMap((name) =>
+      files.walk(resolvePath(task, name)).map((subpath) => name.replace(/\/$/, '') + subpath),
+    )
     .filter((name) => files.list(resolvePath(task, name)) === undefined);
 }
 

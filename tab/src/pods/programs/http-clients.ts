@@ -1,6 +1,6 @@
 // The `curl` and `wget` commands of the simulated shell. They send requests over the simulated pod network.
 
-import { returnConnectError, ConnectError, type Failure, type HttpResponse } from '../network/contract.js';
+import { ConnectError, type Failure, type HttpResponse, returnConnectError } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
@@ -64,7 +64,9 @@ export function fetchUrl(
     .map((line) => line.split(':'))
     .map(([name = '', ...value]) => [name.toLowerCase(), value.join(':').trim()]);
   const request = { method, path, body, headers: Object.fromEntries(entries) };
-  return task.system.client.request(target, request, { timeoutMs, signal: task.signal }).catch(returnConnectError);
+  return task.system.client
+    .request(target, request, { timeoutMs, signal: task.signal })
+    .catch(returnConnectError);
 }
 
 /** Returns the last redirect response if the redirect limit is reached. */

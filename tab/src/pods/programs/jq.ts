@@ -61,7 +61,8 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
   const options = new Options(otherArgs, jqOptions);
   const [filter = '.', ...fileNames] = options.positionals;
   flags.push(...forwardedFlags.filter((name) => options.has(name)).map((name) => `-${name}`));
-  const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(readInputs(task, fileNames));
+  const input =
+    options.has('n') && !filter.includes('input') ? '' : await readAllText(readInputs(task, fileNames));
   const { lines, exitCode } = await runJq(task, filter, { input, flags });
   // Raw output (-r) is implemented here, because the library would trim whitespace from unquoted strings.
   const isRaw = options.has('r') || options.has('j');
@@ -79,7 +80,9 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
   const { files } = task.system;
   const [firstWord = '.'] = options.positionals;
   const [filter = '.', ...fileNames] =
-    files.read(resolvePath(task, firstWord)) === undefined ? options.positionals : ['.', ...options.positionals];
+    files.read(resolvePath(task, firstWord)) === undefined
+      ? options.positionals
+      : ['.', ...options.positionals];
   if (options.has('i') && fileNames.length !== 1) throw new ProgramError('-i takes exactly one file');
   const documents = (await readAllText(readInputs(task, fileNames)))
     .split(/^---\s*$/m)

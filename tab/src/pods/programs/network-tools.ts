@@ -2,7 +2,7 @@
 
 import { isIP } from '@kubelab/api';
 import type { Answer } from 'dns-packet';
-import { returnConnectError, ConnectError } from '../network/contract.js';
+import { ConnectError, returnConnectError } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
@@ -68,7 +68,8 @@ const dig: Program = async (task, args) => {
     args.filter((word) => !/^[+@]/.test(word)),
     'x t',
   );
-  const parseRecordType = (word: string) => recordTypes.find((recordType) => recordType === word.toUpperCase());
+  const parseRecordType = (word: string) =>
+    recordTypes.find((recordType) => recordType === word.toUpperCase());
   const name = options.positionals.find((word) => parseRecordType(word) === undefined);
   if (name === undefined) throw new ProgramError('usage: dig [@SERVER] [-x] NAME [TYPE] [+short] [+search]');
   const serverArg = args.find((word) => word.startsWith('@'));

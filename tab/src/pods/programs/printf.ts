@@ -19,7 +19,8 @@ export const echo: Program = (task, args) => {
 /** Repeats the format until it has used all arguments. */
 export const printf: Program = (task, args) => {
   const [firstArg = ''] = args;
-  if (/^-./s.test(firstArg) && firstArg !== '--') throw new UnsupportedError(`the option ${firstArg.slice(0, 2)}`);
+  if (/^-./s.test(firstArg) && firstArg !== '--')
+    throw new UnsupportedError(`the option ${firstArg.slice(0, 2)}`);
   const [format, ...values] = args.slice(firstArg === '--' ? 1 : 0);
   if (format === undefined) throw new ProgramError('usage: printf FORMAT [ARGUMENT...]', 2);
   for (;;) {

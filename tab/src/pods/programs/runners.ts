@@ -4,7 +4,7 @@ import { checkLength, ProgramError } from '../system/errors.js';
 import { resolveEscapes } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { Pipe, readAllText } from '../system/pipe.js';
-import { printLines, findProgram, runProgram, sleep } from '../system/task.js';
+import { findProgram, printLines, runProgram, sleep } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 
 const watchSecondsMin = 0.1;

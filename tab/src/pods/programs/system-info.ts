@@ -4,7 +4,7 @@ import type { Program, Task } from '../system/contract.js';
 import { nodeSize } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { requireContainer, resolvePath, printLines, findProgram } from '../system/task.js';
+import { findProgram, printLines, requireContainer, resolvePath } from '../system/task.js';
 import { formatTable } from './filters.js';
 
 const userOf = ({ system }: Task) => system.user ?? { uid: 0, gid: 0, groups: [] };
@@ -17,7 +17,8 @@ const id: Program = (task, args) => {
   const options = new Options(args, 'u g G n');
   const { uid, gid, groups } = userOf(task);
   const allGroups = [...new Set([gid, ...groups])];
-  const [, selectedIds] = Object.entries({ u: [uid], g: [gid], G: allGroups }).find(([name]) => options.has(name)) ?? [];
+  const [, selectedIds] =
+    Object.entries({ u: [uid], g: [gid], G: allGroups }).find(([name]) => options.has(name)) ?? [];
   const fullOutput = `uid=${uid} gid=${gid} groups=${allGroups}`.replace(/\b0\b/g, '0(root)');
   return printLines(task, [
     selectedIds?.map((number) => (options.has('n') ? accountNameOf(number) : number)).join(' ') ?? fullOutput,
@@ -119,7 +120,9 @@ const netstat: Program = (task, args) => {
 const packageManager: Program = (task, args) => {
   const [verb = '', ...names] = args.filter((word) => !word.startsWith('-'));
   if (verb === 'update') return printLines(task, ['A simulated image has no package lists to update.']);
-  const missingPackage = names.find((name) => !toolPackages.test(name) && findProgram(task, name) === undefined);
+  const missingPackage = names.find(
+    (name) => !toolPackages.test(name) && findProgram(task, name) === undefined,
+  );
   if (missingPackage !== undefined || !['install', 'add'].includes(verb))
     throw new ProgramError(
       `a simulated image cannot ${verb} ${missingPackage ?? 'packages'}; 'help shell' lists its programs`,

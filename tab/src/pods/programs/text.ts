@@ -4,7 +4,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
 import { linesOf, readAllText } from '../system/pipe.js';
-import { readInputs, resolvePath, printLines, sleep } from '../system/task.js';
+import { printLines, readInputs, resolvePath, sleep } from '../system/task.js';
 import { grep } from './grep.js';
 
 const followPollMs = 1_000;
@@ -25,7 +25,8 @@ const head: Program = async (task, args) => {
     return 0;
   }
   let remainingLines = options.number('n', 10);
-  if (remainingLines < 0) return printLines(task, (await readAllLines(task, options.positionals)).slice(0, remainingLines));
+  if (remainingLines < 0)
+    return printLines(task, (await readAllLines(task, options.positionals)).slice(0, remainingLines));
   for await (const line of linesOf(readInputs(task, options.positionals))) {
     if (remainingLines > 0) printLines(task, [line]);
     remainingLines -= 1;
@@ -38,7 +39,8 @@ const tail: Program = async (task, args) => {
   const options = new Options(expandCountShorthand(args), 'n= f F');
   const [name] = options.positionals;
   const readContent = () => task.system.files.read(resolvePath(task, name ?? ''));
-  const lines = options.has('F') && readContent() === undefined ? [] : await readAllLines(task, options.positionals);
+  const lines =
+    options.has('F') && readContent() === undefined ? [] : await readAllLines(task, options.positionals);
   const count = options.number('n', 10);
   printLines(
     task,
@@ -80,7 +82,9 @@ const sort: Program = async (task, args) => {
   );
   return printLines(
     task,
-    lines.filter((line, at) => !options.has('u') || at === 0 || compareByKeys(line, lines[at - 1] ?? '') !== 0),
+    lines.filter(
+      (line, at) => !options.has('u') || at === 0 || compareByKeys(line, lines[at - 1] ?? '') !== 0,
+    ),
   );
 };
 

@@ -96,7 +96,8 @@ class Parser {
     if (!variablePattern.test(name) || !/^[-+*/%]?=$/.test(operator)) return this.#parseConditional();
     this.#tokens.splice(0, 2);
     const right = this.#parseAssignment();
-    const value = operator === '=' ? right : binaryExpression(operator.charAt(0), () => this.#readVariable(name), right);
+    const value =
+      operator === '=' ? right : binaryExpression(operator.charAt(0), () => this.#readVariable(name), right);
     return () => this.#writeVariable(name, value());
   }
 
@@ -122,7 +123,8 @@ class Parser {
   #parseUnary(): Expression {
     const operator = this.#take(['-', '+', '!']);
     // Evaluates `-x` as `0 - x`, and `!x` as `0 == x`.
-    if (operator !== undefined) return binaryExpression(operator === '!' ? '==' : operator, () => 0n, this.#parseUnary());
+    if (operator !== undefined)
+      return binaryExpression(operator === '!' ? '==' : operator, () => 0n, this.#parseUnary());
     if (this.#take(['(']) !== undefined) {
       const inner = this.#parseAssignment();
       this.#expect(')');

@@ -29,7 +29,8 @@ export function evaluateTest(task: Task, args: readonly string[]): boolean {
   if (first === '!' && args.length <= 4) return !evaluateTest(task, args.slice(1));
   if (args.length === 2 && /^-[A-Za-z]$/.test(first)) return evaluateUnaryTest(task, first, second);
   const logicalOperator = args.find((word) => ['-a', '-o', '(', '!'].includes(word));
-  if (logicalOperator !== undefined) throw new UnsupportedError(`combining tests with ${logicalOperator}; use && or ||`);
+  if (logicalOperator !== undefined)
+    throw new UnsupportedError(`combining tests with ${logicalOperator}; use && or ||`);
   if (args.length > 3) throw new ProgramError('too many arguments', 2);
   throw new ProgramError(
     args.length === 2 ? `${first}: unary operator expected` : `${second}: binary operator expected`,
@@ -78,7 +79,11 @@ function evaluateUnaryTest(task: Task, operator: string, operand: string): boole
 }
 
 /** Evaluates `[[ ... ]]`. */
-export async function evaluateCondition(task: Task, condition: Condition, shell: Expansions): Promise<boolean> {
+export async function evaluateCondition(
+  task: Task,
+  condition: Condition,
+  shell: Expansions,
+): Promise<boolean> {
   switch (condition.kind) {
     case '&&':
     case '||': {

@@ -186,7 +186,11 @@ async function trimPattern(value: string, { operator, pattern }: ModifierOf<'tri
   return compileRe2(`(?s)^${regexSource}$`).replace(value, ([, rest = '']) => rest);
 }
 
-async function replacePattern(value: string, modifier: ModifierOf<'replace'>, shell: Expansions): Promise<string> {
+async function replacePattern(
+  value: string,
+  modifier: ModifierOf<'replace'>,
+  shell: Expansions,
+): Promise<string> {
   const pattern = await expandPattern(modifier.pattern, shell);
   if (!modifier.isGlobal && /^[#%]/.test(pattern)) {
     throw new UnsupportedError('anchored replacement, ${NAME/#...} and ${NAME/%...}');

@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
 import { checkLength } from '../system/errors.js';
 import { linesOf } from '../system/pipe.js';
-import { runInterruptible, resolvePath, rejectIfKilled } from '../system/task.js';
+import { rejectIfKilled, resolvePath, runInterruptible } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { Interpreter } from './interpreter.js';
 import { Jobs } from './jobs.js';

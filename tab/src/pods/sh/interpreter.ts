@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
 import { checkLength, ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { requireContainer, exitCodeIfKilled, fork, runKillable, runProgram, sleep } from '../system/task.js';
+import { exitCodeIfKilled, fork, requireContainer, runKillable, runProgram, sleep } from '../system/task.js';
 import { matchesWildcards, matchingPaths } from '../system/wildcards.js';
 import { expandBraces } from './braces.js';
 import type { RunningShell } from './builtins/contract.js';
@@ -16,15 +16,15 @@ import {
   expandText,
 } from './expand.js';
 import { parseScript } from './parse.js';
-import { expandTarget, applyRedirect } from './redirect.js';
+import { applyRedirect, expandTarget } from './redirect.js';
 import {
   assignVariable,
-  setDefinition,
   initialState,
   Jump,
   readVariable,
   restoreVariables,
   type ShellState,
+  setDefinition,
   subshellState,
 } from './state.js';
 import {
@@ -145,7 +145,9 @@ export class Interpreter implements RunningShell {
         return this.#runSimple(task, command);
       case 'redirected': {
         const redirectedTask = await this.#redirect(task, command.redirects);
-        return redirectedTask === undefined ? this.#exitIfFailed(1) : this.#run(redirectedTask, command.command);
+        return redirectedTask === undefined
+          ? this.#exitIfFailed(1)
+          : this.#run(redirectedTask, command.command);
       }
       case 'list': {
         let code = 0;
@@ -422,7 +424,9 @@ async function expandCommand(words: readonly Word[], expansions: Expansions): Pr
   for (const word of words) {
     const skipsSplitting = isAssignment(word) && expandBraces(word).length === 1;
     fields.push(
-      ...(skipsSplitting ? [await expandAssignment(word, expansions)] : await expandFields([word], expansions)),
+      ...(skipsSplitting
+        ? [await expandAssignment(word, expansions)]
+        : await expandFields([word], expansions)),
     );
   }
   return fields;

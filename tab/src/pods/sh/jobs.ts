@@ -38,7 +38,8 @@ export class Jobs {
   }
 
   start(task: Task, commandLine: string, work: (task: Task) => Promise<number>): ShellJob {
-    if (this.runningJobs.length >= jobsMax) throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
+    if (this.runningJobs.length >= jobsMax)
+      throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
     const signal = this.#lifetime ?? task.signal;
     const killer = new AbortController();
     const exited = runKillable({ ...task, signal, stdin: Pipe.of('') }, killer, terminatedCode, work)
@@ -66,6 +67,8 @@ export class Jobs {
 
   /** Finds a job by `%NUMBER` or its process id. `%%` is the latest. */
   find(jobSpec: string): ShellJob | undefined {
-    return this.runningJobs.findLast(({ number, pid }) => [`%${number}`, String(pid), '%%', '%'].includes(jobSpec));
+    return this.runningJobs.findLast(({ number, pid }) =>
+      [`%${number}`, String(pid), '%%', '%'].includes(jobSpec),
+    );
   }
 }

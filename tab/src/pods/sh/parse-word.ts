@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
 import { UnsupportedError } from '../system/errors.js';
 import { resolveEscapes } from '../system/escapes.js';
-import { EarlyEnd, type UnsupportedSyntax, type Source } from './source.js';
+import { EarlyEnd, type Source, type UnsupportedSyntax } from './source.js';
 import {
   type Command,
   joinTexts,
@@ -92,7 +92,8 @@ export class WordParser {
       if (text.includes('\0')) throw new UnsupportedError("a null character in $'...'");
       return [quotedText(text)];
     }
-    if (source.accept(/<\(/y)) return [{ kind: 'outputFile', isQuoted: true, command: this.#parseSubstitution() }];
+    if (source.accept(/<\(/y))
+      return [{ kind: 'outputFile', isQuoted: true, command: this.#parseSubstitution() }];
     if (source.accept(/"/y)) return this.#parseDoubleQuoted();
     if (source.accept(/'/y)) return [quotedText(this.#readQuotedText(/[^']*'/y))];
     if (source.accept(/\\\n/y)) return [];
@@ -132,7 +133,11 @@ export class WordParser {
       case '`': {
         const escapes = isQuoted ? /\\([$`\\"])/g : /\\([$`\\])/g;
         const script = this.#readQuotedText(/(\\.|[^`\\])*`/sy).replace(escapes, '$1');
-        return { kind: 'output', isQuoted, command: this.#commandParsers.parseScript(source.nestedSource(script)) };
+        return {
+          kind: 'output',
+          isQuoted,
+          command: this.#commandParsers.parseScript(source.nestedSource(script)),
+        };
       }
       case '$(':
         return { kind: 'output', isQuoted, command: this.#parseSubstitution() };
@@ -186,7 +191,11 @@ export class WordParser {
       const replacement = source.accept(/\//y) ? this.parseUntil(/\}/y) : [];
       return { kind: 'replace', isGlobal: operator === '//', pattern, replacement };
     }
-    return { kind: 'fallback', operator, word: isQuoted ? this.#parseQuotedFallback() : this.parseUntil(/\}/y) };
+    return {
+      kind: 'fallback',
+      operator,
+      word: isQuoted ? this.#parseQuotedFallback() : this.parseUntil(/\}/y),
+    };
   }
 
   /** Reads the word of `"${NAME:-word}"`. Shells disagree about single quotes and most backslashes there. */
@@ -195,7 +204,9 @@ export class WordParser {
     const parts: Part[] = [];
     let isInInnerQuotes = false;
     for (;;) {
-      parts.push(...this.#parseQuotedParts(isInInnerQuotes ? /\$?"|\\[^$`\\"]/y : /\$?["']|\}/y, /\\[$`\\\n"}]/y));
+      parts.push(
+        ...this.#parseQuotedParts(isInInnerQuotes ? /\$?"|\\[^$`\\"]/y : /\$?["']|\}/y, /\\[$`\\\n"}]/y),
+      );
       if (source.isAtEnd || source.lookingAt(/\}/y)) return parts;
       if (!source.accept(/"/y))
         throw new UnsupportedError(`${source.peek(/\\.|\$?./sy)} inside "\${NAME:-...}"`);

@@ -1,7 +1,7 @@
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { parseCondition } from './parse-condition.js';
 import { endOfWord, WordParser } from './parse-word.js';
-import { EarlyEnd, type UnsupportedSyntax, Source } from './source.js';
+import { EarlyEnd, Source, type UnsupportedSyntax } from './source.js';
 import {
   type Branch,
   type ChainLink,
@@ -127,7 +127,8 @@ class Parser {
 
   #parsePipeline(): Command {
     const source = this.#source;
-    if (source.acceptToken(keywordPattern('!'))) return { kind: 'not', command: source.parseNested(() => this.#parsePipeline()) };
+    if (source.acceptToken(keywordPattern('!')))
+      return { kind: 'not', command: source.parseNested(() => this.#parsePipeline()) };
     const first = this.#parseCommand();
     const commands = [first];
     while (source.acceptToken(/\|(?!\|)/y)) {
@@ -142,9 +143,11 @@ class Parser {
     const source = this.#source;
     source.skipBlanks();
     source.rejectUnsupported(unsupportedCommands);
-    if (source.lookingAt(endOfList) || source.lookingAt(keywordPattern('in|!|\\]\\]'))) throw source.syntaxError();
+    if (source.lookingAt(endOfList) || source.lookingAt(keywordPattern('in|!|\\]\\]')))
+      throw source.syntaxError();
     const functionHeader = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
-    if (functionHeader !== undefined) return this.#parseFunction(functionHeader.replace(/^function |[ ()]/g, ''));
+    if (functionHeader !== undefined)
+      return this.#parseFunction(functionHeader.replace(/^function |[ ()]/g, ''));
     return this.#parseRedirectedCompound() ?? this.#parseSimple();
   }
 
@@ -184,7 +187,10 @@ class Parser {
     const openingToken = source.takeToken(/\(\(?/y) ?? source.takeToken(compoundKeyword);
     switch (openingToken) {
       case '((':
-        return { kind: 'calculation', expression: this.#wordParser.parseArithmetic(this.#wordParser.readArithmeticText()) };
+        return {
+          kind: 'calculation',
+          expression: this.#wordParser.parseArithmetic(this.#wordParser.readArithmeticText()),
+        };
       case '[[':
         return { kind: 'test', condition: parseCondition(source, this.#wordParser) };
       case 'case':
@@ -197,7 +203,11 @@ class Parser {
         return this.#parseIf();
       case 'while':
       case 'until':
-        return { kind: openingToken, condition: this.#parseBodyUntil('do'), body: this.#parseBodyUntil('done') };
+        return {
+          kind: openingToken,
+          condition: this.#parseBodyUntil('do'),
+          body: this.#parseBodyUntil('done'),
+        };
       case 'for':
         return source.acceptToken(/\(\(/y) ? this.#parseCountingLoop() : this.#parseForLoop();
       default:
@@ -229,7 +239,8 @@ class Parser {
     const nextKeyword = source.takeToken(keywordPattern('elif|else|fi'));
     if (nextKeyword === undefined) throw source.syntaxError('fi');
     if (nextKeyword === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
-    const otherwise = nextKeyword === 'elif' ? source.parseNested(() => this.#parseIf()) : this.#parseBodyUntil('fi');
+    const otherwise =
+      nextKeyword === 'elif' ? source.parseNested(() => this.#parseIf()) : this.#parseBodyUntil('fi');
     return { kind: 'if', condition, body, otherwise };
   }
 
@@ -300,7 +311,9 @@ class Parser {
         if (line.replace(/\r?\n$/, '') === delimiter) break;
         text += line;
       }
-      document.target = isLiteral ? [quotedText(text)] : new Parser(source.nestedSource(text)).#wordParser.parseHereDocument();
+      document.target = isLiteral
+        ? [quotedText(text)]
+        : new Parser(source.nestedSource(text)).#wordParser.parseHereDocument();
     }
   }
 

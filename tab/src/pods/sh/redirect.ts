@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { resolvePath, readFile } from '../system/task.js';
+import { readFile, resolvePath } from '../system/task.js';
 import { type Expansions, expandFields, expandText } from './expand.js';
 import type { Redirect } from './syntax.js';
 
@@ -11,7 +11,11 @@ export async function expandTarget({ operator, target }: Redirect, shell: Expans
 }
 
 /** Returns the task with one of its streams replaced. Throws ProgramError if the file cannot be opened. */
-export function applyRedirect(task: Task, operator: string, [target, ...extraTargets]: readonly string[]): Task {
+export function applyRedirect(
+  task: Task,
+  operator: string,
+  [target, ...extraTargets]: readonly string[],
+): Task {
   if (target === undefined || extraTargets.length > 0) throw new ProgramError('ambiguous redirect');
   if (operator === '<<<') return { ...task, stdin: Pipe.of(`${target}\n`) };
   if (operator.startsWith('<<')) return { ...task, stdin: Pipe.of(target) };

@@ -94,7 +94,8 @@ export function readVariable({ env, system }: Task, state: ShellState, name: str
 /** Sets a variable from `NAME=VALUE`. */
 export function assignVariable({ env }: Task, assignment: string): void {
   const equalsIndex = assignment.indexOf('=');
-  if (equalsIndex > 0) setDefinition(env, assignment.slice(0, equalsIndex), assignment.slice(equalsIndex + 1));
+  if (equalsIndex > 0)
+    setDefinition(env, assignment.slice(0, equalsIndex), assignment.slice(equalsIndex + 1));
 }
 
 /** Adds or replaces a variable, an alias or a function. */

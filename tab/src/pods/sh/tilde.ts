@@ -15,7 +15,8 @@ export function expandTilde(word: Word, home: string, { inValue = false } = {}):
       const continuesInNextPart =
         index < word.length - 1 && position === segments.length - 2 && segments.at(-1) === '';
       if (segment !== '~') throw new UnsupportedError(`the tilde prefix ${segment}`);
-      if (!isAssignmentValue && segments[2]?.startsWith(':')) throw new UnsupportedError('the tilde prefix ~:');
+      if (!isAssignmentValue && segments[2]?.startsWith(':'))
+        throw new UnsupportedError('the tilde prefix ~:');
       return continuesInNextPart ? unquotedText(segment) : quotedText(home);
     });
   });

@@ -80,7 +80,8 @@ export class Files {
 
   /** Lists a folder recursively, as suffixes of its path: '' (the folder itself), '/a', '/a/b'. */
   walk(rootPath: string): string[] {
-    const walkChild = (name: string) => this.walk(`${rootPath}/${name}`).map((subpath) => `/${name}${subpath}`);
+    const walkChild = (name: string) =>
+      this.walk(`${rootPath}/${name}`).map((subpath) => `/${name}${subpath}`);
     return ['', ...(this.list(rootPath) ?? []).flatMap(walkChild)];
   }
 
@@ -125,14 +126,18 @@ export class Files {
   #locate(absolutePath: string): DiskLocation {
     const path = diskPath(absolutePath);
     if (path.startsWith('dev/fd/')) return { disk: this.#descriptorFiles, path, isReadOnly: false };
-    const [mountPath, location] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? ['', this.#root];
+    const [mountPath, location] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? [
+      '',
+      this.#root,
+    ];
     return { ...location, path: diskPath(`${location.path}/${path.slice(mountPath.length)}`) };
   }
 }
 
 function writeWithinQuota(disk: TextDisk, path: string, text: string): void {
   let totalLength = path.length + text.length;
-  for (const [otherPath, content] of disk) if (otherPath !== path) totalLength += otherPath.length + content.length;
+  for (const [otherPath, content] of disk)
+    if (otherPath !== path) totalLength += otherPath.length + content.length;
   if (totalLength > diskLengthMax || (disk.size >= filesMax && !disk.has(path)))
     throw new ProgramError('No space left on device');
   disk.set(path, text);

@@ -20,7 +20,9 @@ interface Conversion {
 }
 
 const radixes = new Map(Object.entries({ d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 }));
-const floatFormatters = new Map(Object.entries({ f: fixedNotation, e: exponentNotation, g: generalNotation }));
+const floatFormatters = new Map(
+  Object.entries({ f: fixedNotation, e: exponentNotation, g: generalNotation }),
+);
 const supportedConversion = /^%([-+ 0]*)([1-9]\d{0,2})?(?:\.(\d{0,2}))?([sbcdiuoxXfeEgG])$/;
 
 /** Applies a format once, like printf(3). */
@@ -66,7 +68,10 @@ function convert(conversion: Conversion, args: FormatArguments): string {
   }
   const text = args.nextText(letter);
   const truncatedText = text.slice(0, letter === 'c' ? 1 : precision);
-  if ((letter === 'c' || precision !== undefined) && Buffer.byteLength(truncatedText) !== truncatedText.length) {
+  if (
+    (letter === 'c' || precision !== undefined) &&
+    Buffer.byteLength(truncatedText) !== truncatedText.length
+  ) {
     throw new UnsupportedError('truncating text that is not ASCII');
   }
   return pad(conversion, truncatedText);

@@ -27,7 +27,9 @@ export class Options {
         const option = definitions.find(({ names }) => names.includes(name));
         if (option === undefined) {
           const supportedOptions = definitions.map(({ names: [first = ''] }) => withDashes(first)).join(' ');
-          throw new UnsupportedError(`the option ${withDashes(name)} (supported: ${supportedOptions || 'none'})`);
+          throw new UnsupportedError(
+            `the option ${withDashes(name)} (supported: ${supportedOptions || 'none'})`,
+          );
         }
         // Splits combined flags: after `-a` in `-ab`, parsing continues with `-b`.
         if (!option.hasValue && attachedValue !== undefined) remainingArgs.unshift(`-${attachedValue}`);

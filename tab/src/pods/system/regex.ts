@@ -141,7 +141,8 @@ class Translator {
       return this.#translateRepetition('*');
     }
     if (character === '^' || character === '$') {
-      const isAtEdge = character === '^' ? isAtStart : scanner.lookingAt(isExtended ? /$|[|)]/y : /$|\\[|)]/y);
+      const isAtEdge =
+        character === '^' ? isAtStart : scanner.lookingAt(isExtended ? /$|[|)]/y : /$|\\[|)]/y);
       if (isAtEdge) return this.#recordAnchor(character);
       if (isExtended) throw unsupportedError(`an unescaped ${character} in the middle`);
     }
@@ -169,7 +170,8 @@ class Translator {
       if (gnuClass !== undefined) return gnuClass;
       // RE2 has only \b, which means the same as \< before a word character and as \> after one.
       const startsWord = character === '<' && this.#scanner.lookingAt(/\w(?![*?{]|\\[?{])/y);
-      if (character === 'b' || startsWord || (character === '>' && followsWord)) return this.#recordAnchor('\\b');
+      if (character === 'b' || startsWord || (character === '>' && followsWord))
+        return this.#recordAnchor('\\b');
     }
     if (/[\dA-Za-z<>`']/.test(character)) throw unsupportedError(`the escape \\${character}`);
     return escapeRegex(character);
@@ -177,7 +179,8 @@ class Translator {
 
   #translateBracket(): string {
     const { program } = this.#syntax;
-    if (this.#scanner.lookingAt(/\^?:[^\]]*:\]/y)) throw unsupportedError('[:class:] outside of a bracket expression');
+    if (this.#scanner.lookingAt(/\^?:[^\]]*:\]/y))
+      throw unsupportedError('[:class:] outside of a bracket expression');
     const takeEscape = (scanner: Scanner) => {
       if (program === 'grep') return undefined;
       // In sed, a backslash before punctuation is a member of the set.

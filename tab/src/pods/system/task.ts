@@ -81,7 +81,8 @@ export function exitCodeIfKilled(signal: AbortSignal, exitCode: number): (error:
 }
 
 /**
- * Runs `work` with a signal that `controller` can abort, too. If `controller` aborts it, the result is `exitCode`.
+ * Runs `work` with a signal that `controller` can abort, too. If `controller` aborts it, the result is
+ * `exitCode`.
  */
 export async function runKillable(
   parent: Task,

@@ -54,7 +54,8 @@ export class Tty implements AsyncIterable<string> {
   onInterrupt(handler: () => void): () => void {
     this.#interruptHandlers.push(handler);
     return () => {
-      if (this.#interruptHandlers.includes(handler)) this.#interruptHandlers.splice(this.#interruptHandlers.indexOf(handler), 1);
+      if (this.#interruptHandlers.includes(handler))
+        this.#interruptHandlers.splice(this.#interruptHandlers.indexOf(handler), 1);
     };
   }
 

@@ -50,7 +50,9 @@ export function matchingPaths(task: Task, pattern: string): string[] {
     if (folders.length > pathsMax) throw new ProgramError(`a pattern may match at most ${pathsMax} paths`, 2);
   }
   const exists = (path: string) =>
-    path.endsWith('/') ? files.list(resolvePath(task, path)) !== undefined : files.exists(resolvePath(task, path));
+    path.endsWith('/')
+      ? files.list(resolvePath(task, path)) !== undefined
+      : files.exists(resolvePath(task, path));
   return folders
     .map((folder) => folder.slice(0, -1))
     .filter(exists)

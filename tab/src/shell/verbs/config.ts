@@ -22,7 +22,9 @@ const defineReadVerb = (
     const text = work(new Kubeconfig(task), kubectl);
     if (text !== undefined) kubectl.print(text);
     const savedConfig = new Kubeconfig(task);
-    settings.namespace = String(savedConfig.entries('context').get(savedConfig.currentContext)?.namespace || 'default');
+    settings.namespace = String(
+      savedConfig.entries('context').get(savedConfig.currentContext)?.namespace || 'default',
+    );
   },
 });
 
@@ -39,8 +41,15 @@ function requireEntry(config: Kubeconfig, section: Section, name: string) {
   return entry;
 }
 
-function mergeFlagsIntoEntry(config: Kubeconfig, section: Section, name: string, { args }: KubectlSession): void {
-  const keys = args.givenFlags.map((flag) => flag.slice(2, flag.indexOf('='))).filter((key) => key !== 'current');
+function mergeFlagsIntoEntry(
+  config: Kubeconfig,
+  section: Section,
+  name: string,
+  { args }: KubectlSession,
+): void {
+  const keys = args.givenFlags
+    .map((flag) => flag.slice(2, flag.indexOf('=')))
+    .filter((key) => key !== 'current');
   config.set(section, name, {
     ...config.entries(section).get(name),
     ...Object.fromEntries(keys.map((key) => [key, args.text(key)])),
@@ -95,7 +104,9 @@ export const configVerbs: readonly TabVerb[] = [
   }),
   getContexts,
   ...(['cluster', 'user'] as const).map((section) =>
-    defineReadVerb(`get-${section}s`, '', [], (config) => ['NAME', ...config.entries(section).keys()].join('\n')),
+    defineReadVerb(`get-${section}s`, '', [], (config) =>
+      ['NAME', ...config.entries(section).keys()].join('\n'),
+    ),
   ),
   defineWriteVerb('use-context|use', 'NAME', [], (config, kubectl) => {
     requireEntry(config, 'context', kubectl.newName());

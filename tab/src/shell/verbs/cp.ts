@@ -9,9 +9,12 @@ import type { TabVerb } from '../session.js';
  * Returns the path of `[[NAMESPACE/]POD:]PATH`, and a function that runs a command in that pod, or locally.
  */
 function parseLocation({ args, namespace: currentNamespace }: KubectlSession, task: Task, word: string) {
-  const [, namespace = currentNamespace, pod, path = word] = /^(?:([\w-]+)\/)?([\w.-]+):(.*)$/.exec(word) ?? [];
+  const [, namespace = currentNamespace, pod, path = word] =
+    /^(?:([\w-]+)\/)?([\w.-]+):(.*)$/.exec(word) ?? [];
   const execPrefix =
-    pod === undefined ? [] : ['kubectl', 'exec', '-i', pod, ...args.givenFlags, `--namespace=${namespace}`, '--'];
+    pod === undefined
+      ? []
+      : ['kubectl', 'exec', '-i', pod, ...args.givenFlags, `--namespace=${namespace}`, '--'];
   const run = async (command: readonly string[], input = '') => {
     const output = { stdout: '', stderr: '' };
     const createWriter = (name: keyof typeof output) => (text: string) => {
@@ -33,8 +36,11 @@ export const cp: TabVerb = {
   usage: '(PATH [NAMESPACE/]POD:PATH | [NAMESPACE/]POD:PATH PATH)',
   flags: ['-c, --container=NAME'],
   async run(kubectl, task) {
-    const [source, target, extraLocation] = kubectl.args.positionals.map((word) => parseLocation(kubectl, task, word));
-    if (!source?.path || !target?.path || extraLocation) throw new KubectlError('source and destination are required');
+    const [source, target, extraLocation] = kubectl.args.positionals.map((word) =>
+      parseLocation(kubectl, task, word),
+    );
+    if (!source?.path || !target?.path || extraLocation)
+      throw new KubectlError('source and destination are required');
     if (source.isLocal === target.isLocal)
       throw new KubectlError(
         `one of src or dest must be a ${source.isLocal ? 'remote' : 'local'} file specification`,

@@ -80,7 +80,11 @@ export const portForward: TabVerb = {
   flags: ['--address=ADDRESS'],
   async run(kubectl, task, session) {
     const [targetName, ...portMappings] = kubectl.args.positionals;
-    if (targetName === undefined || portMappings.length === 0 || !portMappings.every((mapping) => /^(\d{0,5}:)?[\w-]+$/.test(mapping)))
+    if (
+      targetName === undefined ||
+      portMappings.length === 0 ||
+      !portMappings.every((mapping) => /^(\d{0,5}:)?[\w-]+$/.test(mapping))
+    )
       throw kubectl.usageError('TYPE/NAME and list of ports are required for port-forward');
     const { pod, service } = await resolveTarget(kubectl, targetName);
     const { namespace, name } = pod.metadata;
@@ -109,11 +113,17 @@ export const portForward: TabVerb = {
             throw new ConnectError('reset', { host: 'localhost', port: boundPort });
           }
         };
-        const boundPort: number = session.ports.listen(task, /\D/.test(localPort) ? port : Number(localPort), {
-          http,
-          stop,
-        });
-        kubectl.print(`Forwarding from ${kubectl.args.text('address') ?? '127.0.0.1'}:${boundPort} -> ${port}`);
+        const boundPort: number = session.ports.listen(
+          task,
+          /\D/.test(localPort) ? port : Number(localPort),
+          {
+            http,
+            stop,
+          },
+        );
+        kubectl.print(
+          `Forwarding from ${kubectl.args.text('address') ?? '127.0.0.1'}:${boundPort} -> ${port}`,
+        );
       }
     });
   },

@@ -115,7 +115,11 @@ export class EvidenceFeed {
 
   async #send(endMs: number): Promise<string | undefined> {
     const toMs = Math.max(endMs, this.#operations.at(-1)?.timeMs ?? 0);
-    const unsentObservations = summarizeOperations(this.#operations, { fromMs: this.#sentUntilMs, toMs }, this.#target);
+    const unsentObservations = summarizeOperations(
+      this.#operations,
+      { fromMs: this.#sentUntilMs, toMs },
+      this.#target,
+    );
     this.#isSending = true;
     try {
       while (unsentObservations.length > 0) {

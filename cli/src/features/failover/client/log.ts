@@ -104,7 +104,9 @@ export class ClientLog {
     const message = words.filter((word) => !/^(write|ms)=/.test(word)).join(' ');
     const latencyText = fieldOf('ms=');
     const latencyMs =
-      latencyText && Number(latencyText) >= 0 && Number.isFinite(Number(latencyText)) ? Number(latencyText) : undefined;
+      latencyText && Number(latencyText) >= 0 && Number.isFinite(Number(latencyText))
+        ? Number(latencyText)
+        : undefined;
     this.operations.push({ timeMs, outcome, latencyMs, message });
     const writtenValue = fieldOf('write=');
     if (outcome !== 'ok') {
@@ -116,7 +118,8 @@ export class ClientLog {
     if (message !== '') this.#recordDefect("'kubelab ok' takes only write=VALUE and ms=NUMBER");
     if (latencyText !== undefined && latencyMs === undefined) this.#recordDefect('ms= must be a number');
     if (writtenValue === undefined) return;
-    if (writtenValue === '' || this.acknowledgedValues.has(writtenValue)) this.#recordDefect('each write needs a unique value');
+    if (writtenValue === '' || this.acknowledgedValues.has(writtenValue))
+      this.#recordDefect('each write needs a unique value');
     this.acknowledgedValues.add(writtenValue);
     this.readBack = undefined;
     this.firstReadAtMs = undefined;

@@ -65,7 +65,11 @@ export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Pe
  * Computes the metrics from the first fault onwards. `faults` must be sorted by start time. `endMs` is when
  * the client got SIGTERM, or exited.
  */
-export function computeClientMetrics(log: ClientLog, faults: readonly Period[], endMs: number): ClientMetrics {
+export function computeClientMetrics(
+  log: ClientLog,
+  faults: readonly Period[],
+  endMs: number,
+): ClientMetrics {
   const startMs = faults[0]?.fromMs ?? endMs;
   const operations = log.operations.filter(({ timeMs }) => timeMs >= startMs);
   const errors = operations.filter(({ outcome }) => outcome !== 'ok');

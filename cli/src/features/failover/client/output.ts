@@ -36,7 +36,9 @@ export async function createRedactor(api: Client, pod: Pod): Promise<Redact> {
 export function redactLines(lines: readonly string[], redact: Redact): string[] {
   return lines.map((line) =>
     line.replace(/(?<= ).*/s, (text) =>
-      text.startsWith('kubelab read ') ? text.replace(valueChunkPattern, (chunk) => redact(chunk)) : redact(text),
+      text.startsWith('kubelab read ')
+        ? text.replace(valueChunkPattern, (chunk) => redact(chunk))
+        : redact(text),
     ),
   );
 }
@@ -49,7 +51,10 @@ export function excerptOf(lines: readonly string[]): string[] {
   const withoutVaryingParts = (line = '') => line.replace(/^\S+ | (write|ms)=\S+/g, '');
   return lines
     .filter((line) => !/^\S+ kubelab (ok( (write|ms)=\S+){0,2}$|read\b)/.test(line))
-    .filter((line, index, retainedLines) => withoutVaryingParts(line) !== withoutVaryingParts(retainedLines[index + 1]))
+    .filter(
+      (line, index, retainedLines) =>
+        withoutVaryingParts(line) !== withoutVaryingParts(retainedLines[index + 1]),
+    )
     .slice(-excerptLinesMax)
     .map(truncateLine);
 }

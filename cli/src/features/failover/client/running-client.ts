@@ -3,7 +3,7 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { redactOutput } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
 import type { ClientSpec } from '../contract.js';
-import { hasFinished, isReady, describePodState } from '../readiness.js';
+import { describePodState, hasFinished, isReady } from '../readiness.js';
 import {
   pollMs,
   pollUntilClear,
@@ -63,7 +63,8 @@ export class RunningClient {
       await this.#session.api.for(configMapKind).create(configMap);
     }
     await createClientPod(this.#session, this.pod);
-    const hasStarted = () => (this.#containerState?.running ?? this.#containerState?.terminated) !== undefined;
+    const hasStarted = () =>
+      (this.#containerState?.running ?? this.#containerState?.terminated) !== undefined;
     await pollUntilClear(this.#session, async () => {
       await this.#refreshPod();
       return hasStarted() || hasFinished(this.pod) ? undefined : `the client: ${describePodState(this.pod)}`;

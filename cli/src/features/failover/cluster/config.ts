@@ -28,7 +28,8 @@ export function withOverrides(test: FailoverTest, overrides: ClusterConfig): Fai
  */
 export function buildStrictConfig(test: FailoverTest, machine: Machine): ClusterConfig {
   const config = test.cluster;
-  const requestedNodes = config.nodes ?? planNodes(podGroupsOf(test.objects), machine, minimumWorkerCount(test));
+  const requestedNodes =
+    config.nodes ?? planNodes(podGroupsOf(test.objects), machine, minimumWorkerCount(test));
   const nodes = typeof requestedNodes === 'number' ? Array(requestedNodes).fill({}) : listOf(requestedNodes);
   if (test.client === undefined || nodes.some((node) => valueAt(node, 'labels', clientKey) !== undefined))
     return { ...config, strict: true, nodes };

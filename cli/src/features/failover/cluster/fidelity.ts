@@ -32,8 +32,13 @@ export function requireStrict(components: readonly Component[], restartCommand: 
   const unconfirmedComponents = filterStrictKinds(components).filter(({ strict }) => !strict);
   const joinNames = (list: readonly Component[]) => list.map(({ name }) => name).join(', ');
   const lenientComponents = unconfirmedComponents.filter(({ state }) => state === 'running');
-  if (lenientComponents.length === 0) return unconfirmedComponents.length === 0 ? undefined : `no response from ${joinNames(unconfirmedComponents)}`;
-  const detail = components.some(({ strict }) => strict) ? ` (not strict: ${joinNames(lenientComponents)})` : '';
+  if (lenientComponents.length === 0)
+    return unconfirmedComponents.length === 0
+      ? undefined
+      : `no response from ${joinNames(unconfirmedComponents)}`;
+  const detail = components.some(({ strict }) => strict)
+    ? ` (not strict: ${joinNames(lenientComponents)})`
+    : '';
   throw new UsageError(`a strict test needs a strict cluster${detail}. Run: ${restartCommand}`);
 }
 

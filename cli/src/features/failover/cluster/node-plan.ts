@@ -1,14 +1,14 @@
 import {
+  compileRequiredAffinity,
   type Node,
   type NodeSelectorRequirement,
   type PodSpec,
   podResources,
   quantityValue,
-  compileRequiredAffinity,
 } from '@kubelab/api';
 import { nodesMax } from '@kubelab/supervisor/cluster';
 import type { NodeSettingsInput } from '../../reconfigure/node-settings.js';
-import { hostnameLabel, countNeededNodes, type PodGroup, topologyKeysOf } from './placement.js';
+import { countNeededNodes, hostnameLabel, type PodGroup, topologyKeysOf } from './placement.js';
 
 /** One node is reserved for the failover test's client pod. */
 const workersMax = nodesMax - 1;
@@ -48,7 +48,8 @@ export function planNodes(
   const nodeCount = Math.max(nodesMin, candidates.findLastIndex((node) => node.groups.length > 0) + 1);
   const capacity = capacityFor(groups, machine);
   return candidates.slice(0, nodeCount).map((node, index) => {
-    for (const [key, value] of topologyLabelsOf(groups, index)) tryAddLabels(node, { [key]: value }, node.groups);
+    for (const [key, value] of topologyLabelsOf(groups, index))
+      tryAddLabels(node, { [key]: value }, node.groups);
     return { labels: node.labels, ...capacity };
   });
 }
@@ -56,17 +57,26 @@ export function planNodes(
 function assignGroup(group: PodGroup, neededCount: number, nodes: readonly PlannedNode[]): void {
   const { spec } = group;
   const requiredAffinity = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  const terms = (requiredAffinity?.nodeSelectorTerms ?? [{}]).map(({ matchExpressions }) => matchExpressions ?? []);
+  const terms = (requiredAffinity?.nodeSelectorTerms ?? [{}]).map(
+    ({ matchExpressions }) => matchExpressions ?? [],
+  );
   const { apart } = topologyKeysOf(spec);
   // If the placement rules allow only certain zones, no spare zone can be added. Each zone gets a spare node
   // instead.
-  const zoneRequirements = terms.flat().filter(({ key, operator }) => operator === 'In' && apart.includes(key));
-  const targetCount = Math.max(neededCount, ...zoneRequirements.map(({ values }) => 2 * (values?.length ?? 0)));
+  const zoneRequirements = terms
+    .flat()
+    .filter(({ key, operator }) => operator === 'In' && apart.includes(key));
+  const targetCount = Math.max(
+    neededCount,
+    ...zoneRequirements.map(({ values }) => 2 * (values?.length ?? 0)),
+  );
   let assignedCount = 0;
   for (const node of nodes) {
     if (assignedCount >= targetCount) return;
     const fits = terms.some((term) => {
-      const labels = Object.fromEntries(term.flatMap((requirement) => labelSatisfying(requirement, assignedCount)));
+      const labels = Object.fromEntries(
+        term.flatMap((requirement) => labelSatisfying(requirement, assignedCount)),
+      );
       return tryAddLabels(node, { ...labels, ...spec.nodeSelector }, [...node.groups, group]);
     });
     if (!fits) continue;
@@ -75,7 +85,10 @@ function assignGroup(group: PodGroup, neededCount: number, nodes: readonly Plann
   }
 }
 
-function labelSatisfying({ key, operator, values }: NodeSelectorRequirement, index: number): [string, string][] {
+function labelSatisfying(
+  { key, operator, values }: NodeSelectorRequirement,
+  index: number,
+): [string, string][] {
   const value = values?.[index % values.length] ?? '';
   if (operator === 'In') return [[key, value]];
   if (operator === 'Exists') return [[key, domainName(index)]];
@@ -135,6 +148,8 @@ function capacityFor(
     }, 0);
   return {
     ...(sumRequests('cpu') > machine.cpus && { cpu: String(Math.ceil(sumRequests('cpu'))) }),
-    ...(sumRequests('memory') > machine.memoryBytes && { memory: `${Math.ceil(sumRequests('memory') / 2 ** 30)}Gi` }),
+    ...(sumRequests('memory') > machine.memoryBytes && {
+      memory: `${Math.ceil(sumRequests('memory') / 2 ** 30)}Gi`,
+    }),
   };
 }

@@ -79,7 +79,9 @@ export async function checkMachineRequirements(
   const problems: string[] = [];
   for (const feature of new Set(requirements.map((requirement) => requirement.feature))) {
     const support = await tryRules(host.world, featureRulesets[feature]);
-    const faults = new Set(requirements.filter((requirement) => requirement.feature === feature).map(({ fault }) => fault));
+    const faults = new Set(
+      requirements.filter((requirement) => requirement.feature === feature).map(({ fault }) => fault),
+    );
     if (support.is === 'rejected')
       problems.push(`${feature} for ${[...faults].join(', ')} (${support.reason})`);
   }
@@ -101,7 +103,8 @@ async function requirePrograms({ world, uid }: Host, nftDependents: readonly str
   // Also suggests the optional uidmap and slirp4netns, so that the user does not have to install packages
   // twice.
   if (uid !== 0 && !(await isInstalled('newuidmap'))) packages.push('uidmap');
-  if (uid !== 0 && !(await isInstalled('slirp4netns')) && !(await isInstalled('pasta'))) packages.push('slirp4netns');
+  if (uid !== 0 && !(await isInstalled('slirp4netns')) && !(await isInstalled('pasta')))
+    packages.push('slirp4netns');
   const installerPresence = await Promise.all(installers.map(({ program }) => isInstalled(program)));
   const installer = installers[installerPresence.indexOf(true)];
   const packageList = [...new Set(packages.map((name) => installer?.packages[name] ?? name))].join(' ');
@@ -116,7 +119,9 @@ function kernelRequirementsOf(testCase: TestCase): KernelRequirement[] {
     return [{ fault: testCase.name, feature: 'CONFIG_NF_TABLES_INET' }];
   if (testCase.name !== 'steps') return [];
   return testCase.scenario.steps.flatMap((step) =>
-    step.do === 'fault' ? requiredFeatures(step.fault).map((feature) => ({ fault: step.fault.kind, feature })) : [],
+    step.do === 'fault'
+      ? requiredFeatures(step.fault).map((feature) => ({ fault: step.fault.kind, feature }))
+      : [],
   );
 }
 

@@ -106,7 +106,8 @@ export class ClusterSetup {
   /** Restores the cluster's StorageClasses. Returns an error message if that fails. */
   restore(): Promise<string | undefined> {
     return pollUntilClear(withoutInterrupts(this.#session), async () => {
-      for (const [name, originalClass] of this.#originalClasses) await this.#replaceClass(name, originalClass);
+      for (const [name, originalClass] of this.#originalClasses)
+        await this.#replaceClass(name, originalClass);
       return undefined;
     });
   }
@@ -130,7 +131,10 @@ export class ClusterSetup {
     for (const kind of storageKinds) {
       await retryWhileUnavailable(this.#session, async () => {
         const { items } = await api.for(kind).list();
-        const typeMeta = { apiVersion: [kind.group, kind.version].filter(Boolean).join('/'), kind: kind.kind };
+        const typeMeta = {
+          apiVersion: [kind.group, kind.version].filter(Boolean).join('/'),
+          kind: kind.kind,
+        };
         existingObjects.push(
           ...items.filter(({ spec }) => !valueAt(spec, 'claimRef')).map((item) => ({ ...item, ...typeMeta })),
         );

@@ -45,7 +45,9 @@ export function planStorage(
 ): StoragePlan {
   const allObjects = [...objects, ...existingObjects];
   const manifestClasses = objects.filter(isStorageClass);
-  const manifestDefault = manifestClasses.find(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true');
+  const manifestDefault = manifestClasses.find(
+    ({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true',
+  );
   const defaultName = manifestDefault?.metadata.name ?? defaultClass;
   const claims = objects.flatMap(pvcRequestsOf);
   const typeByClass = new Map(Object.entries(storage?.classes ?? {}));

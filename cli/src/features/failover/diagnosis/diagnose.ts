@@ -5,13 +5,13 @@ import type { CaseResult } from '../contract.js';
 import type { Evidence, WorkloadRecord } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
 import type { Cause } from './contract.js';
-import { type Attempt, type Finding, type Row, buildRow } from './row.js';
+import { type Attempt, buildRow, type Finding, type Row } from './row.js';
 import { detectBlockedDrain, detectBlockedReplacement, detectBlockedRollout } from './rules/blocked.js';
 import { detectApiDependency, detectHungClient, detectPersistentErrors } from './rules/callers.js';
 import { detectExitingContainer, detectProbeKill, detectStuckContainer } from './rules/containers.js';
 import { detectAppliedFailedWrites, detectLostWrites } from './rules/data.js';
 import { detectPartialOutage, detectTotalOutage, detectUnreadyBystanders } from './rules/outages.js';
-import { downgradeTimeoutFindings, detectOverload, unlessOverloaded } from './rules/overload.js';
+import { detectOverload, downgradeTimeoutFindings, unlessOverloaded } from './rules/overload.js';
 import { detectFrozenEndpoint, detectPrematureEndpoint, detectUnreadyEndpoint } from './rules/readiness.js';
 import { detectAbruptShutdown, detectEarlySidecar, detectLingeringConnections } from './rules/shutdown.js';
 import { dependenciesOf } from './timeline.js';
@@ -86,8 +86,11 @@ function mergeRepeated(findings: readonly Finding[]): Finding[] {
   const findingsByCause = new Map<string, Finding>();
   for (const finding of findings) {
     const earlierFinding = findingsByCause.get(causeKey(finding)) ?? finding;
-    const bestFinding = earlierFinding.certainty !== 'observed' && finding.certainty === 'observed' ? finding : earlierFinding;
-    const explainedSymptoms = [...new Set([...(earlierFinding.explainedSymptoms ?? []), ...(finding.explainedSymptoms ?? [])])];
+    const bestFinding =
+      earlierFinding.certainty !== 'observed' && finding.certainty === 'observed' ? finding : earlierFinding;
+    const explainedSymptoms = [
+      ...new Set([...(earlierFinding.explainedSymptoms ?? []), ...(finding.explainedSymptoms ?? [])]),
+    ];
     findingsByCause.set(causeKey(finding), { ...bestFinding, explainedSymptoms });
   }
   return [...findingsByCause.values()];
@@ -115,7 +118,11 @@ function resolveConflicts(row: Row, findings: readonly Finding[]): Finding[] {
     );
     const contestedSymptoms = new Set(competingFindings.flatMap((other) => other.explainedSymptoms ?? []));
     // A finding stays unchanged unless competing findings explain more than 80% of its errors.
-    if (explainedSymptoms.filter((symptom) => contestedSymptoms.has(symptom)).length <= 0.8 * explainedSymptoms.length) return [finding];
+    if (
+      explainedSymptoms.filter((symptom) => contestedSymptoms.has(symptom)).length <=
+      0.8 * explainedSymptoms.length
+    )
+      return [finding];
     return certainty === 'observed' ? [{ ...finding, certainty: 'likely' }] : [];
   });
 }
@@ -157,7 +164,8 @@ function describeSymptom(row: Row, explains: readonly Attempt[]): string {
   const fault = result.faults.at(-1);
   // For an unplanned failure, `explains` holds only the final errors. The text reports all errors that the
   // client saw.
-  const isPersistent = fault !== undefined && isUnplannedFailure(fault) && explains.length > row.symptoms.length / 2;
+  const isPersistent =
+    fault !== undefined && isUnplannedFailure(fault) && explains.length > row.symptoms.length / 2;
   const reportedErrors = isPersistent
     ? attempts.filter((item) => item.toMs >= row.startMs && item.result !== 'ok' && item.result !== 'stall')
     : errors;
@@ -167,10 +175,14 @@ function describeSymptom(row: Row, explains: readonly Attempt[]): string {
     .filter(([message]) => message !== '')
     .sort(([, a], [, b]) => b - a)
     .slice(0, 2)
-    .map(([message, count]) => (counts.size === 1 ? truncateLine(message) : `${count} x ${truncateLine(message)}`));
+    .map(([message, count]) =>
+      counts.size === 1 ? truncateLine(message) : `${count} x ${truncateLine(message)}`,
+    );
   const lastErrorAfterMs = (reportedErrors.at(-1)?.toMs ?? 0) - (fault?.fromMs ?? 0);
   const lastErrorText =
-    isPersistent && lastErrorAfterMs > 0 ? `, the last one ${humanDuration(lastErrorAfterMs)} after the fault began` : '';
+    isPersistent && lastErrorAfterMs > 0
+      ? `, the last one ${humanDuration(lastErrorAfterMs)} after the fault began`
+      : '';
   return `${pluralize(reportedErrors.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${lastErrorText}.`;
 }
 

@@ -3,8 +3,14 @@ import { type Container, matchesSelector, type Probe } from '@kubelab/api';
 import type { ObjectId, WorkloadRecord } from '../evidence/contract.js';
 import type { Cause, Change } from './contract.js';
 import { type Row, slowestRequestSeconds } from './row.js';
-import { graceSeconds, hasPersistentVolume, preStopSeconds, findServingContainer, statefulReason } from './workload-settings.js';
 import { dependenciesOf, servicesOf } from './timeline.js';
+import {
+  findServingContainer,
+  graceSeconds,
+  hasPersistentVolume,
+  preStopSeconds,
+  statefulReason,
+} from './workload-settings.js';
 
 export const hostnameKey = 'kubernetes.io/hostname';
 /** The suggested preStop sleep, which is long enough for every kube-proxy to remove the endpoint. */
@@ -35,7 +41,9 @@ export function replaceHandler(oldHandler: object | undefined, fields: object): 
 export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed: boolean): Remedy {
   const { container } = findServingContainer(row, workload);
   const currentSleepSeconds = preStopSeconds(container);
-  const sleepSeconds = Math.ceil(Math.max(currentSleepSeconds ?? 0, shutdownDelaySeconds + slowestRequestSeconds(row)));
+  const sleepSeconds = Math.ceil(
+    Math.max(currentSleepSeconds ?? 0, shutdownDelaySeconds + slowestRequestSeconds(row)),
+  );
   const advice: string[] = [];
   const changes: Change[] = [];
   if (currentSleepSeconds === undefined) {
@@ -61,7 +69,9 @@ export function findKnownRequest(
 ): Probe | undefined {
   const { container, port } = findServingContainer(row, workload);
   const { readinessProbe, livenessProbe, startupProbe } = container;
-  const probeRequests = [livenessProbe?.httpGet, startupProbe?.httpGet].filter((request) => !request?.httpHeaders);
+  const probeRequests = [livenessProbe?.httpGet, startupProbe?.httpGet].filter(
+    (request) => !request?.httpHeaders,
+  );
   const callerRequests = servicesOf(row, workload).flatMap(({ httpPath: path }) =>
     path && port ? { path, port } : [],
   );
@@ -92,7 +102,10 @@ export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
     return { advice, changes: setReadinessProbe(row, workload, handler) };
   const { container } = findServingContainer(row, workload);
   const timing = container.startupProbe ? {} : { periodSeconds: 2, failureThreshold: 150 };
-  const timeoutSeconds = Math.max(container.startupProbe?.timeoutSeconds ?? 0, 2 + slowestRequestSeconds(row));
+  const timeoutSeconds = Math.max(
+    container.startupProbe?.timeoutSeconds ?? 0,
+    2 + slowestRequestSeconds(row),
+  );
   const startupProbe = replaceHandler(container.startupProbe, { ...handler, ...timing, timeoutSeconds });
   return { advice, changes: [containerChange(workload, container, { startupProbe })] };
 }
@@ -129,7 +142,9 @@ export function spreadReplicas(workload: WorkloadRecord, topologyKey: string): C
   const remainingTerms = terms.filter(
     (term) => term.topologyKey !== topologyKey || !matchesSelector(term.labelSelector, labels),
   );
-  const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: remainingTerms.length === 0 ? null : remainingTerms };
+  const podAffinity = {
+    requiredDuringSchedulingIgnoredDuringExecution: remainingTerms.length === 0 ? null : remainingTerms,
+  };
   const fields = {
     topologySpreadConstraints: [constraint],
     ...(remainingTerms.length < terms.length && { affinity: { podAffinity } }),

@@ -80,7 +80,8 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
   return faults.flatMap((fault, index): Period[] => {
     const wholePeriod = { fromMs: fault.fromMs, toMs: faults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY };
     if (hasOtherFailure) return [wholePeriod];
-    if (!isUnplannedFailure(fault)) return violates(result, 'no-errors', 'recovers', 'stays-up') ? [wholePeriod] : [];
+    if (!isUnplannedFailure(fault))
+      return violates(result, 'no-errors', 'recovers', 'stays-up') ? [wholePeriod] : [];
     // A built-in test case stops at its first failed round, so only its last fault matters.
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(wholePeriod.toMs, endMs);
@@ -120,7 +121,9 @@ export function successRate({ attempts }: Row, { fromMs, toMs }: Period): number
 /** The duration of the slowest operation before the first fault. */
 export function slowestRequestSeconds({ attempts, startMs }: Row): number {
   const baselineAttempts = attempts.filter(({ result, toMs }) => result === 'ok' && toMs < startMs);
-  return Math.round(baselineAttempts.reduce((longestMs, { fromMs, toMs }) => Math.max(longestMs, toMs - fromMs), 0) / 1_000);
+  return Math.round(
+    baselineAttempts.reduce((longestMs, { fromMs, toMs }) => Math.max(longestMs, toMs - fromMs), 0) / 1_000,
+  );
 }
 
 /** Returns the most recent fault that started at or before `timeMs`. */

@@ -55,7 +55,9 @@ export function isUnresponsive({ result }: Row, pod: PodRecord, timeMs: number):
     if (timeMs < fault.fromMs || timeMs >= (fault.healedMs ?? fault.toMs)) return false;
     if (fault.kind === 'node') return fault.node !== undefined && fault.node === pod.node;
     return (
-      fault.kind === 'unresponsive' && isTargeted(fault, pod) && restartsAt(timeMs) === restartsAt(fault.fromMs)
+      fault.kind === 'unresponsive' &&
+      isTargeted(fault, pod) &&
+      restartsAt(timeMs) === restartsAt(fault.fromMs)
     );
   });
 }

@@ -8,7 +8,9 @@ import { podsOf, servicesOf } from './timeline.js';
 
 const dataStorePattern =
   /redis|valkey|memcache|postgres|mysql|maria|mongo|etcd|zookeeper|kafka|nats|rabbit|elastic|opensearch|cassandra|minio|consul|vault|clickhouse|(db|mq|sql)\b|\b(data(base)?|store|storage|cache|queue|broker|kv|sessions?)\b/;
-const dataStorePorts = [1433, 1883, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 9200, 11_211, 27_017];
+const dataStorePorts = [
+  1433, 1883, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 9200, 11_211, 27_017,
+];
 const httpPorts = [80, 443, 3000, 5000, 8000, 8080, 8443];
 const scratchPathPattern = /\/(te?mp|run|cache|logs?|shm)(\/|$)/;
 
@@ -45,7 +47,10 @@ export function statefulReason(row: Row, workload: WorkloadRecord): string | und
   const mount = mounts.find(({ type, path }) => type !== 'emptyDir' || !scratchPathPattern.test(path));
   if (mount !== undefined) return `it has a writable volume at ${mount.path}`;
   const nameAndImages = [name, ...spec.containers.map(({ image = '' }) => image)];
-  if (nameAndImages.some((text) => dataStorePattern.test(text)) || dataStorePorts.includes(findServingContainer(row, workload).port ?? 0))
+  if (
+    nameAndImages.some((text) => dataStorePattern.test(text)) ||
+    dataStorePorts.includes(findServingContainer(row, workload).port ?? 0)
+  )
     return 'its name, image or port is that of a data store';
   if (!servesHttpOrGrpc(row, workload)) return 'it is not known to be an HTTP or gRPC server';
   const podKeys = podsOf(row, workload).map(({ key }) => key);

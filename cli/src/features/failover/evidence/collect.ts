@@ -41,18 +41,25 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
       gaps.push(`${subject} could not be read: ${redactText(error.message).split(';')[0]}`);
       return [];
     });
-  const readInNamespaces = async <T>(subject: string, read: (namespace: string) => Promise<T[]>): Promise<T[]> =>
+  const readInNamespaces = async <T>(
+    subject: string,
+    read: (namespace: string) => Promise<T[]>,
+  ): Promise<T[]> =>
     (await Promise.all(namespaces.map((name) => readOrRecordGap(subject, read(name))))).flat();
   const logs = new Map<RecordedPod, ContainerLog[]>();
   const reading = withSession(host, dataDirectory, async ({ evidence, history }) => {
-    const applicationPods = pods.filter((pod) => !isClient(pod)).sort((a, b) => b.changes.length - a.changes.length);
+    const applicationPods = pods
+      .filter((pod) => !isClient(pod))
+      .sort((a, b) => b.changes.length - a.changes.length);
     if (applicationPods.length > podsWithLogsMax)
       gaps.push(`Only the logs of the ${podsWithLogsMax} pods that changed most were saved.`);
     for (const pod of applicationPods.slice(0, podsWithLogsMax)) {
       signal.throwIfAborted();
       logs.set(pod, await readOrRecordGap(`The logs of ${keyOf(pod.pod)}`, readLogs(session, history, pod)));
     }
-    const services = await readInNamespaces('Services', (name) => readServices(session, evidence, pods, name));
+    const services = await readInNamespaces('Services', (name) =>
+      readServices(session, evidence, pods, name),
+    );
     return [{ services, why: await readInNamespaces('Findings', (name) => readFindings(evidence, name)) }];
   });
   const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap('Logs and Services', reading);
@@ -114,7 +121,10 @@ async function readServices(
   pods: readonly RecordedPod[],
   namespace: string,
 ): Promise<ServiceRecord[]> {
-  const callerServerPairs = (await evidence.dependencies(namespace)).map(({ clientPod, server }) => [clientPod, server]);
+  const callerServerPairs = (await evidence.dependencies(namespace)).map(({ clientPod, server }) => [
+    clientPod,
+    server,
+  ]);
   for (const { pod, sockets } of pods) {
     const referencedServices = (await servicesNamedBy(evidence, pod)).map(keyOf);
     const servers = new Set([...referencedServices, ...sockets.flatMap(({ connected }) => connected)]);
@@ -124,8 +134,11 @@ async function readServices(
     pods.map(({ pod }) => pod.spec?.containers),
     test.objects.filter(({ kind }) => kind === 'ConfigMap'),
   ]);
-  const [entryService, entryNamespace = test.namespace] = test.client?.service?.split(':')[0]?.split('.') ?? [];
-  const ingressBackends = (await evidence.list('Ingress', namespace)).flatMap(backendsOf).map(({ name }) => name);
+  const [entryService, entryNamespace = test.namespace] =
+    test.client?.service?.split(':')[0]?.split('.') ?? [];
+  const ingressBackends = (await evidence.list('Ingress', namespace))
+    .flatMap(backendsOf)
+    .map(({ name }) => name);
   return (await evidence.list('Service', namespace)).map((service) => {
     const { metadata, spec } = service;
     const key = keyOf(service);
@@ -143,7 +156,9 @@ async function readServices(
         (metadata.name === entryService
           ? findHttpPath('[^/:]+', JSON.stringify(test.client?.template.spec?.containers[0]?.args ?? ''))
           : undefined),
-      callers: [...new Set(callerServerPairs.flatMap(([caller = '', server]) => (server === key ? caller : [])))],
+      callers: [
+        ...new Set(callerServerPairs.flatMap(([caller = '', server]) => (server === key ? caller : []))),
+      ],
     };
   });
 }

@@ -28,7 +28,13 @@ function formatPodTable({ pods, nodes, why, gaps }: Evidence): string[] {
   const rows = pods.map(({ key, node, address, changes, removedMs }) => {
     const lastChange = removedMs === undefined ? changes.at(-1) : undefined;
     const zone = nodes.find((change) => change.node === node)?.zone;
-    return [key, node ?? '-', zone ?? '-', address ?? '-', lastChange ? formatPodState(lastChange) : 'deleted'];
+    return [
+      key,
+      node ?? '-',
+      zone ?? '-',
+      address ?? '-',
+      lastChange ? formatPodState(lastChange) : 'deleted',
+    ];
   });
   return [
     ...columns([['POD', 'NODE', 'ZONE', 'IP', 'LAST STATE'], ...rows]),
@@ -41,10 +47,16 @@ function formatTimeline({ pods, endpoints, nodes, events }: Evidence): readonly 
   const podNamesByUid = new Map(pods.map(({ uid, key }) => [uid, key.split('/')[1]]));
   const entries = [
     ...events.map(
-      (event): TimelineEntry => [event.timeMs, event.object, `${event.type} ${event.reason}: ${event.message}`],
+      (event): TimelineEntry => [
+        event.timeMs,
+        event.object,
+        `${event.type} ${event.reason}: ${event.message}`,
+      ],
     ),
     ...pods.flatMap(({ uid, changes, removedMs }): TimelineEntry[] => [
-      ...changes.map((change): TimelineEntry => [change.timeMs, `Pod/${podNamesByUid.get(uid)}`, formatPodState(change)]),
+      ...changes.map(
+        (change): TimelineEntry => [change.timeMs, `Pod/${podNamesByUid.get(uid)}`, formatPodState(change)],
+      ),
       ...(removedMs === undefined ? [] : [[removedMs, `Pod/${podNamesByUid.get(uid)}`, 'deleted'] as const]),
     ]),
     ...endpoints.map(({ timeMs, service, ready }): TimelineEntry => {

@@ -1,7 +1,7 @@
 import { objectPath, podKind } from '@kubelab/api';
 import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryClient } from '../../../cluster/history-client.js';
-import { redactLines, createRedactor, truncateLine } from '../client/output.js';
+import { createRedactor, redactLines, truncateLine } from '../client/output.js';
 import type { Session } from '../session.js';
 import type { ContainerLog } from './contract.js';
 import type { RecordedPod } from './recorder.js';
@@ -22,11 +22,13 @@ export async function readLogs(
   recordedPod: RecordedPod,
 ): Promise<ContainerLog[]> {
   const redact = await createRedactor(session.api, recordedPod.pod);
-  const sources = (recordedPod.changes.at(-1)?.containers ?? []).flatMap(({ name, restarts }): LogSource[] => {
-    if (recordedPod.removedMs !== undefined) return [{ container: name, run: 'deleted' }];
-    const currentRun = { container: name, run: 'current' } as const;
-    return restarts === 0 ? [currentRun] : [{ container: name, run: 'previous' }, currentRun];
-  });
+  const sources = (recordedPod.changes.at(-1)?.containers ?? []).flatMap(
+    ({ name, restarts }): LogSource[] => {
+      if (recordedPod.removedMs !== undefined) return [{ container: name, run: 'deleted' }];
+      const currentRun = { container: name, run: 'current' } as const;
+      return restarts === 0 ? [currentRun] : [{ container: name, run: 'previous' }, currentRun];
+    },
+  );
   const logs: ContainerLog[] = [];
   for (const source of sources) {
     let lines = source.run === 'deleted' ? undefined : await readFromNode(session, recordedPod, source);

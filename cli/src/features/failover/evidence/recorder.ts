@@ -157,7 +157,12 @@ export class Recorder {
     }
   }
 
-  #appendIfChanged<T extends Timed>(list: T[], change: T, previousChange: T | undefined, limit = changesMax): void {
+  #appendIfChanged<T extends Timed>(
+    list: T[],
+    change: T,
+    previousChange: T | undefined,
+    limit = changesMax,
+  ): void {
     if (JSON.stringify({ ...previousChange, timeMs: 0 }) === JSON.stringify({ ...change, timeMs: 0 })) return;
     if (list.length < limit) list.push(change);
     else this.gaps.add('There were too many changes, so the last ones were not recorded.');

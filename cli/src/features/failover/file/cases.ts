@@ -39,7 +39,11 @@ export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] 
   const allCases = suiteFaults.flatMap((name): SuiteCase[] => {
     const specificLimits = readLimits(faultLimits.read(expect, name));
     const isUnplannedFailure = !plannedFaults.includes(name) && name !== 'api-outage';
-    const limits = { ...(client?.printsOperations && !isStrict && defaultLimits), ...sharedLimits, ...specificLimits };
+    const limits = {
+      ...(client?.printsOperations && !isStrict && defaultLimits),
+      ...sharedLimits,
+      ...specificLimits,
+    };
     const durationMsMin = Math.max(limits.outage ?? 0, limits.recovery ?? 0) + durationMarginMs;
     const observationMs = isUnplannedFailure ? observationsMs.afterFailure : observationsMs.otherwise;
     const settings = {
@@ -86,7 +90,9 @@ function casesForFault(
 
 function uniqueName(workload: ObjectName, workloads: readonly ObjectName[]): string {
   const sameNameWorkloads = workloads.filter(({ name }) => name === workload.name);
-  return sameNameWorkloads.length === 1 ? workload.name : `${workload.name}.${sameNameWorkloads.indexOf(workload) + 1}`;
+  return sameNameWorkloads.length === 1
+    ? workload.name
+    : `${workload.name}.${sameNameWorkloads.indexOf(workload) + 1}`;
 }
 
 function allowsErrors({ errorRate, outage, recovery }: Limits): boolean {

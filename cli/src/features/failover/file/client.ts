@@ -3,7 +3,7 @@ import type { Container, Job, KubeObject, PodTemplateSpec, YamlMap } from '@kube
 import { errorAt, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
 import { readUserFile } from '@kubelab/world';
 import type { ClientSpec } from '../contract.js';
-import { ingressAddress, findRoute } from '../install/ingress.js';
+import { findRoute, ingressAddress } from '../install/ingress.js';
 import { ofKind } from '../install/objects.js';
 import { clientFields, clientFormat, clientKinds } from './format.js';
 import { readHttpRequest } from './http-request.js';
@@ -37,7 +37,8 @@ export async function readClient(
     service: clientFormat.read(map, 'service'),
   };
   if (kind === 'job') return { ...commonFields, template: await readJobTemplate(folder, map) };
-  if (kind === 'image') return { ...commonFields, template: { spec: { containers: [readImageContainer(map)] } } };
+  if (kind === 'image')
+    return { ...commonFields, template: { spec: { containers: [readImageContainer(map)] } } };
   const url = readProbeUrl(map, kind);
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   const route = kind === 'http' ? findRoute(objects, url) : undefined;
@@ -50,7 +51,9 @@ export async function readClient(
     probe: { url: `${url.protocol}//${url.host}${url.pathname}`, usesIngress },
     service: commonFields.service ?? (usesIngress ? backend : `${url.hostname}:${port}`),
     warning:
-      kind === 'tcp' && clientFormat.read(map, 'response') === undefined ? uncheckedResponseWarning : undefined,
+      kind === 'tcp' && clientFormat.read(map, 'response') === undefined
+        ? uncheckedResponseWarning
+        : undefined,
     template: { spec: { containers: [buildProbeContainer(map, url, usesIngress)] } },
   };
 }

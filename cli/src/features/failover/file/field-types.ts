@@ -4,7 +4,7 @@
  */
 import type { YamlMap, YamlNode } from '@kubelab/api';
 import { parseDuration } from '@kubelab/chaos';
-import { readChoice, errorAt, fieldOf, toPlainValue, readString } from '@kubelab/chaos-engine/scenario';
+import { errorAt, fieldOf, readChoice, readString, toPlainValue } from '@kubelab/chaos-engine/scenario';
 import { mapOf, optionalItems, stringOf } from './values.js';
 
 const durationMsMax = 3_600_000;

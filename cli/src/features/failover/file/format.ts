@@ -8,8 +8,8 @@ import {
   errorAt,
   type failoverFields,
   requireItems,
-  toPlainValue,
   requireString,
+  toPlainValue,
 } from '@kubelab/chaos-engine/scenario';
 import { ipFamilyChoices, proxyModes } from '@kubelab/supervisor/cluster';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
@@ -20,18 +20,18 @@ import {
   count,
   dictionary,
   duration,
-  fromKeys,
   exactText,
   type Field,
   flag,
+  fromKeys,
   list,
   nested,
   oneOf,
   optional,
   section,
   text,
-  textOrList,
   textList,
+  textOrList,
   unparsed,
   withDefault,
 } from './field-types.js';
@@ -121,7 +121,13 @@ export const clientFormat = section({
 const nodeFormat = section(fromKeys(['zone', 'cpu', 'memory', 'labels', 'taints'], unparsed()));
 export const clusterFormat = section({
   ...fromKeys(
-    ['apiVersion', 'kind', 'without', ...scalableKinds.map(({ configField }) => configField), ...optionFields],
+    [
+      'apiVersion',
+      'kind',
+      'without',
+      ...scalableKinds.map(({ configField }) => configField),
+      ...optionFields,
+    ],
     unparsed(),
   ),
   nodes: unparsed({ type: ['integer', 'array'], items: nodeFormat.schema('A node.') }),
@@ -232,6 +238,7 @@ function parseLeader(node: YamlNode, name: string, suite: YamlMap): readonly str
   const commandArgs = (node.is === 'list' ? optionalItems(suite, name) : [node]).map((item) =>
     stringOf(item, name),
   );
-  if (!commandArgs[0]?.trim()) throw errorAt(node, 'leader must be a command that exits with 0 only in the leader');
+  if (!commandArgs[0]?.trim())
+    throw errorAt(node, 'leader must be a command that exits with 0 only in the leader');
   return node.is === 'list' ? commandArgs : ['sh', '-c', ...commandArgs];
 }

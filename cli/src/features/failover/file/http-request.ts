@@ -59,7 +59,10 @@ export function readHttpRequest(map: YamlMap): HttpRequest {
   const userHeaders = requestFormat
     .read(map, 'headers')
     .map(([name, value]) => [name.toLowerCase(), value] as const);
-  const headers = { ...(isJson && { 'content-type': 'application/json' }), ...Object.fromEntries(userHeaders) };
+  const headers = {
+    ...(isJson && { 'content-type': 'application/json' }),
+    ...Object.fromEntries(userHeaders),
+  };
   if (Buffer.byteLength(JSON.stringify([headers, body])) > requestBytesMax)
     throw fieldError(map, 'body', 'headers and body may have 64 KiB in total');
   return { method, headers, body, statuses: requestFormat.read(map, 'status') };

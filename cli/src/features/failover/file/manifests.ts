@@ -12,18 +12,18 @@ import {
   lineOfField,
   parseFirstDocument,
   parseManifests,
+  parseYamlNodes,
   stableHash,
   type YamlMap,
   type YamlNode,
-  parseYamlNodes,
 } from '@kubelab/api';
 import {
   errorAt,
   fieldOf,
+  readString,
+  rejectUnknownFields,
   toKubeObject,
   toPlainValue,
-  rejectUnknownFields,
-  readString,
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { valueAt } from '@kubelab/world/helpers';
@@ -208,7 +208,10 @@ function requireValid(object: KubeObject, createError: (path: string, reason: st
   try {
     const [unknownField] = decodeObject(kind, object).unknownFields;
     if (unknownField !== undefined)
-      throw createError(unknownField, `${object.kind} ${object.metadata.name}: unknown field "${unknownField}"`);
+      throw createError(
+        unknownField,
+        `${object.kind} ${object.metadata.name}: unknown field "${unknownField}"`,
+      );
   } catch (error) {
     throw error instanceof ApiError ? createError('', error.message) : error;
   }

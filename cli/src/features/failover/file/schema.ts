@@ -33,7 +33,10 @@ export function scenarioSchema(): string {
     properties: {
       ...fromKeys(scenarioFields, {}),
       ...testSchema.properties,
-      steps: { ...list('Steps to run instead of the standard suite.', stepSchema).schema, maxItems: stepsMax },
+      steps: {
+        ...list('Steps to run instead of the standard suite.', stepSchema).schema,
+        maxItems: stepsMax,
+      },
     },
     anyOf: [{ required: ['steps'] }, { required: ['workload', 'client'] }],
     definitions: { limits: faultLimits.schema },

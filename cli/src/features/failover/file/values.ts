@@ -4,7 +4,13 @@
  */
 import { isAbsolute, join } from 'node:path';
 import type { YamlMap, YamlNode } from '@kubelab/api';
-import { errorAt, fieldOf, requireItems, toPlainValue, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
+import {
+  errorAt,
+  fieldOf,
+  rejectUnknownFields,
+  requireItems,
+  toPlainValue,
+} from '@kubelab/chaos-engine/scenario';
 import type { Disk } from '@kubelab/world';
 
 const itemsMax = 100;

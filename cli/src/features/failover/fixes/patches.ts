@@ -51,8 +51,13 @@ function autoscalerChanges({ target, spec: { replicas } }: Change, manifests: Ma
     const id = { kind: 'HorizontalPodAutoscaler', namespace: target.namespace, name: object.metadata.name };
     const specValueAt = (...path: string[]): unknown => valueAt(object, 'spec', ...path);
     const scalesTarget =
-      specValueAt('scaleTargetRef', 'kind') === target.kind && specValueAt('scaleTargetRef', 'name') === target.name;
-    if (!scalesTarget || findManifest(manifests, id) !== object || Number(specValueAt('minReplicas')) >= replicas)
+      specValueAt('scaleTargetRef', 'kind') === target.kind &&
+      specValueAt('scaleTargetRef', 'name') === target.name;
+    if (
+      !scalesTarget ||
+      findManifest(manifests, id) !== object ||
+      Number(specValueAt('minReplicas')) >= replicas
+    )
       return [];
     return {
       target: id,
@@ -91,7 +96,8 @@ function mergePatches(first: unknown, second: unknown, field: string): unknown {
   const key = mergeKeys[field];
   if (Array.isArray(first) && Array.isArray(second) && key !== undefined) {
     const items = new Map<unknown, unknown>();
-    for (const item of [...first, ...second]) items.set(item[key], mergePatches(items.get(item[key]), item, ''));
+    for (const item of [...first, ...second])
+      items.set(item[key], mergePatches(items.get(item[key]), item, ''));
     return [...items.values()];
   }
   // Test cases can suggest different delays, because they measure different latencies. The longest delay
@@ -101,13 +107,20 @@ function mergePatches(first: unknown, second: unknown, field: string): unknown {
   if (!isRecord(first) || !isRecord(second)) return second;
   // A probe may have only one handler, so a new handler deletes the earlier one.
   const replacesHandler = probeHandlerNames.some((name) => second[name]);
-  const deletedHandlers = probeHandlerNames.filter((name) => replacesHandler && first[name]).map((name) => [name, null]);
-  const fields = Object.entries(second).map(([name, value]) => [name, mergePatches(first[name], value, name)]);
+  const deletedHandlers = probeHandlerNames
+    .filter((name) => replacesHandler && first[name])
+    .map((name) => [name, null]);
+  const fields = Object.entries(second).map(([name, value]) => [
+    name,
+    mergePatches(first[name], value, name),
+  ]);
   return { ...first, ...Object.fromEntries([...deletedHandlers, ...fields]) };
 }
 
 export function applyPatches(manifests: Manifests, patches: readonly Patch[]): KubeObject[] {
-  const patchByManifest = new Map(patches.map(({ target, object }) => [findManifest(manifests, target), object]));
+  const patchByManifest = new Map(
+    patches.map(({ target, object }) => [findManifest(manifests, target), object]),
+  );
   const patchedObjects = manifests.objects.map((object) => {
     const patch = patchByManifest.get(object);
     if (patch === undefined) return object;

@@ -4,7 +4,7 @@ import { redactText } from '@kubelab/telemetry/redaction';
 import type { CaseResult, Fixes, Patch } from '../contract.js';
 import type { Cause } from '../diagnosis/contract.js';
 import { isSetupError } from '../session.js';
-import { applyPatches, type Manifests, buildPatches } from './patches.js';
+import { applyPatches, buildPatches, type Manifests } from './patches.js';
 
 /** One mistake can mask another, so a rerun may lead to more patches. */
 const attemptsMax = 4;

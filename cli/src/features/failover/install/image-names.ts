@@ -20,7 +20,9 @@ export function normalizeImageName(text: string): string | undefined {
 }
 
 export function imagesOf(templates: readonly PodTemplateSpec[]): Set<string> {
-  return new Set(templates.flatMap(containersOf).flatMap(({ image }) => normalizeImageName(image ?? '') ?? []));
+  return new Set(
+    templates.flatMap(containersOf).flatMap(({ image }) => normalizeImageName(image ?? '') ?? []),
+  );
 }
 
 export function repositoryOf(name: string): string {
@@ -32,7 +34,10 @@ export function similarImages(missingImage: string, availableImages: readonly st
   // The last segment of the repository, and every form of that segment with one character removed.
   const variantsOf = (name: string): string[] => {
     const baseName = repositoryOf(name).replace(/.*\//, '');
-    return [baseName, ...[...baseName].map((_, index) => baseName.slice(0, index) + baseName.slice(index + 1))];
+    return [
+      baseName,
+      ...[...baseName].map((_, index) => baseName.slice(0, index) + baseName.slice(index + 1)),
+    ];
   };
   const variants = new Set(variantsOf(missingImage));
   return availableImages

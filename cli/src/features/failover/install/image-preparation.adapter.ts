@@ -56,13 +56,18 @@ export class ImagePreparation {
     const workloadsAndJobs = test.objects.filter(
       (object) => (isWorkload(object) || object.kind === 'Job') && valueAt(object, 'spec', 'replicas') !== 0,
     );
-    const containers = [...workloadsAndJobs.map(podTemplateOf), test.client?.template ?? {}].flatMap(containersOf);
+    const containers = [...workloadsAndJobs.map(podTemplateOf), test.client?.template ?? {}].flatMap(
+      containersOf,
+    );
     const imageNames: string[] = [];
     for (const { image = '', imagePullPolicy } of containers) {
       const name = normalizeImageName(image);
       if (name === undefined || imageNames.includes(name)) continue;
       if (storedImages.includes(name)) imageNames.unshift(name);
-      else if (imagePullPolicy !== 'Never' && !(await host.world.disk.exists(localImages.builtInFolder(name))))
+      else if (
+        imagePullPolicy !== 'Never' &&
+        !(await host.world.disk.exists(localImages.builtInFolder(name)))
+      )
         imageNames.push(name);
     }
     return imageNames;

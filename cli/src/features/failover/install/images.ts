@@ -9,7 +9,7 @@ import { UsageError } from '@kubelab/terminal';
 import { readRegistryCredentials } from '../../images/docker-login.js';
 import { hasImageStore, withImages } from '../../images/image-access.js';
 import { isSetupError, type Session } from '../session.js';
-import { normalizeImageName, imagesOf, similarImages } from './image-names.js';
+import { imagesOf, normalizeImageName, similarImages } from './image-names.js';
 import { LocalImages, type StoreAccess } from './local-images.js';
 import { runTool, ToolError, usesWrapper } from './user-tools.js';
 
@@ -122,9 +122,14 @@ export class TestImages {
   }
 
   async #unavailableError(name: string, cause: string): Promise<UsageError> {
-    const builtInFolders = await this.#session.host.world.disk.list(this.#localImages.builtInFolder('kubelab'));
+    const builtInFolders = await this.#session.host.world.disk.list(
+      this.#localImages.builtInFolder('kubelab'),
+    );
     const storedImages = (await this.#store.exists()) ? await this.#localImages.storedNames() : [];
-    const similarNames = similarImages(name, [...storedImages, ...builtInFolders.map((folder) => `kubelab/${folder}`)]);
+    const similarNames = similarImages(name, [
+      ...storedImages,
+      ...builtInFolders.map((folder) => `kubelab/${folder}`),
+    ]);
     const suggestion = similarNames.length > 0 ? ` Similar images: ${similarNames.join(', ')}.` : '';
     return new UsageError(
       `image ${name} is not available: ${cause}.${suggestion} Check the name, build the image with Docker or Podman, or run 'docker login'`,

@@ -50,7 +50,11 @@ export class LocalImages {
     }
   }
 
-  async #loadArchive(path: string, name: string | undefined, neededImages: ReadonlySet<string>): Promise<string[]> {
+  async #loadArchive(
+    path: string,
+    name: string | undefined,
+    neededImages: ReadonlySet<string>,
+  ): Promise<string[]> {
     const loaded = await this.withProgress(`loading ${path}`, () =>
       this.#store.use(async (images) => images.load(await openImageFile(path), name)),
     );
@@ -58,7 +62,9 @@ export class LocalImages {
     this.#session.progress(`loaded image ${loadedNames.join(', ')}`);
     // Podman saves shop:dev as localhost/shop:dev.
     const unprefixedName = [...neededImages].find((image) => loadedNames.join() === `localhost/${image}`);
-    return unprefixedName === undefined ? loadedNames : [...loadedNames, ...(await this.#loadArchive(path, unprefixedName, neededImages))];
+    return unprefixedName === undefined
+      ? loadedNames
+      : [...loadedNames, ...(await this.#loadArchive(path, unprefixedName, neededImages))];
   }
 
   /** Returns false if neither Docker nor Podman provides the image. */

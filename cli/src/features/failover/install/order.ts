@@ -20,11 +20,16 @@ export type Phases = Readonly<Record<'first' | 'preInstall' | 'main' | 'postInst
  */
 export function groupIntoPhases(objects: readonly KubeObject[], namespace: string): Phases {
   const isInFirstPhase = ({ kind }: KubeObject): boolean => firstPhaseKinds.includes(kind);
-  const usedNamespaces = new Set([namespace, ...objects.map(({ metadata }) => metadata.namespace || namespace)]);
+  const usedNamespaces = new Set([
+    namespace,
+    ...objects.map(({ metadata }) => metadata.namespace || namespace),
+  ]);
   const missingNamespaces = [...usedNamespaces]
     .filter((name) => !objects.some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === name))
     .map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
-  const laterObjects = objects.filter((object) => !isInFirstPhase(object)).sort((a, b) => rankOf(a) - rankOf(b));
+  const laterObjects = objects
+    .filter((object) => !isInFirstPhase(object))
+    .sort((a, b) => rankOf(a) - rankOf(b));
   const hooksForPhase = (name: string): KubeObject[] =>
     laterObjects.filter((object) => hooksOf(object).includes(name)).sort(compareHooks);
   return {
@@ -46,7 +51,8 @@ function rankOf(object: KubeObject): number {
 }
 
 function compareHooks(a: KubeObject, b: KubeObject): number {
-  const weightOf = (hook: KubeObject): number => Number(annotationValues(hook, 'helm.sh/hook-weight')[0]) || 0;
+  const weightOf = (hook: KubeObject): number =>
+    Number(annotationValues(hook, 'helm.sh/hook-weight')[0]) || 0;
   const byName = Number(a.metadata.name > b.metadata.name) - Number(a.metadata.name < b.metadata.name);
   return weightOf(a) - weightOf(b) || rankOf(a) - rankOf(b) || byName;
 }

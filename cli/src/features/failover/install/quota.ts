@@ -4,7 +4,7 @@
  */
 import { type KubeObject, type LimitRange, quantityValue, type ResourceQuota } from '@kubelab/api';
 import type { FailoverTest } from '../contract.js';
-import { withDefaultNamespace, ofKind } from './objects.js';
+import { ofKind, withDefaultNamespace } from './objects.js';
 
 /** In cores and bytes. With less than `limitMin` as its limit, the probe would distort the results. */
 const probeNeeds = {
@@ -37,10 +37,7 @@ export function probeResources(
 }
 
 /** Raises a quota by what the probe uses. Otherwise the probe could use up the quota that a rollout needs. */
-export function withProbeQuota(
-  object: KubeObject,
-  { objects, namespace, client }: FailoverTest,
-): KubeObject {
+export function withProbeQuota(object: KubeObject, { objects, namespace, client }: FailoverTest): KubeObject {
   const isInTestNamespace = (item: KubeObject): boolean =>
     withDefaultNamespace(item, namespace).metadata.namespace === namespace;
   const [quota] = ofKind([object], 'ResourceQuota').filter(isInTestNamespace);
@@ -55,7 +52,10 @@ export function withProbeQuota(
   };
   const hard = Object.entries(quota.spec.hard).map(([key, amount]) => {
     const probeUsage = probeUsageOf(key);
-    return [key, probeUsage && amountOf(amount) > 0 ? quantityOf(amountOf(amount) + amountOf(probeUsage)) : amount];
+    return [
+      key,
+      probeUsage && amountOf(amount) > 0 ? quantityOf(amountOf(amount) + amountOf(probeUsage)) : amount,
+    ];
   });
   return { ...quota, spec: { ...quota.spec, hard: Object.fromEntries(hard) } };
 }

@@ -1,5 +1,5 @@
 import { kinds as builtInKinds, type KubeObject, oldestVersion } from '@kubelab/api';
-import { buildKustomization, KubectlError, createFileReader } from '@kubelab/kubectl';
+import { buildKustomization, createFileReader, KubectlError } from '@kubelab/kubectl';
 import { parseUserFile, UserFileError } from '@kubelab/world';
 import type { CommandHost } from '../../../host/command-host.js';
 import { type Chart, objectsToInstall, parseObjects, type Renderer } from '../file/manifests.js';
@@ -21,8 +21,13 @@ export function createRenderer(host: CommandHost, versionFlag?: string): Rendere
       renderOnce('-', async () => parseUserFile('standard input', await host.readStdin(), parseObjects)),
     renderKustomization: (path) => renderOnce(path, () => renderKustomization(host, path)),
     renderChart: (chart) => {
-      const toolCall = buildHelmCall(chart, versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`);
-      return renderOnce(JSON.stringify(toolCall), () => renderWithTool(host, toolCall, chart.path, 'cannot render the chart'));
+      const toolCall = buildHelmCall(
+        chart,
+        versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`,
+      );
+      return renderOnce(JSON.stringify(toolCall), () =>
+        renderWithTool(host, toolCall, chart.path, 'cannot render the chart'),
+      );
     },
   };
 }
@@ -61,6 +66,8 @@ async function renderWithTool(
   try {
     return parseUserFile(`the rendered ${file}`, await runTool(host, toolCall), parseObjects);
   } catch (error) {
-    throw error instanceof ToolError ? new UserFileError({ file }, `${errorPrefix}; ${error.message}`) : error;
+    throw error instanceof ToolError
+      ? new UserFileError({ file }, `${errorPrefix}; ${error.message}`)
+      : error;
   }
 }

@@ -26,7 +26,9 @@ export async function awaitSetup(
     const obstacle = await findObstacle();
     if (obstacle === undefined) return undefined;
     const waitingStates = await listWaitingContainers(session, obstacle);
-    const imageTransfer = waitingStates.find(({ message = '' }) => /^(Still pulling|Unpacking) image/.test(message));
+    const imageTransfer = waitingStates.find(({ message = '' }) =>
+      /^(Still pulling|Unpacking) image/.test(message),
+    );
     if (imageTransfer === undefined) remainingMs -= clock.monotonicMs() - checkedAtMs;
     for (const state of waitingStates) await images.handleWaitingState(state.image, state);
     checkedAtMs = clock.monotonicMs();

@@ -14,7 +14,8 @@ export function objectsWithoutCrd(objects: readonly KubeObject[]): KubeObject[] 
     .filter(({ kind }) => kind === 'CustomResourceDefinition')
     .map(({ spec }) => `${valueAt(spec, 'group')}/${valueAt(spec, 'names', 'kind')}`);
   return objects.filter(
-    (object) => builtInKind(object) === undefined && !definedKinds.includes(`${groupOf(object)}/${object.kind}`),
+    (object) =>
+      builtInKind(object) === undefined && !definedKinds.includes(`${groupOf(object)}/${object.kind}`),
   );
 }
 

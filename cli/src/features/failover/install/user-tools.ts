@@ -99,7 +99,11 @@ async function readTail(stream: AsyncIterable<Uint8Array>): Promise<string> {
   return text;
 }
 
-async function* runInWrapper(host: CommandHost, folder: string, toolCall: ToolCall): AsyncGenerator<Uint8Array> {
+async function* runInWrapper(
+  host: CommandHost,
+  folder: string,
+  toolCall: ToolCall,
+): AsyncGenerator<Uint8Array> {
   const { disk, timers } = host.world;
   const writeSharedFile = (name: string, text: string): Promise<void> =>
     disk.writeFileAtomic(join(folder, name), text, { mode: 0o644 });

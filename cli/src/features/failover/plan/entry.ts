@@ -5,7 +5,7 @@ import { listOf, valueAt } from '@kubelab/world/helpers';
 import { exitCodes } from '../contract.js';
 import { type IngressRoute, ingressRoutes } from '../install/ingress.js';
 import { titleOf } from '../install/objects.js';
-import { isAuxiliary, type Protocol, inferProtocol } from './ports.js';
+import { inferProtocol, isAuxiliary, type Protocol } from './ports.js';
 import type { Backend } from './topology.js';
 
 export interface EntryPoint extends Backend {
@@ -35,7 +35,10 @@ export function chooseEntry(
       exitCodes.invalid,
     );
   const flagParts = entryFlagPattern.exec(flag)?.groups;
-  if (flagParts === undefined || (flagParts.scheme === 'tcp' && (flagParts.path || flagParts.kind === 'ingress')))
+  if (
+    flagParts === undefined ||
+    (flagParts.scheme === 'tcp' && (flagParts.path || flagParts.kind === 'ingress'))
+  )
     throw choiceError(
       '--entry must be [http://|https://]SERVICE[:PORT][/PATH], tcp://SERVICE[:PORT] or ingress/NAME[/PATH]',
       entries,
@@ -100,7 +103,9 @@ function entryPointPreferences(objects: readonly KubeObject[], backends: readonl
     !webhookServices.includes(service.metadata.name) && !service.spec?.ports?.every(isAuxiliary);
   // Calls from a load generator, an exporter or a webhook do not make a Service a dependency.
   const servingWorkloads = backends.filter(servesUsers).flatMap(({ workloads }) => workloads);
-  const dependencies = backends.filter(({ callers }) => callers.some((caller) => servingWorkloads.includes(caller)));
+  const dependencies = backends.filter(({ callers }) =>
+    callers.some((caller) => servingWorkloads.includes(caller)),
+  );
   return [
     ({ route, service }) => route !== undefined || gatewayBackends.includes(service.metadata.name),
     (entry) => servesUsers(entry) && !isAuxiliary(entry.port),
@@ -130,7 +135,10 @@ function preferLongestPath(entries: readonly EntryPoint[], path: string): Prefer
 }
 
 /** Applies each preference that leaves at least one entry. */
-function applyPreferences(entries: readonly EntryPoint[], preferences: readonly Preference[]): readonly EntryPoint[] {
+function applyPreferences(
+  entries: readonly EntryPoint[],
+  preferences: readonly Preference[],
+): readonly EntryPoint[] {
   return preferences.reduce(
     (remaining, prefers) => (remaining.some(prefers) ? remaining.filter(prefers) : remaining),
     entries,

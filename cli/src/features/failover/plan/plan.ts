@@ -10,12 +10,12 @@ import { UserFileError } from '@kubelab/world';
 import { exitCodes } from '../contract.js';
 import { builtInKind, type ManifestContext, readObjects } from '../file/manifests.js';
 import type { ManifestSource } from '../install/manifest-source.js';
-import { withDefaultNamespace, isWorkload, titleOf } from '../install/objects.js';
+import { isWorkload, titleOf, withDefaultNamespace } from '../install/objects.js';
 import { objectsWithoutCrd } from '../install/unknown-kinds.js';
 import { chooseEntry } from './entry.js';
-import { buildProbePolicies, buildProbe } from './probe.js';
+import { buildProbe, buildProbePolicies } from './probe.js';
 import { findSources } from './sources.js';
-import { findBackends, runningWorkloads, orderWorkloads } from './topology.js';
+import { findBackends, orderWorkloads, runningWorkloads } from './topology.js';
 
 /**
  * Twice the probe's default timeout, because pods that start on the same machine can delay a healthy response
@@ -58,7 +58,8 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
   const entry = chooseEntry(objects, backends, request.entry);
   const workloads = orderWorkloads(entry, backends);
   const unknownObjects = objectsWithoutCrd(objects);
-  const toPlanPath = (path: string): string => (path === '-' ? path : relative(request.planFolder, path) || '.');
+  const toPlanPath = (path: string): string =>
+    path === '-' ? path : relative(request.planFolder, path) || '.';
   const chartSettings = {
     ...(request.values.length > 0 && { values: request.values.map(toPlanPath) }),
     ...(request.set.length > 0 && { set: request.set }),
@@ -92,7 +93,10 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     readableYaml(plan, { isOneLine: (key, value) => key !== '' && JSON.stringify(value).length < 90 }),
     formatComment('Not targeted, because no Service selects them', untestedWorkloads.map(titleOf)),
     formatComment('Skipped unless the cluster has their CRDs', unknownObjects.map(titleOf)),
-    formatComment('Not installed, because they are patches or variants', [...patches, ...variants].map(toPlanPath)),
+    formatComment(
+      'Not installed, because they are patches or variants',
+      [...patches, ...variants].map(toPlanPath),
+    ),
     formatComment('Added so that the probe can connect', policies.map(titleOf)),
   ].join('');
 }

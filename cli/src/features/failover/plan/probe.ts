@@ -58,7 +58,11 @@ export function buildProbePolicies(
   objects: readonly KubeObject[],
   namespace: string,
 ): NetworkPolicy[] {
-  const isIsolated = (type: string, podNamespace: string | undefined, labels: Record<string, string>): boolean =>
+  const isIsolated = (
+    type: string,
+    podNamespace: string | undefined,
+    labels: Record<string, string>,
+  ): boolean =>
     ofKind(objects, 'NetworkPolicy').some(({ metadata, spec }) => {
       const types = spec?.policyTypes ?? ['Ingress', ...(spec?.egress?.length ? ['Egress'] : [])];
       return (

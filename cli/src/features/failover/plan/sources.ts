@@ -5,10 +5,10 @@ import { type Disk, DiskError, parseUserFile, readUserBytes, UserFileError } fro
 import { listOf, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import {
   detectSource,
-  listFolder,
   kustomizationFile,
-  type ManifestSource,
+  listFolder,
   listManifestFiles,
+  type ManifestSource,
 } from '../install/manifest-source.js';
 import { isWorkload } from '../install/objects.js';
 
@@ -113,7 +113,9 @@ async function findPlainSources(
     if (objects.some(isPatch)) patches.push(path);
     else completeManifests.push({ type: 'file', path });
   }
-  return completeManifests.length > 1 && completeManifests.length === files.length ? [folder] : completeManifests;
+  return completeManifests.length > 1 && completeManifests.length === files.length
+    ? [folder]
+    : completeManifests;
 }
 
 function isPatch(object: KubeObject): boolean {

@@ -30,7 +30,9 @@ export function podLabelsOf(workload: KubeObject): Record<string, string> {
 
 export function findBackends(objects: readonly KubeObject[]): Backend[] {
   const allWorkloads = runningWorkloads(objects);
-  const hostsByWorkload = new Map(allWorkloads.map((workload) => [workload, mentionedHosts(workload, objects)]));
+  const hostsByWorkload = new Map(
+    allWorkloads.map((workload) => [workload, mentionedHosts(workload, objects)]),
+  );
   return ofKind(objects, 'Service').flatMap((service) => {
     const { name, namespace } = service.metadata;
     const matchLabels = service.spec?.selector ?? {};
@@ -38,7 +40,9 @@ export function findBackends(objects: readonly KubeObject[]): Backend[] {
       (workload) =>
         workload.metadata.namespace === namespace && matchesSelector({ matchLabels }, podLabelsOf(workload)),
     );
-    const callers = allWorkloads.filter((workload) => !workloads.includes(workload) && hostsByWorkload.get(workload)?.has(name));
+    const callers = allWorkloads.filter(
+      (workload) => !workloads.includes(workload) && hostsByWorkload.get(workload)?.has(name),
+    );
     return workloads.length > 0 && Object.keys(matchLabels).length > 0
       ? [{ service, workloads, callers }]
       : [];
@@ -61,7 +65,10 @@ export function orderWorkloads(entry: Backend, backends: readonly Backend[]): Ku
 function mentionedHosts(workload: KubeObject, objects: readonly KubeObject[]): Set<string> {
   const template = podTemplateOf(workload);
   const containers = containersOf(template);
-  const referencesJson = jsonText([template.spec?.volumes, containers.map(({ env, envFrom }) => [env, envFrom])]);
+  const referencesJson = jsonText([
+    template.spec?.volumes,
+    containers.map(({ env, envFrom }) => [env, envFrom]),
+  ]);
   const referencedObjects = objects.filter(
     ({ metadata }) =>
       metadata.namespace === workload.metadata.namespace && referencesJson.includes(`"${metadata.name}"`),

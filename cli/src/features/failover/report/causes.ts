@@ -91,7 +91,9 @@ function patchStatus(
   if (!changes.some(isApplied)) return `${files} (another cause has replaced this change)`;
   const rerunRows = reruns.filter(({ id }) => rows.includes(id));
   if (rerunRows.length === 0) return `${files} (not tested)`;
-  const passedRowIds = rows.filter((id) => rerunRows.some((row) => row.id === id && row.verdict === 'passed'));
+  const passedRowIds = rows.filter((id) =>
+    rerunRows.some((row) => row.id === id && row.verdict === 'passed'),
+  );
   if (passedRowIds.length === rows.length) return `${files} (verified)`;
   return `${files} (not verified: ${passedRowIds.length === 0 ? 'no rerun' : `only ${passedRowIds.join(', ')}`} passed)`;
 }
@@ -105,7 +107,9 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
     if (rerunRow === undefined) return [];
     const rerunCells = visibleCells(cellsOf(rerunRow));
     const cells = visibleCells(cellsOf(originalRow)).map((originalCell, index) =>
-      originalCell === '-' && rerunCells[index] === '-' ? originalCell : `${originalCell} -> ${rerunCells[index]}`,
+      originalCell === '-' && rerunCells[index] === '-'
+        ? originalCell
+        : `${originalCell} -> ${rerunCells[index]}`,
     );
     return [[originalRow.id, ...cells.map((cell) => cell.replace(/ \(\S+%\)/g, ''))]];
   });
@@ -119,7 +123,9 @@ export function trialSummary({ cases, fixes }: TestReport): string[] {
     return ['To test the patches in a temporary cluster, use the test command with --try-fixes.'];
   const passedCount = fixes.reruns.filter(({ verdict }) => verdict === 'passed').length;
   const failedCount = cases.filter(({ verdict }) => verdict === 'failed').length;
-  return [`Failed rows that pass with the patches: ${passedCount} of ${failedCount}. Your files are unchanged.`];
+  return [
+    `Failed rows that pass with the patches: ${passedCount} of ${failedCount}. Your files are unchanged.`,
+  ];
 }
 
 /** Warnings for rule violations that did not fail the row, but would with `--strict`. */

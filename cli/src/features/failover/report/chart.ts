@@ -18,12 +18,17 @@ export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefine
   const [firstBucket] = timeline;
   if (firstBucket === undefined) return undefined;
   const span = { fromMs: firstBucket.fromMs, toMs: (timeline.at(-1) ?? firstBucket).toMs };
-  const timeToX: TimeScale = (timeMs) => plot.left + (plot.width * (timeMs - span.fromMs)) / (span.toMs - span.fromMs);
+  const timeToX: TimeScale = (timeMs) =>
+    plot.left + (plot.width * (timeMs - span.fromMs)) / (span.toMs - span.fromMs);
   const chart = element(
     'svg',
     { viewBox: '0 0 1100 246', role: 'img', 'aria-label': "The client's operations and latency over time" },
     ...faults.map((fault) =>
-      drawBar('fault', timeToX, fault, { base: plot.bottom, height: plot.bottom - plot.top, title: fault.text }),
+      drawBar('fault', timeToX, fault, {
+        base: plot.bottom,
+        height: plot.bottom - plot.top,
+        title: fault.text,
+      }),
     ),
     ...drawOperationBars(timeline, timeToX, firstBucket.toMs - firstBucket.fromMs),
     ...drawLatencyBars(timeline, timeToX),
@@ -54,7 +59,11 @@ function drawOperationBars(timeline: readonly Bucket[], timeToX: TimeScale, buck
   const bars = timeline.flatMap((bucket) => {
     const { succeeded, errors } = bucket;
     return [
-      drawBar('ok', timeToX, bucket, { base, height: succeeded * heightPerOperation, title: `${succeeded} succeeded` }),
+      drawBar('ok', timeToX, bucket, {
+        base,
+        height: succeeded * heightPerOperation,
+        title: `${succeeded} succeeded`,
+      }),
       drawBar('error', timeToX, bucket, {
         base: base - succeeded * heightPerOperation,
         height: errors * heightPerOperation,

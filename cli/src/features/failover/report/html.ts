@@ -5,15 +5,15 @@ import { formatLimits } from '../client/limits.js';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import {
+  causeTitle,
   comparisonTable,
   type Explanation,
   explainCauses,
   strictWarnings,
-  causeTitle,
   trialSummary,
 } from './causes.js';
 import { chartMarkup } from './chart.js';
-import { cellsOf, detailsOf, headings, legend, formatTotals } from './summary.js';
+import { cellsOf, detailsOf, formatTotals, headings, legend } from './summary.js';
 
 const styles = `
 .case { margin-top: 14px; padding: 14px 18px; overflow-x: auto; }

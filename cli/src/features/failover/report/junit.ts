@@ -1,6 +1,6 @@
 import { element, htmlOf, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport } from '../contract.js';
-import { causeSections, strictWarnings, causeTitle } from './causes.js';
+import { causeSections, causeTitle, strictWarnings } from './causes.js';
 import { cellsOf, countVerdicts, detailsOf, headings } from './summary.js';
 
 /** XML 1.0 cannot hold these characters, not even as character references. */

@@ -2,7 +2,7 @@
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import { comparisonTable, explainCauses, strictWarnings, trialSummary } from './causes.js';
-import { cellsOf, headings, formatTotals } from './summary.js';
+import { cellsOf, formatTotals, headings } from './summary.js';
 
 export function markdownReport(report: TestReport): string {
   const { title, cases, error, notes, fixes } = report;

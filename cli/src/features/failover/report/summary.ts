@@ -23,7 +23,8 @@ export function cellsOf(row: CaseResult): string[] {
   const { id, figures, replicas } = row;
   const verdictCell = verdictText(row);
   const replicaCount = replicas.reduce((sum, workload) => sum + workload.total, 0);
-  const replicasCell = replicaCount === 0 ? '-' : `${replicas.flatMap((workload) => workload.tested).length} of ${replicaCount}`;
+  const replicasCell =
+    replicaCount === 0 ? '-' : `${replicas.flatMap((workload) => workload.tested).length} of ${replicaCount}`;
   if (figures === null) return [id, replicasCell, '-', '-', '-', '-', '-', verdictCell];
   const { succeeded, errorRate, latencyP99Ms, recoveryMs, lostWrites, acknowledgedWrites } = figures;
   const errorCount = figures.failed + figures.unknown;

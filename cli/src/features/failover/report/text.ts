@@ -2,7 +2,7 @@ import { columns, styled, type Terminal } from '@kubelab/terminal';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import { comparisonTable, type Explanation, explainCauses, strictWarnings, trialSummary } from './causes.js';
-import { cellsOf, detailsOf, headings, formatTotals } from './summary.js';
+import { cellsOf, detailsOf, formatTotals, headings } from './summary.js';
 
 const widthMax = 110;
 const labelWidth = 11;

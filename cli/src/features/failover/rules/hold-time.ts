@@ -25,7 +25,9 @@ const recoveredOperationsMin = 30;
 /** How long a fault must last for the pods' probes to fail and for Leases to expire. */
 export function delayedEffectsMs(kind: FaultKind, pods: readonly Pod[], leases: readonly Lease[]): number {
   const delaysMs = [
-    ...pods.flatMap(containersOf).flatMap((item) => [item.livenessProbe, item.readinessProbe].map(timeToFailMs)),
+    ...pods
+      .flatMap(containersOf)
+      .flatMap((item) => [item.livenessProbe, item.readinessProbe].map(timeToFailMs)),
     ...leases.map(({ spec }) => (spec?.leaseDurationSeconds ?? 0) * 1_000),
   ];
   const longestMs = Math.min(delayMsMax, Math.max(0, ...delaysMs) + marginMs);
@@ -67,7 +69,10 @@ export function recoveryState(
   const healthySinceMs = gaps.at(-1)?.toMs ?? fault.fromMs;
   // A connection pool may retry a dead replica periodically. To avoid mistaking the pause between retries for
   // a recovery, wait for twice the longest pause.
-  const longestPauseMs = gaps.reduce((longestMs, gap, index) => Math.max(longestMs, gap.fromMs - (gaps[index - 1] ?? gap).toMs), 0);
+  const longestPauseMs = gaps.reduce(
+    (longestMs, gap, index) => Math.max(longestMs, gap.fromMs - (gaps[index - 1] ?? gap).toMs),
+    0,
+  );
   const requiredHealthyMs = Math.max(recoveredAfterMs, Math.min(2 * longestPauseMs, holdMsMin));
   if (healthySinceMs > recoveryDeadlineMs(fault, expectations)) return 'overdue';
   const hasEnoughSuccesses = (operations.at(-recoveredOperationsMin)?.timeMs ?? 0) >= healthySinceMs;

@@ -3,9 +3,9 @@
  * (docs/tasks/failover.md). Pure. The rules about pods are checked while they run, in run/recovery.ts.
  */
 import { humanDuration } from '@kubelab/chaos';
-import { effectiveLimits, describeUnmetLimits } from '../client/limits.js';
+import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
 import type { Operation } from '../client/log.js';
-import { type Gap, findGaps, healthyMs, stallMs } from '../client/metrics.js';
+import { findGaps, type Gap, healthyMs, stallMs } from '../client/metrics.js';
 import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Violation } from '../contract.js';
 
 /** Kubernetes checks every 5 s for nodes that have sent no heartbeat for 50 s. */
@@ -74,12 +74,20 @@ function effectsOf({ operations, endMs, faults, observations }: CaseRecording): 
   });
 }
 
-function checkNoErrors({ fault, errorCount, gapsDuringFault }: FaultEffect, recording: CaseRecording): Violation | undefined {
+function checkNoErrors(
+  { fault, errorCount, gapsDuringFault }: FaultEffect,
+  recording: CaseRecording,
+): Violation | undefined {
   if (isUnplannedFailure(fault) || recording.allowsErrors) return undefined;
   const subject = fault.kind === 'api' ? 'an API outage' : 'a planned operation';
   if (errorCount > 0)
-    return { rule: 'no-errors', text: `${operationsText(errorCount)} failed; ${subject} must cause no errors` };
-  const stall = gapsDuringFault.find((gap) => durationMsOf(gap) > (recording.limits.outage ?? interruptionMsMax));
+    return {
+      rule: 'no-errors',
+      text: `${operationsText(errorCount)} failed; ${subject} must cause no errors`,
+    };
+  const stall = gapsDuringFault.find(
+    (gap) => durationMsOf(gap) > (recording.limits.outage ?? interruptionMsMax),
+  );
   return (
     stall && {
       rule: 'no-errors',
@@ -88,13 +96,19 @@ function checkNoErrors({ fault, errorCount, gapsDuringFault }: FaultEffect, reco
   );
 }
 
-function checkRecovers({ fault, gapsDuringFault }: FaultEffect, recording: CaseRecording): Violation | undefined {
+function checkRecovers(
+  { fault, gapsDuringFault }: FaultEffect,
+  recording: CaseRecording,
+): Violation | undefined {
   const countsErrors = isUnplannedFailure(fault) || recording.limits.errorRate === undefined;
   const lastGap = gapsDuringFault.findLast((gap) => countsErrors || durationMsOf(gap) > stallMs);
   return lastGap && recoveryViolation(fault, lastGap, recording);
 }
 
-function checkStaysUp({ fault, gapsAfterHealing, lateGaps }: FaultEffect, { limits }: CaseRecording): Violation | undefined {
+function checkStaysUp(
+  { fault, gapsAfterHealing, lateGaps }: FaultEffect,
+  { limits }: CaseRecording,
+): Violation | undefined {
   const deadlineMs = fault.toMs + Math.max(interruptionMsMax, limits.outage ?? 0);
   const gap = [...gapsAfterHealing.filter(({ toMs }) => toMs > deadlineMs), ...lateGaps].findLast(
     (item) => limits.errorRate === undefined || durationMsOf(item) > stallMs,
@@ -108,7 +122,11 @@ function checkStaysUp({ fault, gapsAfterHealing, lateGaps }: FaultEffect, { limi
 }
 
 /** `lastGap` is the last disturbance that began while the fault was active. */
-function recoveryViolation(fault: FaultPeriod, lastGap: Gap, expectations: Expectations): Violation | undefined {
+function recoveryViolation(
+  fault: FaultPeriod,
+  lastGap: Gap,
+  expectations: Expectations,
+): Violation | undefined {
   const { fromMs, healedMs } = fault;
   const deadlineMs = recoveryDeadlineMs(fault, expectations);
   const disturbedUntilMs = Math.min(lastGap.toMs, healedMs ?? lastGap.toMs);

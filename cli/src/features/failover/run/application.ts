@@ -14,7 +14,14 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { clientKey } from '../contract.js';
 import { builtInKind } from '../file/manifests.js';
-import { hasFinished, isReady, jobObstacle, kindInfo, describePodState, rolloutObstacle } from '../readiness.js';
+import {
+  describePodState,
+  hasFinished,
+  isReady,
+  jobObstacle,
+  kindInfo,
+  rolloutObstacle,
+} from '../readiness.js';
 import type { Session } from '../session.js';
 
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
@@ -119,7 +126,10 @@ export async function hasRestarted(session: Session, pod: Pod): Promise<boolean>
  * Chooses the node for the test client. Avoids nodes that the fault may hit (`isAtRisk`), and prefers a node
  * reserved for the client, then the node with the fewest pods.
  */
-export async function chooseClientNode(session: Session, isAtRisk: (node: string) => boolean): Promise<string> {
+export async function chooseClientNode(
+  session: Session,
+  isAtRisk: (node: string) => boolean,
+): Promise<string> {
   const { client, namespace } = session.test;
   const { items: pods } = await session.api.for<Pod>(podKind).list({ namespace });
   const requestedNode = client?.node ?? client?.template.spec?.nodeName;

@@ -2,9 +2,9 @@ import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { EvidenceFeed, findService } from '../client/evidence.js';
-import { effectiveLimits, describeUnmetLimits } from '../client/limits.js';
-import { type Gap, findGaps, healthyMs, computeClientMetrics, buildTimeline } from '../client/metrics.js';
-import { excerptOf, type Redact, redactLines, createRedactor, truncateLine } from '../client/output.js';
+import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
+import { buildTimeline, computeClientMetrics, findGaps, type Gap, healthyMs } from '../client/metrics.js';
+import { createRedactor, excerptOf, type Redact, redactLines, truncateLine } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
 import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
 import { detectionNotes, judgeData, judgeOperations } from '../rules/judge.js';
@@ -12,7 +12,13 @@ import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, TestFailure } from '../session.js';
 import { applicationObstacle, chooseClientNode, listWorkloadPods } from './application.js';
 import { FaultPhase } from './fault-phase.js';
-import { recordFailures, emptyFindings, healingNotes, unexpectedValueNotes, unnoticedMisses } from './findings.js';
+import {
+  emptyFindings,
+  healingNotes,
+  recordFailures,
+  unexpectedValueNotes,
+  unnoticedMisses,
+} from './findings.js';
 import type { Installation } from './installation.js';
 import { restoreApplication } from './restore.js';
 import { runSteps } from './steps.js';
@@ -99,7 +105,8 @@ export class CaseRun {
 
   async #runWithClient(spec: ClientSpec): Promise<void> {
     const testCase = this.#case;
-    const victim = testCase.name === 'steps' ? undefined : await new Targets(this.#session, testCase).chooseNext();
+    const victim =
+      testCase.name === 'steps' ? undefined : await new Targets(this.#session, testCase).chooseNext();
     const isAtRisk = (node: string) =>
       testCase.name === 'steps'
         ? testCase.scenario.steps.some((step) => step.do === 'fault' && step.text.includes(node))
@@ -154,7 +161,9 @@ export class CaseRun {
     const { faults, notes, violations } = this.#findings;
     const neverRecovered = this.#faultPhase?.neverRecovered;
     let metrics =
-      faults.length === 0 || log.isFull ? null : redactMetrics(computeClientMetrics(log, faults, endedAtMs), redact);
+      faults.length === 0 || log.isFull
+        ? null
+        : redactMetrics(computeClientMetrics(log, faults, endedAtMs), redact);
     // Discard the recovery time if the client never recovered, because its last operation may have succeeded
     // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };

@@ -8,8 +8,14 @@ import { disturbancesOf, isUnplannedFailure, judgeOperations, recoveryWindowMs }
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { applicationObstacle, listApplicationPods, listReadyNodes } from './application.js';
-import { recordFailures, type Findings } from './findings.js';
-import { isCrashLooping, observePods, requireListening, type ServedPorts, readServedPorts } from './recovery.js';
+import { type Findings, recordFailures } from './findings.js';
+import {
+  isCrashLooping,
+  observePods,
+  readServedPorts,
+  requireListening,
+  type ServedPorts,
+} from './recovery.js';
 import { runSteps } from './steps.js';
 import { faultKinds, runSuiteFault } from './suite.js';
 import { Targets } from './targets.js';
@@ -111,16 +117,25 @@ export class FaultPhase {
     };
     const findObstacle = async (): Promise<string | undefined> => {
       const healthyNodes = this.#faultedNodes.length === 0 ? [] : await listReadyNodes(session);
-      const notReadyNode = this.#faultedNodes.find((name) => !healthyNodes.some(({ metadata }) => metadata.name === name));
-      const notReadyReason = notReadyNode ? `${notReadyNode} is not Ready` : await applicationObstacle(session);
+      const notReadyNode = this.#faultedNodes.find(
+        (name) => !healthyNodes.some(({ metadata }) => metadata.name === name),
+      );
+      const notReadyReason = notReadyNode
+        ? `${notReadyNode} is not Ready`
+        : await applicationObstacle(session);
       readySinceMs = notReadyReason === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
-      const currentObstacle = readySinceMs === undefined ? notReadyReason : await this.#client.whyUnhealthy(readySinceMs);
+      const currentObstacle =
+        readySinceMs === undefined ? notReadyReason : await this.#client.whyUnhealthy(readySinceMs);
       if (currentObstacle !== undefined && session.test.isStrict && (await shouldGiveUp()))
         throw this.#recoveryFailure(currentObstacle, startedAtMs);
       return currentObstacle;
     };
     const recoveryAllowanceMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyMs : 0;
-    const obstacle = await pollUntilClear(session, findObstacle, Math.max(session.test.timeoutMs, recoveryAllowanceMs));
+    const obstacle = await pollUntilClear(
+      session,
+      findObstacle,
+      Math.max(session.test.timeoutMs, recoveryAllowanceMs),
+    );
     if (obstacle !== undefined) throw this.#recoveryFailure(obstacle, startedAtMs);
     this.hasRecovered = true;
   }

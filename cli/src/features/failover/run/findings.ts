@@ -145,8 +145,8 @@ export function findStepFaultDefect(
 }
 
 /**
- * Returns how long the scenario held the fault of each fault step. `stepEndTimesMs` has the end time of each step
- * that ran.
+ * Returns how long the scenario held the fault of each fault step. `stepEndTimesMs` has the end time of each
+ * step that ran.
  */
 export function holdDurationsMs(steps: readonly Step[], stepEndTimesMs: readonly number[]): number[] {
   const executedSteps = steps.slice(0, stepEndTimesMs.length);
@@ -157,7 +157,8 @@ export function holdDurationsMs(steps: readonly Step[], stepEndTimesMs: readonly
     );
     // After the last step, chaos-0 waits for the faults that have a duration.
     const expiries = executedSteps.map(
-      (other, stepIndex) => (stepEndTimesMs[stepIndex] ?? 0) + (other.do === 'fault' ? (other.fault.durationMs ?? 0) : 0),
+      (other, stepIndex) =>
+        (stepEndTimesMs[stepIndex] ?? 0) + (other.do === 'fault' ? (other.fault.durationMs ?? 0) : 0),
     );
     const releasedAtMs = healIndex < 0 ? Math.max(...expiries) : (stepEndTimesMs[healIndex - 1] ?? 0);
     return releasedAtMs - (stepEndTimesMs[index] ?? 0);
@@ -197,10 +198,18 @@ export function healingNotes(
       const onsetMs = (gap: Gap): number =>
         Math.min(gap.firstErrorAtMs ?? gap.toMs, gap.fromMs + Math.min(stallMs, halfHoldMs));
       const gapBeforeHealing = disturbances.findLast((gap) => onsetMs(gap) < toMs);
-      if (gapBeforeHealing !== undefined && !gapBeforeHealing.isOpen && gapBeforeHealing.toMs > toMs - stallMs)
+      if (
+        gapBeforeHealing !== undefined &&
+        !gapBeforeHealing.isOpen &&
+        gapBeforeHealing.toMs > toMs - stallMs
+      )
         return 'The client recovered only after the fault was healed. A longer fault may give a worse result.';
       const gapAfterHealing = disturbances.find((gap) => onsetMs(gap) >= toMs);
-      if (gapAfterHealing === undefined || (gapBeforeHealing !== undefined && gapBeforeHealing.toMs > toMs - halfHoldMs)) return [];
+      if (
+        gapAfterHealing === undefined ||
+        (gapBeforeHealing !== undefined && gapBeforeHealing.toMs > toMs - halfHoldMs)
+      )
+        return [];
       if (faults.some((later) => later.fromMs >= toMs && later.fromMs <= onsetMs(gapAfterHealing))) return [];
       return 'The client worked at the end of the fault. Errors or stalls began after the target of the fault returned.';
     });

@@ -57,7 +57,9 @@ export async function withIncidents(
  * Calls `read` when history-0 has all records of a test case, or earlier if the case's incidents are
  * resolved.
  */
-export async function readSettledIncidents<T extends { readonly incidents: readonly Pick<Incident, 'state'>[] }>(
+export async function readSettledIncidents<
+  T extends { readonly incidents: readonly Pick<Incident, 'state'>[] },
+>(
   { host: { world }, signal }: Session,
   testCase: { readonly toMs: number; readonly faults: readonly { readonly toMs: number }[] },
   read: () => Promise<T>,
@@ -67,7 +69,8 @@ export async function readSettledIncidents<T extends { readonly incidents: reado
   if (testCase.faults.length === 0 || remainingDelayMs(testCase.toMs) === 0) return read();
   await world.timers.sleep(remainingDelayMs(Math.max(...testCase.faults.map(({ toMs }) => toMs))), signal);
   const earlyResult = await read();
-  if (earlyResult.incidents.length > 0 && earlyResult.incidents.every(({ state }) => state === 'resolved')) return earlyResult;
+  if (earlyResult.incidents.length > 0 && earlyResult.incidents.every(({ state }) => state === 'resolved'))
+    return earlyResult;
   await world.timers.sleep(remainingDelayMs(testCase.toMs), signal);
   return read();
 }

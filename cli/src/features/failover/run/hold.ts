@@ -7,8 +7,8 @@ import { chaosMethods, type FaultRecord, type HealResponse, humanDuration } from
 import { UsageError } from '@kubelab/terminal';
 import { callChaos } from '../../faults/engine.js';
 import {
-  holdAfterDetectionMs,
   delayedEffectsMs,
+  holdAfterDetectionMs,
   livenessRestartMs,
   recoveryState,
   tolerationMs,
@@ -16,7 +16,7 @@ import {
 import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, withoutInterrupts } from '../session.js';
-import { listApplicationPods, hasRestarted, listReadyNodes } from './application.js';
+import { hasRestarted, listApplicationPods, listReadyNodes } from './application.js';
 import { findFaultDefect } from './findings.js';
 import type { Round } from './round.js';
 
@@ -43,7 +43,9 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     const expiresAtMs = injectedAtMs + durationMs;
     if (error === undefined) {
       const remainingMs = Math.max(0, expiresAtMs - clock.nowMs());
-      await (isAdaptive ? waitForOutcome(round, { leastMs: minMs, mostMs: remainingMs }) : timers.sleep(remainingMs, signal));
+      await (isAdaptive
+        ? waitForOutcome(round, { leastMs: minMs, mostMs: remainingMs })
+        : timers.sleep(remainingMs, signal));
     }
     const holdEndMs = Math.min(expiresAtMs, clock.nowMs());
     const record = await readFault(session, id);
@@ -71,18 +73,23 @@ async function waitForOutcome(
 ): Promise<void> {
   const { session, period, victim, operations, findings } = round;
   const { clock } = session.host.world;
-  const podsOnNode = (await listApplicationPods(session)).filter(({ spec }) => spec?.nodeName === period.node);
+  const podsOnNode = (await listApplicationPods(session)).filter(
+    ({ spec }) => spec?.nodeName === period.node,
+  );
   const currentRecoveryState = () => recoveryState(operations, { ...period, toMs: clock.nowMs() }, round);
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.nowMs() - period.fromMs;
     if (currentRecoveryState() === 'overdue') return undefined;
     if (period.kind === 'node') {
-      const isNodeReady = (await listReadyNodes(session)).some(({ metadata }) => metadata.name === period.node);
+      const isNodeReady = (await listReadyNodes(session)).some(
+        ({ metadata }) => metadata.name === period.node,
+      );
       if (isNodeReady && elapsedMs > 2 * nodeDetectionMs)
         throw new RuleFailure('decided', `the control plane did not mark ${period.node} NotReady`);
       if (isNodeReady) return `Kubernetes has not noticed the failure of ${period.node} yet`;
       period.detectedMs ??= clock.nowMs();
-      if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(podsOnNode)) return `${period.node} is NotReady`;
+      if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(podsOnNode))
+        return `${period.node} is NotReady`;
     }
     if (currentRecoveryState() === 'pending') return 'the client has not recovered yet';
     const awaitsRestart =

@@ -7,7 +7,7 @@ import { applyAll, resolveKind } from 'kubelab/for-commands';
 import { TestImages } from '../install/images.js';
 import { substituteClasses } from '../install/ingress.js';
 import { titleOf } from '../install/objects.js';
-import { isDeletedOnSuccess, groupIntoPhases } from '../install/order.js';
+import { groupIntoPhases, isDeletedOnSuccess } from '../install/order.js';
 import { withProbeQuota } from '../install/quota.js';
 import { awaitSetup } from '../install/setup-wait.js';
 import { requireSkippable } from '../install/unknown-kinds.js';
@@ -187,7 +187,8 @@ export class Installation {
       target,
       ...statefulSetPvcs({ ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } }),
     ]) {
-      if ((await this.#read(reference))?.metadata.deletionTimestamp !== undefined) await this.#awaitDeletion(reference);
+      if ((await this.#read(reference))?.metadata.deletionTimestamp !== undefined)
+        await this.#awaitDeletion(reference);
     }
     const namespacedObject = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
     const object = jobs?.track(namespacedObject) ?? namespacedObject;

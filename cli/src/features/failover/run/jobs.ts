@@ -61,13 +61,16 @@ export class SetupJobs {
     const { items: pods } = await api.for<Pod>(podKind).list({ namespace, labelSelector });
     const failedAttempts = failureCount(pods);
     if (!areWorkloadsReady) this.#earlyFailures.set(trackedJob, failedAttempts);
-    const keepsFailing = failedAttempts >= attemptsMax && failedAttempts > (this.#earlyFailures.get(trackedJob) ?? 0) + 1;
+    const keepsFailing =
+      failedAttempts >= attemptsMax && failedAttempts > (this.#earlyFailures.get(trackedJob) ?? 0) + 1;
     const givesUp = keepsFailing && test.isStrict && test.setupTimeoutMs === undefined;
     const failure =
       jobFailure(job) ??
       (givesUp ? `${failedAttempts} attempts failed (to wait for more, set setupTimeout)` : undefined);
     if (failure !== undefined)
-      throw new UsageError(`Job ${name} failed: ${failure}${await describeFailedContainer(this.#session, pods)}`);
+      throw new UsageError(
+        `Job ${name} failed: ${failure}${await describeFailedContainer(this.#session, pods)}`,
+      );
     return `Job ${name}: ${jobObstacle(job)}${failedAttempts > 0 ? `; failed attempts: ${failedAttempts}` : ''}`;
   }
 

@@ -5,11 +5,11 @@ import type { ObjectName } from '@kubelab/chaos-engine/scenario';
 import type { SocketsResponse } from '@kubelab/history/sockets';
 import { UsageError } from '@kubelab/terminal';
 import { withHistory } from '../../../cluster/history-client.js';
-import { isReady, describePodState } from '../readiness.js';
+import { describePodState, isReady } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
-import { listApplicationPods, restartCountOf, listWorkloadPods } from './application.js';
+import { listApplicationPods, listWorkloadPods, restartCountOf } from './application.js';
 
 /** Ephemeral ports are ignored, because the kernel assigns different ones after each restart. */
 const ephemeralPortMin = 32_768;
@@ -39,8 +39,8 @@ export async function readServedPorts(session: Session): Promise<ServedPorts> {
 }
 
 /**
- * Rejects unless every replica listens again on the ports in `portsByWorkload`. Readiness is not enough: a pod without
- * a probe is Ready even if it never listens, and a connected client does not notice that.
+ * Rejects unless every replica listens again on the ports in `portsByWorkload`. Readiness is not enough: a
+ * pod without a probe is Ready even if it never listens, and a connected client does not notice that.
  */
 export async function requireListening(session: Session, portsByWorkload: ServedPorts): Promise<void> {
   let areSocketsUnknown = true;
@@ -137,6 +137,8 @@ function findMissingPods(pods: readonly Pod[], expectedPods: readonly Pod[]): Po
 function restartsSince(baselinePods: readonly Pod[], pods: readonly Pod[]): { pod: Pod; restarts: number }[] {
   return pods.flatMap((pod) => {
     const baselinePod = baselinePods.find(({ metadata }) => metadata.uid === pod.metadata.uid);
-    return baselinePod === undefined ? [] : { pod, restarts: restartCountOf(pod) - restartCountOf(baselinePod) };
+    return baselinePod === undefined
+      ? []
+      : { pod, restarts: restartCountOf(pod) - restartCountOf(baselinePod) };
   });
 }

@@ -40,7 +40,9 @@ export async function runRow(
   const savedEvidence = evidence.entries.get(name);
   if (savedEvidence === undefined) return { run, result: baseResult };
   const result = await withIncidents(session, baseResult, { isTemporary });
-  const causes = diagnose(result, run.log, savedEvidence).map((cause) => withApplicableChanges(cause, session.test));
+  const causes = diagnose(result, run.log, savedEvidence).map((cause) =>
+    withApplicableChanges(cause, session.test),
+  );
   return { run, result: { ...result, causes, evidence: `evidence/${name}` } };
 }
 

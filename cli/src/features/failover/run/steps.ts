@@ -15,11 +15,11 @@ import {
   describeMissedFault,
   type Findings,
   findFaultDefect,
-  identifiesPods,
+  findStepFaultDefect,
   holdDurationsMs,
+  identifiesPods,
   isHeld,
   podKey,
-  findStepFaultDefect,
   stepFaultKind,
   withoutPatchValues,
 } from './findings.js';
@@ -147,7 +147,8 @@ function recordFaults(
       application,
     );
     if (defect !== undefined) findings.failures.push(defect);
-    else if (missMessage !== undefined && !record.nodes?.length) findings.missedFaults.push({ text: missMessage, ...period });
+    else if (missMessage !== undefined && !record.nodes?.length)
+      findings.missedFaults.push({ text: missMessage, ...period });
   }
   findings.faults.sort((a, b) => a.fromMs - b.fromMs);
 }

@@ -8,19 +8,19 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { valueAt } from '@kubelab/world/helpers';
 import { callChaos } from '../../faults/engine.js';
 import { type FaultKind, type FaultPeriod, nodeFaults, type SuiteFault } from '../contract.js';
-import { hasFinished, isReady, kindInfo, describePodState, updatesAllPods } from '../readiness.js';
+import { describePodState, hasFinished, isReady, kindInfo, updatesAllPods } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, retryWhileUnavailable, withoutInterrupts } from '../session.js';
 import {
   applicationObstacle,
-  listApplicationPods,
   hasRestarted,
+  listApplicationPods,
   listOwnedPods,
   readWorkload,
   refetchPod,
 } from './application.js';
-import { recordFailures, podKey } from './findings.js';
+import { podKey, recordFailures } from './findings.js';
 import { holdFault } from './hold.js';
 import type { Round } from './round.js';
 

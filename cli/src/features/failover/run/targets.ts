@@ -69,11 +69,14 @@ export class Targets {
       };
       this.#coverage.set(currentSelection.workload, { ...previousCoverage, currentSelection });
     }
-    const incompleteCoverage = [...this.#coverage.values()].filter(({ remainingCount }) => remainingCount > 0);
+    const incompleteCoverage = [...this.#coverage.values()].filter(
+      ({ remainingCount }) => remainingCount > 0,
+    );
     const untestedCandidates = incompleteCoverage.flatMap(untestedPods);
     const leaseHolders = this.#session.test.isStrict ? await this.#leaseHolders() : [];
     const priorityOf = ({ metadata, spec }: Pod): number =>
-      countPodsOnNode(untestedCandidates, spec?.nodeName) + (leaseHolders.includes(metadata.name) ? untestedCandidates.length : 0);
+      countPodsOnNode(untestedCandidates, spec?.nodeName) +
+      (leaseHolders.includes(metadata.name) ? untestedCandidates.length : 0);
     const [victim] = untestedCandidates
       .filter(({ spec }) => spec?.nodeName !== sparedNode)
       .sort((a, b) => priorityOf(b) - priorityOf(a));
@@ -98,7 +101,8 @@ export class Targets {
       const hitCount = untestedPods(coverage).filter(isHit).length;
       coverage.remainingCount -= hitCount;
       if (hitCount > 0 && isRepresentative && !isStateful(coverage)) coverage.remainingCount = 0;
-      for (const { metadata } of coverage.currentSelection.pods.filter(isHit)) coverage.testedPods.add(metadata.name);
+      for (const { metadata } of coverage.currentSelection.pods.filter(isHit))
+        coverage.testedPods.add(metadata.name);
     }
   }
 
@@ -122,9 +126,14 @@ export class Targets {
     let selections: Selection[] = [];
     const obstacle = await pollUntilClear(session, async () => {
       const leaderFailures = new Set<string | undefined>();
-      selections = await Promise.all(session.test.workloads.map((workload) => this.#selectInWorkload(workload, leaderFailures)));
-      const emptySelection = selections.find(({ workload, pods }) => pods.length === 0 && workloads.includes(workload));
-      if (emptySelection !== undefined) return `no pod of ${workloadText(emptySelection.workload)} is running`;
+      selections = await Promise.all(
+        session.test.workloads.map((workload) => this.#selectInWorkload(workload, leaderFailures)),
+      );
+      const emptySelection = selections.find(
+        ({ workload, pods }) => pods.length === 0 && workloads.includes(workload),
+      );
+      if (emptySelection !== undefined)
+        return `no pod of ${workloadText(emptySelection.workload)} is running`;
       if (selections.some(({ candidates }) => candidates.length > 0)) return undefined;
       if (leader !== undefined && leaderFailures.size > 0)
         return `suite.leader succeeded in no pod (${[...leaderFailures].join('; ')})`;
@@ -140,12 +149,17 @@ export class Targets {
   async #selectInWorkload(workload: ObjectName, leaderFailures: Set<string | undefined>): Promise<Selection> {
     const { target, leader } = this.#case;
     const pods = await listWorkloadPods(this.#session, workload);
-    const matchingPods = target === undefined ? pods : await listWorkloadPods(this.#session, workload, target);
+    const matchingPods =
+      target === undefined ? pods : await listWorkloadPods(this.#session, workload, target);
     const leaderResults = await Promise.all(
       matchingPods.map((pod) => leader && runLeaderCheck(this.#session, pod, leader)),
     );
     for (const result of leaderResults) leaderFailures.add(result);
-    return { workload, pods, candidates: matchingPods.filter((_, index) => leaderResults[index] === undefined) };
+    return {
+      workload,
+      pods,
+      candidates: matchingPods.filter((_, index) => leaderResults[index] === undefined),
+    };
   }
 
   /**
@@ -172,7 +186,9 @@ function isStateful({ initialSelection }: Coverage): boolean {
 }
 
 function untestedPods({ initialSelection, currentSelection, testedPods }: Coverage): Pod[] {
-  const untestedCandidates = currentSelection.candidates.filter(({ metadata }) => !testedPods.has(metadata.name));
+  const untestedCandidates = currentSelection.candidates.filter(
+    ({ metadata }) => !testedPods.has(metadata.name),
+  );
   const originalPods = untestedCandidates.filter(({ metadata }) =>
     initialSelection.pods.some((pod) => pod.metadata.name === metadata.name),
   );

@@ -68,13 +68,25 @@ export class TemporaryCluster {
     }
     const configPath = join(this.#folder, 'config.json');
     const dataDirectory = join(this.#folder, 'data');
-    await writeFile(configPath, JSON.stringify({ ...config, port: config.port ?? (await this.#reservePorts()) }));
-    const session = { ...options, host: this.#host, test, dataDirectory: dataDirectory };
+    await writeFile(
+      configPath,
+      JSON.stringify({ ...config, port: config.port ?? (await this.#reservePorts()) }),
+    );
+    const session = { ...options, host: this.#host, test, dataDirectory };
     await this.#host.world.disk.makeDirectory(dataDirectory, { private: true });
     this.#cache = new ClusterCache(session);
     if (cache !== undefined) await this.#cache.open(cache);
     const clusterStart = this.#runKubelab(
-      ['up', '--detach', '--data', dataDirectory, '--config', configPath, '--until-exit-of', String(this.#host.pid)],
+      [
+        'up',
+        '--detach',
+        '--data',
+        dataDirectory,
+        '--config',
+        configPath,
+        '--until-exit-of',
+        String(this.#host.pid),
+      ],
       warn,
     );
     this.#images = new ImagePreparation(session);
@@ -94,7 +106,9 @@ export class TemporaryCluster {
     const dataDirectory = join(this.#folder, 'data');
     await this.#images?.stop();
     const hasStarted = await this.#host.world.disk.exists(join(dataDirectory, 'cluster.json'));
-    const failure = hasStarted ? await this.#runKubelab(['down', '--wipe', '--data', dataDirectory]) : undefined;
+    const failure = hasStarted
+      ? await this.#runKubelab(['down', '--wipe', '--data', dataDirectory])
+      : undefined;
     this.#portReservation?.close();
     await this.#cache?.close();
     if (failure !== undefined)

@@ -12,7 +12,7 @@ import { requireKnownKinds } from '../install/unknown-kinds.js';
 import { isSetupError, type Session } from '../session.js';
 import { readSettledIncidents, withIncidents } from './history.js';
 import { Installation } from './installation.js';
-import { type RowContext, runRow, createTrialCluster } from './rows.js';
+import { createTrialCluster, type RowContext, runRow } from './rows.js';
 
 interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress' | 'hasLocalImages'> {
   /** The command line that runs this test. */
@@ -50,10 +50,18 @@ export class TestRun {
       await requireRunning(host.world, cluster);
       await withApiClient(host.createWireContext('kubelab'), cluster, (api) =>
         withEngine(host, dataDirectory, {}, (engine) =>
-          this.#runWithSetup({ ...this.#options, dataDirectory, api, engine, warn: (text) => this.#warn(text) }),
+          this.#runWithSetup({
+            ...this.#options,
+            dataDirectory,
+            api,
+            engine,
+            warn: (text) => this.#warn(text),
+          }),
         ),
       );
-      return this.#buildReport(this.#results.every(({ verdict }) => verdict === 'passed') ? 'passed' : 'failed');
+      return this.#buildReport(
+        this.#results.every(({ verdict }) => verdict === 'passed') ? 'passed' : 'failed',
+      );
     } catch (error) {
       if (signal.aborted) return this.#buildReport('interrupted', 'the test was interrupted');
       if (!isSetupError(error)) throw error;

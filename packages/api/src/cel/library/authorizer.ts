@@ -116,7 +116,10 @@ export const authorizerLibrary: Library = [
     `${typePrefix}.Authorizer->group(string): ${typePrefix}.GroupCheck`,
     (authorizer: AuthorizerValue, group: string) => new GroupCheck(authorizer, group),
   ),
-  declare(`${typePrefix}.Authorizer->serviceAccount(string, string): ${typePrefix}.Authorizer`, serviceAccount),
+  declare(
+    `${typePrefix}.Authorizer->serviceAccount(string, string): ${typePrefix}.Authorizer`,
+    serviceAccount,
+  ),
   declare(`${typePrefix}.GroupCheck->resource(string): ${typePrefix}.ResourceCheck`, createResourceCheck),
   ...(['subresource', 'namespace', 'name'] as const).map((field) =>
     declare(
@@ -124,7 +127,10 @@ export const authorizerLibrary: Library = [
       (check: ResourceCheck, text: string) => check.with({ [field]: text }),
     ),
   ),
-  declare(`${typePrefix}.ResourceCheck->fieldSelector(string): ${typePrefix}.ResourceCheck`, withFieldSelector),
+  declare(
+    `${typePrefix}.ResourceCheck->fieldSelector(string): ${typePrefix}.ResourceCheck`,
+    withFieldSelector,
+  ),
   // No authorizer looks at label selectors.
   declare(
     `${typePrefix}.ResourceCheck->labelSelector(string): ${typePrefix}.ResourceCheck`,
@@ -132,7 +138,8 @@ export const authorizerLibrary: Library = [
   ),
   declare(
     `${typePrefix}.PathCheck->check(string): ${typePrefix}.Decision`,
-    ({ authorizer, path }: PathCheck, verb: string) => new DecisionValue(authorizer.authorize(authorizer.user, { verb, path })),
+    ({ authorizer, path }: PathCheck, verb: string) =>
+      new DecisionValue(authorizer.authorize(authorizer.user, { verb, path })),
     checkCost,
   ),
   declare(

@@ -1,4 +1,5 @@
 import {
+  countVisitedValues,
   Duration,
   EvaluationError,
   formatDuration,
@@ -10,7 +11,6 @@ import {
   typeNameOf,
   Uint,
   type Value,
-  countVisitedValues,
 } from '../values.js';
 import { formatDouble } from './standard.js';
 
@@ -21,18 +21,21 @@ const precisionMax = 1_000;
 export function formatText(text: string, values: readonly Value[]): string {
   let argumentIndex = 0;
   const clausePattern = /%(?:%|(?:\.(\d+))?(.?))/gs;
-  return text.replace(clausePattern, (clauseText: string, digits: string | undefined, verb: string | undefined) => {
-    if (clauseText === '%%') return '%';
-    const precision = digits === undefined ? undefined : Number(digits);
-    if ((precision ?? 0) > precisionMax)
-      throw parseError(`precision ${precision} exceeds maximum allowed precision ${precisionMax}`);
-    const format = Object.hasOwn(formattersByVerb, verb ?? '') ? formattersByVerb[verb ?? ''] : undefined;
-    if (format === undefined) throw parseError(`unrecognized formatting clause "${verb ?? ''}"`);
-    const value = values[argumentIndex];
-    if (value === undefined) throw new EvaluationError(`index ${argumentIndex} out of range`);
-    argumentIndex += 1;
-    return format(value, precision ?? precisionDefault);
-  });
+  return text.replace(
+    clausePattern,
+    (clauseText: string, digits: string | undefined, verb: string | undefined) => {
+      if (clauseText === '%%') return '%';
+      const precision = digits === undefined ? undefined : Number(digits);
+      if ((precision ?? 0) > precisionMax)
+        throw parseError(`precision ${precision} exceeds maximum allowed precision ${precisionMax}`);
+      const format = Object.hasOwn(formattersByVerb, verb ?? '') ? formattersByVerb[verb ?? ''] : undefined;
+      if (format === undefined) throw parseError(`unrecognized formatting clause "${verb ?? ''}"`);
+      const value = values[argumentIndex];
+      if (value === undefined) throw new EvaluationError(`index ${argumentIndex} out of range`);
+      argumentIndex += 1;
+      return format(value, precision ?? precisionDefault);
+    },
+  );
 }
 
 const parseError = (reason: string) => new EvaluationError(`could not parse formatting string: ${reason}`);

@@ -17,9 +17,16 @@ function extremumFunctions(name: string, isBetter: (a: Value, b: Value) => boole
   return [
     ...numericTypes.flatMap((type) => [
       declare(`math.${functionName}(${type}): ${type}`, (value: Value) => value),
-      declare(`math.${functionName}(list<${type}>): ${type}`, (list: Value[]) => pickFromList(list), listCost),
+      declare(
+        `math.${functionName}(list<${type}>): ${type}`,
+        (list: Value[]) => pickFromList(list),
+        listCost,
+      ),
       ...numericTypes.map((otherType) =>
-        declare(`math.${functionName}(${type}, ${otherType}): ${type === otherType ? type : 'dyn'}`, pickFromPair),
+        declare(
+          `math.${functionName}(${type}, ${otherType}): ${type === otherType ? type : 'dyn'}`,
+          pickFromPair,
+        ),
       ),
     ]),
   ];
@@ -75,11 +82,15 @@ export const mathLibrary: Library = [
   ]),
   declare('math.bitNot(int): int', (value: bigint) => toInt64(~value)),
   declare('math.bitNot(uint): uint', ({ value }: Uint) => toUint64(value ^ uintMax)),
-  declare('math.bitShiftLeft(int, int): int', (value: bigint, bitCount: bigint) => toInt64(shiftLeft(value, bitCount))),
+  declare('math.bitShiftLeft(int, int): int', (value: bigint, bitCount: bigint) =>
+    toInt64(shiftLeft(value, bitCount)),
+  ),
   declare('math.bitShiftLeft(uint, int): uint', ({ value }: Uint, bitCount: bigint) =>
     toUint64(shiftLeft(value, bitCount)),
   ),
-  declare('math.bitShiftRight(int, int): int', (value: bigint, bitCount: bigint) => toInt64(shiftRight(value, bitCount))),
+  declare('math.bitShiftRight(int, int): int', (value: bigint, bitCount: bigint) =>
+    toInt64(shiftRight(value, bitCount)),
+  ),
   declare('math.bitShiftRight(uint, int): uint', ({ value }: Uint, bitCount: bigint) =>
     toUint64(shiftRight(value, bitCount)),
   ),

@@ -30,7 +30,8 @@ class NamedFormat extends Opaque {
 }
 
 /** A prefix may end with a dash, because a generated name continues after it. */
-const maskTrailingDash = (text: string) => (text.length > 1 && text.endsWith('-') ? `${text.slice(0, -2)}a` : text);
+const maskTrailingDash = (text: string) =>
+  text.length > 1 && text.endsWith('-') ? `${text.slice(0, -2)}a` : text;
 const formatValidator = (format: string, problem: string) => (text: string) =>
   matchesFormat(format, text) ? [] : [problem];
 
@@ -46,7 +47,9 @@ const formats: readonly NamedFormat[] = [
   new NamedFormat('dns1035Label', 30, (text) => nameFormatMessages('dns1035', text)),
   new NamedFormat('qualifiedName', 60, qualifiedName),
   new NamedFormat('dns1123LabelPrefix', 30, (text) => nameFormatMessages('label', maskTrailingDash(text))),
-  new NamedFormat('dns1123SubdomainPrefix', 60, (text) => nameFormatMessages('subdomain', maskTrailingDash(text))),
+  new NamedFormat('dns1123SubdomainPrefix', 60, (text) =>
+    nameFormatMessages('subdomain', maskTrailingDash(text)),
+  ),
   new NamedFormat('dns1035LabelPrefix', 30, (text) => nameFormatMessages('dns1035', maskTrailingDash(text))),
   new NamedFormat('labelValue', 40, labelValue),
   new NamedFormat('uri', 1_000, uriProblems),

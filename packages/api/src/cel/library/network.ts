@@ -92,7 +92,11 @@ const isGlobalUnicast = (ip: IpValue) =>
 const ipFunctions: Library = [
   declare('ip(string): net.IP', parseIpValue, parsingCost),
   declare('isIP(string): bool', (text: string) => isIP(text) !== 0, parsingCost),
-  declare('ip.isCanonical(string): bool', (text: string) => formatIp(parseIpValue(text)) === text, parsingCost),
+  declare(
+    'ip.isCanonical(string): bool',
+    (text: string) => formatIp(parseIpValue(text)) === text,
+    parsingCost,
+  ),
   declare('string(net.IP): string', (ip: IpValue) => formatIp(ip)),
   declare('net.IP->family(): int', (ip: IpValue) => BigInt(ip.version)),
   declare('net.IP->isLoopback(): bool', (ip: IpValue) =>

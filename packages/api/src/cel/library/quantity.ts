@@ -40,16 +40,26 @@ const compare = (a: Quantity, b: Quantity) => compareQuantities(a.text, b.text);
 export const quantityLibrary: Library = [
   declare(`quantity(string): ${quantityType}`, (text: string) => new Quantity(text), parsingCost),
   declare('isQuantity(string): bool', (text: string) => parseQuantity(text) !== undefined, parsingCost),
-  declare(`${quantityType}->isLessThan(${quantityType}): bool`, (a: Quantity, b: Quantity) => compare(a, b) < 0),
-  declare(`${quantityType}->isGreaterThan(${quantityType}): bool`, (a: Quantity, b: Quantity) => compare(a, b) > 0),
-  declare(`${quantityType}->compareTo(${quantityType}): int`, (a: Quantity, b: Quantity) => BigInt(Math.sign(compare(a, b)))),
+  declare(
+    `${quantityType}->isLessThan(${quantityType}): bool`,
+    (a: Quantity, b: Quantity) => compare(a, b) < 0,
+  ),
+  declare(
+    `${quantityType}->isGreaterThan(${quantityType}): bool`,
+    (a: Quantity, b: Quantity) => compare(a, b) > 0,
+  ),
+  declare(`${quantityType}->compareTo(${quantityType}): int`, (a: Quantity, b: Quantity) =>
+    BigInt(Math.sign(compare(a, b))),
+  ),
   declare(`${quantityType}->asInteger(): int`, ({ nanos }: Quantity) => {
     if (nanos % nanosPerUnit !== 0n) throw new EvaluationError('cannot convert value to integer');
     return nanos / nanosPerUnit;
   }),
   declare(`${quantityType}->isInteger(): bool`, ({ nanos }: Quantity) => nanos % nanosPerUnit === 0n),
   declare(`${quantityType}->asApproximateFloat(): double`, ({ text }: Quantity) => quantityValue(text)),
-  declare(`${quantityType}->sign(): int`, ({ nanos }: Quantity) => (nanos === 0n ? 0n : nanos < 0n ? -1n : 1n)),
+  declare(`${quantityType}->sign(): int`, ({ nanos }: Quantity) =>
+    nanos === 0n ? 0n : nanos < 0n ? -1n : 1n,
+  ),
   declare(
     `${quantityType}->add(${quantityType}): ${quantityType}`,
     (a: Quantity, b: Quantity) => new Quantity(addQuantities(a.text, b.text)),

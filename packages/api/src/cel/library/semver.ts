@@ -34,7 +34,8 @@ function normalizeVersion(text: string): string {
   return `${numbers.join('.')}${suffix}`;
 }
 
-const parse = (text: string, shouldNormalize = false) => new Semver(shouldNormalize ? normalizeVersion(text) : text);
+const parse = (text: string, shouldNormalize = false) =>
+  new Semver(shouldNormalize ? normalizeVersion(text) : text);
 
 /**
  * The order of https://semver.org: a prerelease comes before its release, and numeric identifiers come before

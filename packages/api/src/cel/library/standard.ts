@@ -129,9 +129,17 @@ const comparableTypePairs = [
 const isEitherNaN = (a: Value, b: Value) => Number.isNaN(a) || Number.isNaN(b);
 const comparisons: Library = comparableTypePairs.flatMap(([a, b]) => [
   declare(`_<_(${a}, ${b}): bool`, isLess, comparisonCost),
-  declare(`_<=_(${a}, ${b}): bool`, (x: Value, y: Value) => !isEitherNaN(x, y) && !isLess(y, x), comparisonCost),
+  declare(
+    `_<=_(${a}, ${b}): bool`,
+    (x: Value, y: Value) => !isEitherNaN(x, y) && !isLess(y, x),
+    comparisonCost,
+  ),
   declare(`_>_(${a}, ${b}): bool`, (x: Value, y: Value) => isLess(y, x), comparisonCost),
-  declare(`_>=_(${a}, ${b}): bool`, (x: Value, y: Value) => !isEitherNaN(x, y) && !isLess(x, y), comparisonCost),
+  declare(
+    `_>=_(${a}, ${b}): bool`,
+    (x: Value, y: Value) => !isEitherNaN(x, y) && !isLess(x, y),
+    comparisonCost,
+  ),
 ]);
 
 const collectionFunctions: Library = [
@@ -170,7 +178,11 @@ function parseInteger(text: string, type: string, pattern: RegExp): bigint {
 }
 
 function parseDouble(text: string): number {
-  const nonFiniteValues: Readonly<Record<string, number>> = { nan: Number.NaN, inf: Infinity, infinity: Infinity };
+  const nonFiniteValues: Readonly<Record<string, number>> = {
+    nan: Number.NaN,
+    inf: Infinity,
+    infinity: Infinity,
+  };
   const [, sign = '', unsignedText = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
   const value =
     getField(nonFiniteValues, unsignedText.toLowerCase()) ??
@@ -202,7 +214,8 @@ function decodeUtf8(bytes: Uint8Array): string {
 }
 
 const nanosPerSecond = 1_000_000_000n;
-const floorSeconds = (nanos: bigint) => (nanos - (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)) / nanosPerSecond;
+const floorSeconds = (nanos: bigint) =>
+  (nanos - (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)) / nanosPerSecond;
 const identity = (value: Value) => value;
 
 const conversions: Library = [

@@ -1,5 +1,5 @@
 import { compilePattern } from '../../values/regex.js';
-import { regexFindCost, joinCost, listCost, stringScanCost, replaceCost, splitCost } from '../cost.js';
+import { joinCost, listCost, regexFindCost, replaceCost, splitCost, stringScanCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError } from '../values.js';
 import { formatText } from './format-text.js';
@@ -108,7 +108,8 @@ const quote = (text: string) =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters to escape.
   `"${text.replace(/[\u0007-\r\\"]/g, (letter) => escapes[letter] ?? letter)}"`;
 
-const findMatches = (text: string, pattern: string, max: number) => compilePattern(pattern).findAll(text, max);
+const findMatches = (text: string, pattern: string, max: number) =>
+  compilePattern(pattern).findAll(text, max);
 const linearCost = stringScanCost(1, true);
 
 /** cel-go's strings extension (version 2), and Kubernetes' find and findAll. */

@@ -32,7 +32,10 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
     if (error) certificate.invalid(error, '<certificate data>');
     const conditions = request.at('status').at('conditions');
     for (const type of decisionTypes) {
-      const [newConditions, oldConditions] = [conditionsOfType(request.value, type), conditionsOfType(old, type)];
+      const [newConditions, oldConditions] = [
+        conditionsOfType(request.value, type),
+        conditionsOfType(old, type),
+      ];
       if (newConditions.length > oldConditions.length)
         conditions.forbidden(`updates may not add a condition of type "${type}"`);
     }
@@ -75,13 +78,21 @@ export function checkSigner(signer: Cursor<string>): void {
   signer.maxBytes(571);
 }
 
-function checkRequestConditions(request: Cursor<CertificateSigningRequest>, old: CertificateSigningRequest): void {
+function checkRequestConditions(
+  request: Cursor<CertificateSigningRequest>,
+  old: CertificateSigningRequest,
+): void {
   const [conditions, seenTypes] = [request.at('status').at('conditions'), new Set()];
   for (const condition of conditions.items()) {
     const type = condition.at('type');
     condition.requireField('type');
-    condition.requireField('status')?.oneOf(permanentConditionTypes.includes(type.text) ? ['True'] : conditionStatuses);
-    if (decisionTypes.includes(type.text) && decisionTypes.some((other) => other !== type.text && seenTypes.has(other)))
+    condition
+      .requireField('status')
+      ?.oneOf(permanentConditionTypes.includes(type.text) ? ['True'] : conditionStatuses);
+    if (
+      decisionTypes.includes(type.text) &&
+      decisionTypes.some((other) => other !== type.text && seenTypes.has(other))
+    )
       type.invalid('Approved and Denied conditions are mutually exclusive');
     type.unique(seenTypes);
   }

@@ -20,7 +20,9 @@ export const configMapValidator: Validator<ConfigMap> = {
       if (getField(binaryData, key.text) !== undefined) key.invalid('duplicate of key present in binaryData');
     }
     for (const [key] of configMap.at('binaryData').entries()) key.checkFormat(configKey);
-    configMap.reportedAt('[]').maxBytes(dataBytesMax, totalBytes(data, 'utf8') + totalBytes(binaryData, 'base64'));
+    configMap
+      .reportedAt('[]')
+      .maxBytes(dataBytesMax, totalBytes(data, 'utf8') + totalBytes(binaryData, 'base64'));
   },
 };
 

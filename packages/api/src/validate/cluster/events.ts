@@ -63,7 +63,8 @@ function checkEvent(event: Cursor<Event>, reporterField: string): void {
   const reporter = event.at('reportingComponent').reportedAt(reporterField);
   if (reporter.text === '') reporter.required();
   reporter.checkFormat(qualifiedName);
-  for (const name of ['reportingInstance', 'action', 'reason'] as const) checkLength(event.requireField(name), 128);
+  for (const name of ['reportingInstance', 'action', 'reason'] as const)
+    checkLength(event.requireField(name), 128);
   checkLength(event.ifSet('message'), 1024);
 }
 

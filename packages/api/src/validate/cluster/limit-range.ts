@@ -31,7 +31,9 @@ export const limitRangeValidator: Validator<LimitRange> = {
 
 function checkItem(item: Cursor<LimitRangeItem>): void {
   const { type, min, max } = item.fields;
-  const resourceNames = resourceListFields.flatMap((listName) => item.at(listName).entries()).map(([name]) => name);
+  const resourceNames = resourceListFields
+    .flatMap((listName) => item.at(listName).entries())
+    .map(([name]) => name);
   for (const name of resourceNames)
     name.checkFormat(type === 'Pod' || type === 'Container' ? containerResourceFormat : resourceNameFormat);
   if (type === 'PersistentVolumeClaim' && (min?.storage ?? max?.storage) === undefined)
@@ -42,7 +44,9 @@ function checkItem(item: Cursor<LimitRangeItem>): void {
 }
 
 function checkBoundsConsistent(item: Cursor<LimitRangeItem>, name: string): void {
-  const [max, min, limit, request, ratio] = resourceListFields.map((listName) => getField(item.fields[listName], name));
+  const [max, min, limit, request, ratio] = resourceListFields.map((listName) =>
+    getField(item.fields[listName], name),
+  );
   const exceeds = (a?: string, b?: string) =>
     a !== undefined && b !== undefined && compareQuantities(a, b) > 0;
   const cursorIn = (listName: (typeof resourceListFields)[number]) => item.at(listName).at(name);

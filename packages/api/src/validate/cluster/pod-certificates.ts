@@ -66,8 +66,14 @@ export function checkCertificateSource(source: Cursor<PodCertificateProjection>)
   source.requireField('signerName')?.check(checkSigner);
   source.ifSet('userAnnotations')?.check(checkUserAnnotations);
   source.at('keyType').oneOf(keyTypes);
-  const [expirationSeconds, max] = [source.ifSet('maxExpirationSeconds'), lifetimeSecondsMax(source.fields.signerName)];
-  expirationSeconds?.atLeast(lifetimeSecondsMin, `if provided, maxExpirationSeconds must be >= ${lifetimeSecondsMin}`);
+  const [expirationSeconds, max] = [
+    source.ifSet('maxExpirationSeconds'),
+    lifetimeSecondsMax(source.fields.signerName),
+  ];
+  expirationSeconds?.atLeast(
+    lifetimeSecondsMin,
+    `if provided, maxExpirationSeconds must be >= ${lifetimeSecondsMin}`,
+  );
   expirationSeconds?.atMost(max, `if provided, maxExpirationSeconds must be <= ${max}`);
 }
 

@@ -31,7 +31,8 @@ export const quotaValidator: Validator<ResourceQuota> = {
     checkQuotaAmounts(spec.at('hard'));
     const limitedResources = Object.keys(spec.at('hard').fields).filter(isQuotaResource);
     const scopes = spec.at('scopes');
-    for (const scope of scopes.value ?? []) checkScope(scope, limitedResources, { name: scopes, list: scopes });
+    for (const scope of scopes.value ?? [])
+      checkScope(scope, limitedResources, { name: scopes, list: scopes });
     checkConflicts(scopes.value ?? [], scopes);
     const selector = spec.at('scopeSelector');
     const expressions = selector.at('matchExpressions');

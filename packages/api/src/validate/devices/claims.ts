@@ -174,6 +174,7 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
       max: 16,
       key: (address) => address,
     });
-    if (wasSeenBefore(seenIds, idOf(device.fields))) device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);
+    if (wasSeenBefore(seenIds, idOf(device.fields)))
+      device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);
   }
 }

@@ -13,7 +13,8 @@ export const apiServiceValidator: Validator<APIService> = {
           `${version}.${group}`,
           `must be \`spec.version+"."+spec.group\`: "${version}.${group}"`,
         );
-    if (version !== 'v1') spec.requireField('group', 'only v1 may have an empty group and it better be legacy kube');
+    if (version !== 'v1')
+      spec.requireField('group', 'only v1 may have an empty group and it better be legacy kube');
     spec.ifSet('group')?.checkFormat(dnsSubdomain);
     spec.at('version').checkFormat(dns1035Label);
     spec.at('groupPriorityMinimum').between(1, 20_000, 'must be positive and less than 20000');

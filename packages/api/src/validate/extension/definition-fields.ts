@@ -2,7 +2,7 @@
 // errors and warnings.
 
 import type { CustomResourceDefinition } from '../../generated/types.js';
-import { definitionErrors, unknownFormatWarnings, namesErrors } from '../../schema-structural/definition.js';
+import { definitionErrors, namesErrors, unknownFormatWarnings } from '../../schema-structural/definition.js';
 import type { Warner } from '../../warnings/contract.js';
 import type { Validator } from '../contract.js';
 

@@ -14,7 +14,17 @@ import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain } from '../formats.js';
 import { checkWildcard } from '../names.js';
 
-const supportedVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
+const supportedVerbs = [
+  'create',
+  'delete',
+  'deletecollection',
+  'get',
+  'list',
+  'patch',
+  'proxy',
+  'update',
+  'watch',
+];
 const subjectFields = [
   ['ServiceAccount', 'serviceAccount'],
   ['User', 'user'],
@@ -40,7 +50,10 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
       .requireField('name', 'must reference a priority level')
       ?.checkFormat(dnsSubdomain);
     for (const rule of spec.itemsAt('rules')) {
-      rule.requireField('subjects', 'subjects must contain at least one value')?.items().forEach(checkSubject);
+      rule
+        .requireField('subjects', 'subjects must contain at least one value')
+        ?.items()
+        .forEach(checkSubject);
       if (!rule.fields.resourceRules && !rule.fields.nonResourceRules)
         rule.required('at least one of resourceRules and nonResourceRules has to be non-empty');
       rule.itemsAt('resourceRules').forEach(checkResourceRule);
@@ -62,14 +75,21 @@ function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
   const subjectField = subjectFields.find(([kind]) => kind === subject.fields.kind);
   if (!subject.at('kind').oneOf() || subjectField === undefined) return;
   const [kind, field] = subjectField;
-  const name = subject.requireField(field, `${field} is required when subject kind is '${kind}'`)?.requireField('name');
+  const name = subject
+    .requireField(field, `${field} is required when subject kind is '${kind}'`)
+    ?.requireField('name');
   if (field === 'serviceAccount') {
     if (name?.text !== '*') name?.checkFormat(dnsSubdomain);
-    subject.ifSet(field)?.requireField('namespace', 'must specify namespace for service account')?.checkFormat(dnsLabel);
+    subject
+      .ifSet(field)
+      ?.requireField('namespace', 'must specify namespace for service account')
+      ?.checkFormat(dnsLabel);
   }
   for (const [otherKind, otherField] of subjectFields)
     if (otherField !== field)
-      subject.ifSet(otherField)?.forbidden(`${otherField} is forbidden when subject kind is not '${otherKind}'`);
+      subject
+        .ifSet(otherField)
+        ?.forbidden(`${otherField} is forbidden when subject kind is not '${otherKind}'`);
 }
 
 function checkVerbs(list: Cursor<string[]>): void {
@@ -85,7 +105,10 @@ function checkResourceRule(rule: Cursor<ResourcePolicyRule>): void {
   rule.requireField('resources', 'resource rules must supply at least one resource');
   checkWildcard(rule.at('resources'), 'resources');
   if (!rule.fields.clusterScope)
-    rule.requireField('namespaces', 'resource rules that are not cluster scoped must supply at least one namespace');
+    rule.requireField(
+      'namespaces',
+      'resource rules that are not cluster scoped must supply at least one namespace',
+    );
   if (checkWildcard(rule.at('namespaces'), 'namespaces')) return;
   for (const name of rule.itemsAt('namespaces'))
     for (const detail of dnsLabel(name.text))

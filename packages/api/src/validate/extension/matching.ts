@@ -30,7 +30,8 @@ function checkRuleResources(resources: Cursor<string[]>): void {
     const [resource, subresource] = item.text.split('/');
     if (item.text === '') item.required();
     for (const wildcard of subresource === undefined ? [] : [`${resource}/*`, `*/${subresource}`])
-      if (seenResources.has(wildcard)) item.invalid(`if '${wildcard}' is present, must not specify ${item.text}`);
+      if (seenResources.has(wildcard))
+        item.invalid(`if '${wildcard}' is present, must not specify ${item.text}`);
     seenResources.add(item.text);
   }
   if (seenResources.has('*/*') && resources.length > 1)

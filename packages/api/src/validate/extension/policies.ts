@@ -13,10 +13,10 @@ import type {
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import {
+  caseInsensitive,
   dns1035Label,
   dnsSubdomain,
   type Format,
-  caseInsensitive,
   pathSegment,
   qualifiedName,
   withJoinedErrors,
@@ -93,7 +93,11 @@ function checkParamKind(param: Cursor<ParamKind>): void {
   param
     .requireField('kind')
     ?.checkFormat(
-      withJoinedErrors(caseInsensitive(dns1035Label), ',', 'may have mixed case, but should otherwise match: '),
+      withJoinedErrors(
+        caseInsensitive(dns1035Label),
+        ',',
+        'may have mixed case, but should otherwise match: ',
+      ),
     );
 }
 

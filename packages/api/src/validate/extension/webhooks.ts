@@ -15,7 +15,9 @@ export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
     const seenNames = new Set();
     for (const webhook of configuration.itemsAt('webhooks')) {
       checkWebhook(webhook);
-      webhook.requireField('admissionReviewVersions', 'must specify one of v1, v1beta1')?.check(checkReviewVersions);
+      webhook
+        .requireField('admissionReviewVersions', 'must specify one of v1, v1beta1')
+        ?.check(checkReviewVersions);
       if (webhook.fields.name) webhook.at('name').unique(seenNames);
     }
   },
@@ -29,7 +31,8 @@ function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
   webhook.ifSet('failurePolicy')?.oneOf();
   webhook.ifSet('matchPolicy')?.oneOf();
   (
-    webhook.ifSet('sideEffects') ?? webhook.requireField('sideEffects', 'must specify one of None, NoneOnDryRun')
+    webhook.ifSet('sideEffects') ??
+    webhook.requireField('sideEffects', 'must specify one of None, NoneOnDryRun')
   )?.oneOf();
   webhook.ifSet('timeoutSeconds')?.between(1, 30, 'the timeout value must be between 1 and 30 seconds');
   checkSelector(webhook.at('namespaceSelector'));
@@ -45,5 +48,6 @@ function checkReviewVersions(versions: Cursor<string[]>): void {
   for (const version of versions.items())
     if (wasSeenBefore(seenVersions, version.text)) version.invalid('duplicate version');
     else version.checkFormat(dns1035Label);
-  if (!seenVersions.has('v1') && !seenVersions.has('v1beta1')) versions.invalid('must include at least one of v1, v1beta1');
+  if (!seenVersions.has('v1') && !seenVersions.has('v1beta1'))
+    versions.invalid('must include at least one of v1, v1beta1');
 }

@@ -1,7 +1,7 @@
 // Formats and checks for the IP addresses, CIDRs and ports in API objects.
 
 import { hasFeature, isEnforced } from '../../features.js';
-import { isIP, networkOf, parseCidr, canonicalCidr, standardIp } from '../../values/ip.js';
+import { canonicalCidr, isIP, networkOf, parseCidr, standardIp } from '../../values/ip.js';
 import type { Versioned } from '../../version.js';
 import type { Cursor } from '../cursor.js';
 import { dns1035Label, dnsLabel, type Format, portName } from '../formats.js';
@@ -12,7 +12,8 @@ export const protocols = ['SCTP', 'TCP', 'UDP'];
 
 /** Legacy IP fields accept leading zeros and IPv4-mapped addresses, with a warning (KEP-4858). */
 const legacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [invalidIpMessage] : []);
-export const legacyCidr: Format = (text) => (parseCidr(canonicalCidr(text)) === undefined ? [invalidCidrMessage] : []);
+export const legacyCidr: Format = (text) =>
+  parseCidr(canonicalCidr(text)) === undefined ? [invalidCidrMessage] : [];
 
 const unambiguousIp: Format = (text) => {
   if (legacyIp(text).length > 0) return [invalidIpMessage];

@@ -44,7 +44,11 @@ function checkSubset(subset: Cursor<EndpointSubset>): void {
 export const endpointSliceValidator: Validator<EndpointSlice> = {
   strictFinalizers: true,
   check(slice, old) {
-    const [addressType, endpoints, ports] = [slice.at('addressType'), slice.at('endpoints'), slice.at('ports')];
+    const [addressType, endpoints, ports] = [
+      slice.at('addressType'),
+      slice.at('endpoints'),
+      slice.at('ports'),
+    ];
     slice.requireField('addressType')?.oneOf(['FQDN', 'IPv4', 'IPv6']);
     const isChanged = old === undefined || !deepEqual(endpoints.value, old.endpoints);
     if (isChanged && endpoints.maxItems(sliceEndpointsMax))

@@ -47,7 +47,8 @@ export const ingressValidator: Validator<Ingress> = {
       ?.reportedAt(`annotations.${ingressClassKey}`)
       .immutable(ingressClassName, 'must match `ingressClassName` when both are specified');
   },
-  checkStatus: (ingress) => ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),
+  checkStatus: (ingress) =>
+    ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),
 };
 
 function checkRoute(route: Cursor<HTTPIngressPath>): void {

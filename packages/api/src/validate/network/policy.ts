@@ -1,5 +1,5 @@
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.js';
-import { containsCidr, parseCidr, canonicalCidr } from '../../values/ip.js';
+import { canonicalCidr, containsCidr, parseCidr } from '../../values/ip.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { checkSelector } from '../selectors.js';
@@ -52,7 +52,10 @@ function checkIpBlock(block: Cursor<IPBlock>): void {
   for (const except of block.itemsAt('except')) {
     checkCidr(except);
     const exceptCidr = parseCidr(canonicalCidr(except.text));
-    if (exceptCidr !== undefined && !(containsCidr(blockCidr, exceptCidr) && exceptCidr.prefix > blockCidr.prefix))
+    if (
+      exceptCidr !== undefined &&
+      !(containsCidr(blockCidr, exceptCidr) && exceptCidr.prefix > blockCidr.prefix)
+    )
       except.invalid('must be a strict subset of `cidr`');
   }
 }

@@ -36,7 +36,8 @@ export function checkFamilies(spec: Cursor<ServiceSpec>): void {
   const [clusterIps, seenFamilies] = [spec.at('clusterIPs').withValue(addresses), new Set()];
   if (clusterIP === '' && addresses.length > 0)
     clusterIps.invalid('must be empty when `clusterIP` is not specified');
-  else if (clusterIP !== '' && addresses[0] !== clusterIP) clusterIps.invalid('first value must match `clusterIP`');
+  else if (clusterIP !== '' && addresses[0] !== clusterIP)
+    clusterIps.invalid('first value must match `clusterIP`');
   for (const family of spec.itemsAt('ipFamilies')) {
     family.oneOf(['IPv4', 'IPv6']);
     family.unique(seenFamilies);

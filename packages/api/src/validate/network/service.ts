@@ -3,7 +3,15 @@ import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
 import { checkLabels, type StringMap } from '../metadata.js';
-import { checkCidr, checkIp, checkPort, endpointIp, notAnIp, protocols, serviceNameFormat } from './addresses.js';
+import {
+  checkCidr,
+  checkIp,
+  checkPort,
+  endpointIp,
+  notAnIp,
+  protocols,
+  serviceNameFormat,
+} from './addresses.js';
 import { checkFamilies, checkFamilyChanges, clusterIpsOf } from './service-addresses.js';
 
 export const topologyHintsKey = 'service.kubernetes.io/topology-aware-hints';
@@ -119,7 +127,8 @@ function checkLoadBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<String
   const annotationRanges = annotation?.text.trim()
     ? annotation.text.split(',').map((text) => annotation.withValue(text))
     : [];
-  for (const range of sourceRanges?.items() ?? annotationRanges) range.withValue(range.text.trim()).check(checkCidr);
+  for (const range of sourceRanges?.items() ?? annotationRanges)
+    range.withValue(range.text.trim()).check(checkCidr);
   if (isLoadBalancer) spec.ifSet('loadBalancerClass')?.checkFormat(qualifiedName);
   else {
     spec.ifSet('allocateLoadBalancerNodePorts')?.forbidden(loadBalancerOnlyText);

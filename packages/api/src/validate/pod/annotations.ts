@@ -32,7 +32,10 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
   const deletionCost = annotations.ifSet(deletionCostKey);
   if (
     deletionCost !== undefined &&
-    !(/^(0|[1-9]\d*|-\d+)$/.test(deletionCost.text) && Number(deletionCost.text) === (Number(deletionCost.text) | 0))
+    !(
+      /^(0|[1-9]\d*|-\d+)$/.test(deletionCost.text) &&
+      Number(deletionCost.text) === (Number(deletionCost.text) | 0)
+    )
   )
     deletionCost.invalid('must be a 32bit integer');
   let containerNames: ReadonlySet<string | undefined> | undefined;
@@ -54,7 +57,11 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
 /** A deprecated annotation must agree with the field that replaces it. */
 export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spec: Cursor<PodSpec>): void {
   if (annotations === undefined) return;
-  const checkProfileMatches = (profileKind: 'seccomp' | 'apparmor', key: string, profile: Cursor<AppArmorProfile>) => {
+  const checkProfileMatches = (
+    profileKind: 'seccomp' | 'apparmor',
+    key: string,
+    profile: Cursor<AppArmorProfile>,
+  ) => {
     const text = getField(annotations, key);
     if (text === undefined || profile.value === undefined) return;
     const annotationProfile = seccompProfileOf(text);
@@ -68,7 +75,11 @@ export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spe
   for (const container of allContainers(spec)) {
     const containerContext = container.at('securityContext');
     const appArmor = containerContext.fields.appArmorProfile ?? podContext.fields.appArmorProfile;
-    checkProfileMatches('seccomp', seccompPrefix + container.fields.name, containerContext.at('seccompProfile'));
+    checkProfileMatches(
+      'seccomp',
+      seccompPrefix + container.fields.name,
+      containerContext.at('seccompProfile'),
+    );
     checkProfileMatches(
       'apparmor',
       appArmorPrefix + container.fields.name,
@@ -79,11 +90,16 @@ export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spe
 
 export function checkAnnotationChanges(annotations: Cursor<StringMap>, old: StringMap = {}): void {
   for (const key of Object.keys({ ...old, ...annotations.value })) {
-    if ((key !== mirrorPodAnnotation && !key.startsWith(appArmorPrefix)) || annotations.fields[key] === old[key])
+    if (
+      (key !== mirrorPodAnnotation && !key.startsWith(appArmorPrefix)) ||
+      annotations.fields[key] === old[key]
+    )
       continue;
     const verb = old[key] === undefined ? 'add' : 'remove or update';
     annotations
       .at(key)
-      .forbidden(`may not ${verb} ${key === mirrorPodAnnotation ? 'mirror pod annotation' : 'AppArmor annotations'}`);
+      .forbidden(
+        `may not ${verb} ${key === mirrorPodAnnotation ? 'mirror pod annotation' : 'AppArmor annotations'}`,
+      );
   }
 }

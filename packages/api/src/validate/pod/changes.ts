@@ -9,7 +9,7 @@ import type {
   Toleration,
 } from '../../generated/types.js';
 import { goDifference } from '../../go/difference.js';
-import { deepEqual, canonicalKey, getField } from '../../json/json.js';
+import { canonicalKey, deepEqual, getField } from '../../json/json.js';
 import type { Cursor } from '../cursor.js';
 import { requiredTermsField } from './scheduling.js';
 
@@ -64,7 +64,8 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
 }
 
 function checkRetainedTolerations(tolerations: Cursor<Toleration[]>, old: readonly Toleration[] = []): void {
-  const identityOf = (toleration: Toleration) => canonicalKey({ ...toleration, tolerationSeconds: undefined });
+  const identityOf = (toleration: Toleration) =>
+    canonicalKey({ ...toleration, tolerationSeconds: undefined });
   const newIdentities = new Set(tolerations.value?.map(identityOf));
   if (!old.every((toleration) => newIdentities.has(identityOf(toleration))))
     tolerations.forbidden('existing toleration can not be modified except its tolerationSeconds');
@@ -110,7 +111,9 @@ export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: P
     const text = `existing ephemeral containers "${oldContainer.fields.name}" may not be`;
     if (newContainer === undefined) list.forbidden(`${text} removed\n`);
     else if (!deepEqual(newContainer.value, oldContainer.value))
-      list.forbidden(`${text} changed\n${goDifference(oldContainer.printedValue, newContainer.printedValue)}`);
+      list.forbidden(
+        `${text} changed\n${goDifference(oldContainer.printedValue, newContainer.printedValue)}`,
+      );
   }
 }
 
@@ -129,15 +132,25 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
       resources: container.at('resources'),
       oldResources: old.spec?.[list]?.[at]?.resources ?? {},
       hasSameResizePolicy: deepEqual(container.fields.resizePolicy, old.spec?.[list]?.[at]?.resizePolicy),
-      isImmutable: !canResizeInitContainers && list === 'initContainers' && container.fields.restartPolicy !== 'Always',
+      isImmutable:
+        !canResizeInitContainers && list === 'initContainers' && container.fields.restartPolicy !== 'Always',
       list,
     })),
   );
   const podLevelChange = { resources: spec.at('resources'), oldResources: old.spec?.resources ?? {} };
-  resourceChanges.push({ ...podLevelChange, hasSameResizePolicy: true, isImmutable: false, list: 'containers' });
+  resourceChanges.push({
+    ...podLevelChange,
+    hasSameResizePolicy: true,
+    isImmutable: false,
+    list: 'containers',
+  });
   for (const { resources, oldResources } of resourceChanges.filter(({ isImmutable }) => !isImmutable))
     for (const name of ['requests', 'limits'] as const)
-      if (Object.keys(oldResources[name] ?? {}).some((key) => getField(resources.fields[name], key) === undefined))
+      if (
+        Object.keys(oldResources[name] ?? {}).some(
+          (key) => getField(resources.fields[name], key) === undefined,
+        )
+      )
         resources.at(name).forbidden(`resource ${name} cannot be removed`);
   const clearedCpuAndMemory = { cpu: undefined, memory: undefined };
   const nonResizableParts = ({ limits, requests, claims }: ResourceRequirements) => [
@@ -148,7 +161,10 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   for (const { resources, oldResources, isImmutable, hasSameResizePolicy, list } of resourceChanges) {
     if (isImmutable && !deepEqual(resources.fields, oldResources))
       spec.forbidden('resources for non-sidecar init containers are immutable');
-    else if (!hasSameResizePolicy || !deepEqual(nonResizableParts(resources.fields), nonResizableParts(oldResources)))
+    else if (
+      !hasSameResizePolicy ||
+      !deepEqual(nonResizableParts(resources.fields), nonResizableParts(oldResources))
+    )
       spec.forbidden(
         `only cpu and memory resources ${list === 'containers' ? '' : 'for sidecar containers '}are mutable`,
       );

@@ -11,7 +11,7 @@ import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { dnsLabel, type Format, portName } from '../formats.js';
 import { checkPort, protocols } from '../network/addresses.js';
 import { checkRequirements } from '../resources.js';
-import { checkEnvironment, checkEnvFileVolumes } from './environment.js';
+import { checkEnvFileVolumes, checkEnvironment } from './environment.js';
 import { checkBlockDevices, checkMounts, type Volumes } from './mounts.js';
 import { checkHandlers, probeFields } from './probes.js';
 import { checkContainerSecurity } from './security.js';
@@ -37,7 +37,11 @@ const forbiddenInEphemeral = [
 ] as const;
 
 export function allContainers(spec: Cursor<PodSpec>): Cursor<Container>[] {
-  return [...spec.itemsAt('initContainers'), ...spec.itemsAt('containers'), ...spec.itemsAt('ephemeralContainers')];
+  return [
+    ...spec.itemsAt('initContainers'),
+    ...spec.itemsAt('containers'),
+    ...spec.itemsAt('ephemeralContainers'),
+  ];
 }
 
 export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {

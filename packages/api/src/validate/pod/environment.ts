@@ -87,10 +87,15 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
     reference?.requireField('key')?.checkFormat(configKey);
   }
   source.ifSet('fileKeyRef')?.check(checkFileReference);
-  const lastChoices = hasFeature(source, 'EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`';
+  const lastChoices = hasFeature(source, 'EnvFiles')
+    ? ', `secretKeyRef` or `fileKeyRef`'
+    : ' or `secretKeyRef`';
   const sourceCount = variableSources.filter((name) => source.fields[name] !== undefined).length;
   if (sourceCount === 0)
-    source.invalid(`must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${lastChoices}`, '');
+    source.invalid(
+      `must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${lastChoices}`,
+      '',
+    );
   else if (variable.fields.value) source.invalid('may not be specified when `value` is not empty', '');
   else if (sourceCount > 1) source.invalid(multipleSourcesText, '');
 }
@@ -125,7 +130,8 @@ export function checkFieldReference(
   const name = path.text === 'spec.host' ? 'spec.nodeName' : path.text;
   if (apiVersion !== 'v1') reportConversionError(`unsupported pod version: ${apiVersion}`);
   else if (mapPath === 'metadata.labels') reference.withValue(key).checkFormat(qualifiedName);
-  else if (mapPath === 'metadata.annotations') reference.withValue(key?.toLowerCase()).checkFormat(qualifiedName);
+  else if (mapPath === 'metadata.annotations')
+    reference.withValue(key?.toLowerCase()).checkFormat(qualifiedName);
   else if (mapPath !== undefined) reportConversionError(`field label does not support subscript: ${name}`);
   else if (knownPaths.has(name)) path.withValue(name).oneOf(downwardApiPaths[exposedAs]);
   else reportConversionError(`field label not supported: ${name}`);
@@ -134,7 +140,8 @@ export function checkFieldReference(
 export function checkResourceReference(reference: Cursor<ResourceFieldSelector>): void {
   const { resource = '', divisor = '0' } = reference.fields;
   const isHugePages = /^(limits|requests)\.hugepages-/.test(resource);
-  if ((!isHugePages && !reference.requireField('resource')?.oneOf(readableResources)) || divisor === '0') return;
+  if ((!isHugePages && !reference.requireField('resource')?.oneOf(readableResources)) || divisor === '0')
+    return;
   const name = isHugePages
     ? 'hugepages'
     : resource.replace(/^\w+\./, '').replace('ephemeral-', 'local ephemeral ');

@@ -46,7 +46,8 @@ function checkHandler(handler: Cursor<Handler>, graceSeconds: number): void {
     const text = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
     sleep.at('seconds').reportedAt(sleep).between(0, graceSeconds, text);
   } else checkPort(handler.at(type).at('port'));
-  for (const extraType of extraTypes) handler.at(extraType).forbidden('may not specify more than 1 handler type');
+  for (const extraType of extraTypes)
+    handler.at(extraType).forbidden('may not specify more than 1 handler type');
 }
 
 function checkHttpGet(action: Cursor<HTTPGetAction>): void {

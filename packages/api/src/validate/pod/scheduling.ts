@@ -72,7 +72,9 @@ export function checkTopologySpread(list: Cursor<TopologySpreadConstraint[]>): v
     constraint.requireField('topologyKey', 'can not be empty');
     action.oneOf(['DoNotSchedule', 'ScheduleAnyway']);
     if (lastByKey.get(constraintKeyOf(constraint)) !== constraint)
-      constraint.reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}').duplicate(constraintKeyOf(constraint));
+      constraint
+        .reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}')
+        .duplicate(constraintKeyOf(constraint));
     minDomains?.atLeast(1, 'must be greater than zero');
     if (action.text !== 'DoNotSchedule')
       minDomains?.invalid(`can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${action.text}`);
@@ -93,7 +95,8 @@ export function checkToleration(toleration: Cursor<Toleration>): void {
     );
   if (tolerationSeconds !== undefined && effect !== 'NoExecute')
     toleration.at('effect').invalid("effect must be 'NoExecute' when `tolerationSeconds` is set");
-  if (operator.text === 'Equal' || operator.text === '') operator.withValue(value).checkFormat(taintValueFormat);
+  if (operator.text === 'Equal' || operator.text === '')
+    operator.withValue(value).checkFormat(taintValueFormat);
   else if (operator.oneOf(['Equal', 'Exists']) && value !== undefined)
     operator.invalid("value must be empty when `operator` is 'Exists'", value);
   toleration.ifSet('effect')?.oneOf(taintEffects);

@@ -11,7 +11,8 @@ import { checkWindowsOptions } from './windows.js';
 
 const sysctlPattern = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$';
 const sysctlRegex = new RegExp(sysctlPattern);
-const ipcSysctlRegex = /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs[./]mqueue[./])/;
+const ipcSysctlRegex =
+  /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs[./]mqueue[./])/;
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 
 /** Checks a user or group ID. */
@@ -21,7 +22,8 @@ export function checkUserOrGroupId(id: Cursor<number>): void {
 
 export function checkPodSecurity(spec: Cursor<PodSpec>): void {
   const context = spec.at('securityContext');
-  for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const) context.ifSet(name)?.check(checkUserOrGroupId);
+  for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const)
+    context.ifSet(name)?.check(checkUserOrGroupId);
   context.itemsAt('supplementalGroups').forEach(checkUserOrGroupId);
   if (spec.fields.shareProcessNamespace === true && spec.fields.hostPID === true)
     context
@@ -45,7 +47,8 @@ function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Parti
     else name.invalid(`must have at most 253 characters and match regex ${sysctlPattern}`);
     if (hostNetwork && /^net[./]/.test(name.text))
       name.invalid("may not be specified when 'hostNetwork' is true");
-    if (hostIPC && ipcSysctlRegex.test(name.text)) name.invalid("may not be specified when 'hostIPC' is true");
+    if (hostIPC && ipcSysctlRegex.test(name.text))
+      name.invalid("may not be specified when 'hostIPC' is true");
   }
 }
 
@@ -54,12 +57,14 @@ function checkSeccomp(profile: Cursor<SeccompProfile>): void {
   const path = profile.ifSet('localhostProfile');
   if (profile.fields.type !== 'Localhost')
     path?.invalid('can only be set when seccomp type is Localhost', profile.printedValue);
-  else if (path === undefined) profile.requireField('localhostProfile', 'must be set when seccomp type is Localhost');
+  else if (path === undefined)
+    profile.requireField('localhostProfile', 'must be set when seccomp type is Localhost');
   else path.checkFormat(descendingPath);
 }
 
 function checkAppArmor(profile: Cursor<AppArmorProfile>): void {
-  if (!profile.requireField('type', 'type is required when appArmorProfile is set')?.oneOf(profileTypes)) return;
+  if (!profile.requireField('type', 'type is required when appArmorProfile is set')?.oneOf(profileTypes))
+    return;
   if (profile.fields.type !== 'Localhost') {
     profile.ifSet('localhostProfile')?.invalid('can only be set when AppArmor type is Localhost');
     return;

@@ -15,7 +15,7 @@ import { checkIp } from '../network/addresses.js';
 import { checkOverhead, checkRequirements, isHugePage, resourceNameFormat } from '../resources.js';
 import { checkAnnotatedProfiles, checkPodAnnotations } from './annotations.js';
 import { allContainers, checkContainers, checkUsedClaims } from './containers.js';
-import { checkAffinity, checkTopologySpread, checkToleration } from './scheduling.js';
+import { checkAffinity, checkToleration, checkTopologySpread } from './scheduling.js';
 import { checkPodSecurity } from './security.js';
 import { checkVolumes } from './volumes.js';
 import { checkHostProcesses, checkOperatingSystem } from './windows.js';
@@ -64,7 +64,8 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   }
   spec.ifSet('priorityClassName')?.checkFormat(dnsSubdomain);
   spec.ifSet('runtimeClassName')?.checkFormat(dnsSubdomain);
-  if (spec.fields.preemptionPolicy !== undefined) spec.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
+  if (spec.fields.preemptionPolicy !== undefined)
+    spec.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
   spec.ifSet('overhead')?.check(checkOverhead);
   if (spec.fields.os !== undefined) checkOperatingSystem(spec, containers);
 }
@@ -105,7 +106,8 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
   for (const list of ['requests', 'limits'] as const) {
     const containerTotals = containerResources({ containers: [], ...spec.value }, list);
     for (const [name, amount] of resources.at(list).entries()) {
-      const sum = list === 'requests' || isHugePage(name.text) ? getField(containerTotals, name.text) : undefined;
+      const sum =
+        list === 'requests' || isHugePage(name.text) ? getField(containerTotals, name.text) : undefined;
       if (sum !== undefined && compareQuantities(sum, amount.text) > 0)
         amount.invalid(`must be greater than or equal to aggregate container ${list} of ${sum}`);
     }
@@ -144,7 +146,8 @@ function checkDns(spec: Cursor<PodSpec>): void {
     searches.invalid('must not have more than 2048 characters (including spaces) in the search list');
   for (const search of searches.items())
     if (search.text !== '.') search.withValue(search.text.replace(/\.$/, '')).checkFormat(searchDomain);
-  for (const option of config.itemsAt('options')) if (!option.fields.name) option.required('must not be empty');
+  for (const option of config.itemsAt('options'))
+    if (!option.fields.name) option.required('must not be empty');
 }
 
 function checkSchedulingGates(gates: Cursor<PodSchedulingGate[]>): void {

@@ -15,10 +15,10 @@ import { checkClaimSpec } from '../storage/claim.js';
 import {
   checkInitiator,
   checkIscsi,
+  createSourceUnionCheck,
   requireFields,
   type SourceChecks,
   sharedSourceChecks,
-  createSourceUnionCheck,
 } from '../storage/sources.js';
 import { checkFieldReference, checkResourceReference } from './environment.js';
 import type { Volumes } from './mounts.js';
@@ -79,7 +79,11 @@ const sourceChecks: SourceChecks<Volume> = {
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   csi: (source) => {
     checkDriverName(source.at('driver'));
-    source.ifSet('nodePublishSecretRef')?.requireField('name')?.reportedAt(source, '.name').checkFormat(dnsSubdomain);
+    source
+      .ifSet('nodePublishSecretRef')
+      ?.requireField('name')
+      ?.reportedAt(source, '.name')
+      .checkFormat(dnsSubdomain);
   },
   ephemeral: (source) => source.requireField('volumeClaimTemplate')?.check(checkClaimTemplate),
   image: (source) => source.ifSet('pullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']),
@@ -152,7 +156,8 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   projected.ifSet('defaultMode')?.check(checkMode);
   const seenPaths = new Set<string>();
   const checkUniquePath = ({ path = '' }, printedValue = path) => {
-    if (path !== '' && wasSeenBefore(seenPaths, path)) projected.invalid('conflicting duplicate paths', printedValue);
+    if (path !== '' && wasSeenBefore(seenPaths, path))
+      projected.invalid('conflicting duplicate paths', printedValue);
   };
   for (const source of projected.itemsAt('sources')) {
     for (const keySource of [source.ifSet('secret'), source.ifSet('configMap')]) {
@@ -172,7 +177,9 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
     const [bundle, certificate] = [source.ifSet('clusterTrustBundle'), source.ifSet('podCertificate')];
     bundle?.check(checkBundleSource);
     certificate?.check(checkCertificateSource);
-    const certificatePaths = certificate ? certificatePathFields.flatMap((name) => certificate.ifSet(name) ?? []) : [];
+    const certificatePaths = certificate
+      ? certificatePathFields.flatMap((name) => certificate.ifSet(name) ?? [])
+      : [];
     if (certificatePaths.length === 0)
       certificate?.required(
         'specify at least one of credentialBundlePath, keyPath, and certificateChainPath',

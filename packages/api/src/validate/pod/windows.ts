@@ -101,7 +101,9 @@ export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly
       'supplementalGroupsPolicy',
       'seLinuxChangePolicy',
     ),
-    ...containerContexts.flatMap((containerContext) => linuxFields.map((name) => containerContext.ifSet(name))),
+    ...containerContexts.flatMap((containerContext) =>
+      linuxFields.map((name) => containerContext.ifSet(name)),
+    ),
   ];
   for (const field of forbiddenFields) field?.forbidden('cannot be set for a windows pod');
 }

@@ -66,7 +66,12 @@ export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
   spec.requireField('accessModes', 'at least 1 access mode is required');
   checkSelector(spec.at('selector'));
   checkAccessModes(spec.at('accessModes'));
-  spec.at('resources').at('requests').reportedAt(spec, '.resources').requireField('storage')?.checkFormat(positiveAmount);
+  spec
+    .at('resources')
+    .at('requests')
+    .reportedAt(spec, '.resources')
+    .requireField('storage')
+    ?.checkFormat(positiveAmount);
   if (storageClassName) spec.at('storageClassName').checkFormat(dnsSubdomain);
   spec.ifSet('volumeMode')?.oneOf();
   spec.ifSet('dataSource')?.check(checkDataSource);
@@ -115,7 +120,9 @@ function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: Persistent
   if (!deepEqual(newSpec, oldSpec)) {
     const text =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
-    spec.forbidden(`${text}\n${goDifference(spec.withValue(oldSpec).printedValue, spec.withValue(newSpec).printedValue)}`);
+    spec.forbidden(
+      `${text}\n${goDifference(spec.withValue(oldSpec).printedValue, spec.withValue(newSpec).printedValue)}`,
+    );
   }
   if (
     compareQuantities(size, oldSize) < 0 &&

@@ -42,7 +42,9 @@ export const attributesClassValidator: Validator<VolumeAttributesClass> = {
   strictFinalizers: true,
   check(attributesClass, old) {
     attributesClass.requireField('driverName')?.check(checkProvisioner);
-    attributesClass.requireField('parameters', 'must contain at least one key/value pair')?.check(checkParameters);
+    attributesClass
+      .requireField('parameters', 'must contain at least one key/value pair')
+      ?.check(checkParameters);
     if (old !== undefined) forbidChanges(attributesClass, old, ['driverName', 'parameters']);
   },
 };
@@ -81,7 +83,8 @@ function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
     const sortedExpressions = (expressions.value ?? [])
       .map(({ key, values }) => JSON.stringify([key, [...values].sort()]))
       .sort();
-    if (wasSeenBefore(seenTerms, sortedExpressions.join()) || sortedExpressions.length === 0) expressions.duplicate('');
+    if (wasSeenBefore(seenTerms, sortedExpressions.join()) || sortedExpressions.length === 0)
+      expressions.duplicate('');
   }
 }
 
@@ -123,13 +126,19 @@ export const csiNodeValidator: Validator<CSINode> = {
         key.checkFormat(qualifiedName);
       }
     }
-    // An existing driver entry is immutable, except for `allocatable` if the feature is enabled. `clearedFields`
-    // clears that field on both sides of the comparison. A new entry is compared with itself, so it passes.
+    // An existing driver entry is immutable, except for `allocatable` if the feature is enabled.
+    // `clearedFields` clears that field on both sides of the comparison. A new entry is compared with itself,
+    // so it passes.
     const oldDrivers = new Map(old?.spec.drivers.map((driver) => [driver.name, driver]));
-    const clearedFields = hasFeature(node, 'MutableCSINodeAllocatableCount') ? { allocatable: undefined } : {};
+    const clearedFields = hasFeature(node, 'MutableCSINodeAllocatableCount')
+      ? { allocatable: undefined }
+      : {};
     for (const driver of drivers.items()) {
       const immutablePart = driver.withValue({ ...driver.value, ...clearedFields }).reportedAt(drivers);
-      immutablePart.immutable({ ...(oldDrivers.get(driver.at('name').text) ?? driver.value), ...clearedFields });
+      immutablePart.immutable({
+        ...(oldDrivers.get(driver.at('name').text) ?? driver.value),
+        ...clearedFields,
+      });
     }
   },
 };

@@ -118,7 +118,8 @@ export const sharedSourceChecks = {
   },
 } satisfies SourceChecks<Volume>;
 
-const iscsiNamePattern = /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/;
+const iscsiNamePattern =
+  /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/;
 
 /** `prefixText` is the error message for an iSCSI name with an unknown prefix. */
 export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string): void {

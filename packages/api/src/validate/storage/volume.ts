@@ -14,10 +14,10 @@ import { checkAccessModes, checkStorageQuantity } from './claim.js';
 import {
   checkInitiator,
   checkIscsi,
+  createSourceUnionCheck,
   requireFields,
   type SourceChecks,
   sharedSourceChecks,
-  createSourceUnionCheck,
 } from './sources.js';
 
 const inlineText = 'in the context of inline volumes';
@@ -114,7 +114,9 @@ export const volumeValidator: Validator<PersistentVolume> = {
 function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
   const sourceNames = Object.keys(sourceChecks);
   // Kubernetes accepts a flexVolume together with a source that it checks earlier.
-  const hasEarlierSource = sourceNames.slice(0, sourceNames.indexOf('flexVolume')).some((name) => name in spec.fields);
+  const hasEarlierSource = sourceNames
+    .slice(0, sourceNames.indexOf('flexVolume'))
+    .some((name) => name in spec.fields);
   const { flexVolume: _flexVolume, ...otherFields } = spec.fields;
 
   checkSource(hasEarlierSource ? spec.withValue(otherFields) : spec);

@@ -50,16 +50,19 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
   type.oneOf();
   const presentSources = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
   const [firstSource] = presentSources;
-  if (firstSource === 'resource' || firstSource === 'containerResource') checkResourceMetric(metric, firstSource);
+  if (firstSource === 'resource' || firstSource === 'containerResource')
+    checkResourceMetric(metric, firstSource);
   else if (firstSource !== undefined) checkCustomMetric(metric, firstSource);
   // Kubernetes reports an unknown type twice.
   const expectedSource = type.oneOf()
     ? sourceNames.find((sourceName) => sourceName.toLowerCase() === type.text.toLowerCase())
     : undefined;
-  if (expectedSource !== undefined) metric.requireField(expectedSource, 'must populate information for the given metric source');
+  if (expectedSource !== undefined)
+    metric.requireField(expectedSource, 'must populate information for the given metric source');
   if (presentSources.length > 1)
     for (const sourceName of presentSources)
-      if (sourceName !== expectedSource) metric.at(sourceName).forbidden('must populate the given metric source only');
+      if (sourceName !== expectedSource)
+        metric.at(sourceName).forbidden('must populate the given metric source only');
 }
 
 function checkResourceMetric(metric: Cursor<MetricSpec>, sourceName: 'resource' | 'containerResource'): void {
@@ -84,10 +87,15 @@ const missingTargetMessages = {
 
 function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof missingTargetMessages): void {
   if (sourceName === 'object') checkReference(metric.at(sourceName).at('describedObject'));
-  metric.at(sourceName).at('metric').requireField('name', 'must specify a metric name')?.checkFormat(pathSegment);
+  metric
+    .at(sourceName)
+    .at('metric')
+    .requireField('name', 'must specify a metric name')
+    ?.checkFormat(pathSegment);
   const target = metric.at(sourceName).at('target');
   checkTarget(target);
-  if (sourceName === 'pods' || target.fields.value === undefined) target.requireField('averageValue', missingTargetMessages[sourceName]);
+  if (sourceName === 'pods' || target.fields.value === undefined)
+    target.requireField('averageValue', missingTargetMessages[sourceName]);
   if (sourceName === 'external' && target.fields.averageValue !== undefined)
     target.ifSet('value')?.forbidden('may not set both a target value for metric and a per-pod target');
 }

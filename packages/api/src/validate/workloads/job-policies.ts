@@ -29,7 +29,10 @@ export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
   }
 }
 
-function checkExitCodes(requirement: Cursor<PodFailurePolicyOnExitCodesRequirement>, pod: Cursor<PodSpec>): void {
+function checkExitCodes(
+  requirement: Cursor<PodFailurePolicyOnExitCodesRequirement>,
+  pod: Cursor<PodSpec>,
+): void {
   const { containerName, operator, values = [] } = requirement.fields;
   requirement.requireField('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
   if (!allContainers(pod).some(({ fields }) => fields.name === containerName))

@@ -76,9 +76,13 @@ function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>)
       ?.invalid('cannot set non-null failedIndexes when backoffLimitPerIndex is null');
   // Intervals within one list do not overlap, so any overlap after sorting is between the two lists.
   const sortedIntervals = intervals.sort(([a], [b]) => a - b);
-  const overlapIndex = sortedIntervals.find(([from], at) => from <= (sortedIntervals[at - 1]?.[1] ?? -1))?.[0];
+  const overlapIndex = sortedIntervals.find(
+    ([from], at) => from <= (sortedIntervals[at - 1]?.[1] ?? -1),
+  )?.[0];
   if (overlapIndex !== undefined)
-    status.at('failedIndexes').invalid(`failedIndexes and completedIndexes overlap at index: ${overlapIndex}`);
+    status
+      .at('failedIndexes')
+      .invalid(`failedIndexes and completedIndexes overlap at index: ${overlapIndex}`);
 }
 
 function checkTransitions(status: Cursor<JobStatus>, { spec, status: oldStatus = {} }: Job): void {
@@ -89,11 +93,16 @@ function checkTransitions(status: Cursor<JobStatus>, { spec, status: oldStatus =
   const isElasticIndexedJob = spec?.completionMode === 'Indexed' && spec.completions === spec.parallelism;
   if (!isElasticIndexedJob)
     status.at('succeeded').atLeast(oldStatus.succeeded ?? 0, 'cannot decrease the succeeded counter');
-  if (oldStatus.completionTime !== undefined) status.ifSet('completionTime')?.immutable(oldStatus.completionTime);
+  if (oldStatus.completionTime !== undefined)
+    status.ifSet('completionTime')?.immutable(oldStatus.completionTime);
   const canResetStartTime =
     spec?.suspend === true ||
     (hasCondition(oldStatus, 'Suspended') && hasCondition(status.value, 'Suspended', 'False'));
-  if (oldStatus.startTime !== undefined && status.fields.startTime !== oldStatus.startTime && !canResetStartTime)
+  if (
+    oldStatus.startTime !== undefined &&
+    status.fields.startTime !== oldStatus.startTime &&
+    !canResetStartTime
+  )
     status.at('startTime').required('startTime cannot be removed for unsuspended job');
   if (isCleared('SuccessCriteriaMet'))
     reportConditionError(status, 'disable the SuccessCriteriaMet=True condition');

@@ -65,7 +65,10 @@ function checkGeneratedSelector(
   metadata: Partial<ObjectMeta>,
   old: Job | undefined,
 ): void {
-  const [labels, expectedLabels] = [spec.at('template').at('metadata').at('labels'), generatedJobLabels(metadata)];
+  const [labels, expectedLabels] = [
+    spec.at('template').at('metadata').at('labels'),
+    generatedJobLabels(metadata),
+  ];
   for (const [key, value] of Object.entries(expectedLabels)) {
     // Jobs from before Kubernetes 1.27 lack the batch.kubernetes.io/ labels.
     if (old !== undefined && key.includes('/') && old.spec?.template.metadata?.labels?.[key] === undefined)
@@ -90,7 +93,8 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
     'backoffLimitPerIndex',
     'maxFailedIndexes',
   );
-  if (maxFailedIndexes !== undefined) spec.requireField('backoffLimitPerIndex', 'when maxFailedIndexes is specified');
+  if (maxFailedIndexes !== undefined)
+    spec.requireField('backoffLimitPerIndex', 'when maxFailedIndexes is specified');
   spec.ifSet('managedBy')?.check(checkDomainPath);
   spec.ifSet('managedBy')?.maxBytes(63);
   spec.ifSet('completionMode')?.oneOf(['NonIndexed', 'Indexed']);
@@ -143,7 +147,10 @@ function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): voi
     !status?.active &&
     status?.conditions?.some((condition) => condition.type === 'Suspended' && condition.status === 'True');
   const isSuspendedWithoutPods = old?.suspend === true && (status?.startTime === undefined || hasStopped);
-  if (!isSuspendedWithoutPods || !deepEqual(immutablePart(template), immutablePart(template.withValue(old.template))))
+  if (
+    !isSuspendedWithoutPods ||
+    !deepEqual(immutablePart(template), immutablePart(template.withValue(old.template)))
+  )
     template.immutable(old?.template);
   for (const name of [
     'completionMode',

@@ -16,9 +16,9 @@ import {
   checkCollisionCount,
   checkIntOrPercent,
   checkLongRunningTemplate,
-  checkSelectorNotEmpty,
   checkReplicaCounts,
   checkSelectorMatchesTemplate,
+  checkSelectorNotEmpty,
 } from './common.js';
 
 export const deploymentValidator: Validator<Deployment> = {
@@ -37,7 +37,13 @@ export const deploymentValidator: Validator<Deployment> = {
   checkStatus(deployment, old) {
     const status = deployment.at('status');
     const countFields = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
-    status.nonNegative('observedGeneration', 'replicas', ...countFields, 'unavailableReplicas', 'collisionCount');
+    status.nonNegative(
+      'observedGeneration',
+      'replicas',
+      ...countFields,
+      'unavailableReplicas',
+      'collisionCount',
+    );
     checkReplicaCounts(status, countFields);
     checkCollisionCount(status.at('collisionCount'), old.status?.collisionCount);
   },

@@ -23,9 +23,9 @@ import {
   checkCollisionCount,
   checkIntOrPercent,
   checkLongRunningTemplate,
-  checkSelectorNotEmpty,
   checkReplicaCounts,
   checkSelectorMatchesTemplate,
+  checkSelectorNotEmpty,
 } from './common.js';
 
 export const daemonSetValidator: Validator<DaemonSet> = {

@@ -58,7 +58,11 @@ export function checkExpressions({ kind, object, old }: Attributes): void {
   if (errors.length > 0) throw statusErrors.invalid(kind, object.metadata.name, errors);
 }
 
-const requestDeclarations: CelDeclarations = { object: types.dyn, oldObject: types.dyn, request: requestType };
+const requestDeclarations: CelDeclarations = {
+  object: types.dyn,
+  oldObject: types.dyn,
+  request: requestType,
+};
 
 type PolicySpec = (ValidatingAdmissionPolicy | MutatingAdmissionPolicy)['spec'];
 
@@ -112,7 +116,11 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
       ];
     }),
     ...auditAnnotations.flatMap(({ valueExpression }, index) =>
-      errorsOf(`spec.auditAnnotations[${index}].valueExpression`, valueExpression, 'one of [string null_type]'),
+      errorsOf(
+        `spec.auditAnnotations[${index}].valueExpression`,
+        valueExpression,
+        'one of [string null_type]',
+      ),
     ),
   ];
 }
@@ -152,10 +160,18 @@ const patchFields = {
   JSONPatch: { requiredField: 'jsonPatch', forbiddenField: 'applyConfiguration', wanted: 'list(JSONPatch)' },
 } as const;
 
-function mutationErrors(mutation: Mutation, parentField: string, declarations: CelDeclarations): FieldError[] {
+function mutationErrors(
+  mutation: Mutation,
+  parentField: string,
+  declarations: CelDeclarations,
+): FieldError[] {
   const { patchType } = mutation;
   // The schema allows no other types.
-  const { requiredField, forbiddenField, wanted: resultType } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
+  const {
+    requiredField,
+    forbiddenField,
+    wanted: resultType,
+  } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
   const { expression = '' } = mutation[requiredField] ?? {};
   const field = `${parentField}.${requiredField}`;
   const errors =
@@ -203,7 +219,11 @@ function expressionErrors(
 ): FieldError[] {
   try {
     // A string result means that this is a messageExpression, which may not use the authorizer.
-    expressions.checkStrictly(text, resultType, resultType === 'string' ? declarations : { ...declarations, ...authorizerTypes });
+    expressions.checkStrictly(
+      text,
+      resultType,
+      resultType === 'string' ? declarations : { ...declarations, ...authorizerTypes },
+    );
     return [];
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;

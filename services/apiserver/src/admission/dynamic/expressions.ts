@@ -88,15 +88,18 @@ export class Expressions {
   readonly #hasPatches: boolean;
   readonly #programCache = new Map<string, CelProgram>();
 
-  constructor(variableNames: readonly string[], { hasPatches = false }: Pick<EnvironmentOptions, 'hasPatches'> = {}) {
+  constructor(
+    variableNames: readonly string[],
+    { hasPatches = false }: Pick<EnvironmentOptions, 'hasPatches'> = {},
+  ) {
     const variables = Object.fromEntries(variableNames.map((name) => [name, types.dyn]));
     this.#environment = new CelEnvironment({ variables: { ...variables, ...authorizerTypes }, hasPatches });
     this.#hasPatches = hasPatches;
   }
 
   /**
-   * Like check(), but allows only the variables and fields in `declarations`. Use this stricter check only for
-   * new expressions, because already stored expressions might not pass.
+   * Like check(), but allows only the variables and fields in `declarations`. Use this stricter check only
+   * for new expressions, because already stored expressions might not pass.
    */
   checkStrictly(expression: string, expectedType: ResultType, declarations: CelDeclarations): void {
     this.#parse(expression, new CelEnvironment({ variables: declarations, hasPatches: this.#hasPatches }));
@@ -108,7 +111,10 @@ export class Expressions {
     const actualType = formatType(this.#compile(expression).type);
     // Fields and variables have the type dyn, and may contain strings and booleans, but no patches.
     const mayMatch = actualType === 'dyn' && (expectedType === 'bool' || expectedType === 'string');
-    if (expectedType === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(actualType))
+    if (
+      expectedType === 'one of [string null_type]' &&
+      ['string', 'null_type', 'null', 'dyn'].includes(actualType)
+    )
       return;
     if (expectedType === 'dyn' || actualType === expectedType || mayMatch) return;
     throw new ExpressionError(`must evaluate to ${expectedType} but got ${actualType}`);

@@ -59,7 +59,9 @@ export async function matchRequest(
   const kind = findMatchingKind(criteria.rules);
   if (kind === undefined || findMatchingKind(criteria.excludedRules ?? []) !== undefined) return undefined;
   if (!matchesObject(attributes, criteria.objectSelector)) return undefined;
-  return (await matchesNamespace(attributes, criteria.namespaceSelector, getNamespaceLabels)) ? kind : undefined;
+  return (await matchesNamespace(attributes, criteria.namespaceSelector, getNamespaceLabels))
+    ? kind
+    : undefined;
 }
 
 type AnyRule = RuleWithOperations | NamedRuleWithOperations;
@@ -71,11 +73,15 @@ function matchesRule(
 ): boolean {
   const includesOrWildcard = (list: readonly string[] | undefined, value: string) =>
     (list ?? []).some((entry) => entry === '*' || entry === value);
-  if (!includesOrWildcard(rule.operations, operation) || !includesOrWildcard(rule.apiGroups, kind.group)) return false;
+  if (!includesOrWildcard(rule.operations, operation) || !includesOrWildcard(rule.apiGroups, kind.group))
+    return false;
   if (!includesOrWildcard(rule.apiVersions, kind.version)) return false;
   const matchesResource = (rule.resources ?? []).some((pattern) => {
     const [resource = '', ruleSubresource = ''] = pattern.split('/');
-    return (resource === '*' || resource === kind.resource) && (ruleSubresource === '*' || ruleSubresource === subresource);
+    return (
+      (resource === '*' || resource === kind.resource) &&
+      (ruleSubresource === '*' || ruleSubresource === subresource)
+    );
   });
   if (!matchesResource) return false;
   const resourceNames = 'resourceNames' in rule ? (rule.resourceNames ?? []) : [];

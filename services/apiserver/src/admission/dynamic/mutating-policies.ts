@@ -14,7 +14,7 @@ import { fromJson } from '@kubelab/api/cel';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { mutatingPolicyBindingKind, mutatingPolicyKind } from '../kinds.js';
 import { nameForError } from '../name-for-error.js';
-import { type PolicyMatch, BoundPolicies } from './bound-policies.js';
+import { BoundPolicies, type PolicyMatch } from './bound-policies.js';
 import { convertObject } from './equivalents.js';
 import { type CelVariables, ExpressionError } from './expressions.js';
 import { applyMutation } from './mutations.js';
@@ -98,9 +98,7 @@ async function resolveInvocations(
     else
       for (const object of params) {
         const { namespace = '', name = '' } = object?.metadata ?? {};
-        const key = [match.policy.metadata.name, match.binding.metadata.name, namespace, name].join(
-          '/',
-        );
+        const key = [match.policy.metadata.name, match.binding.metadata.name, namespace, name].join('/');
         invocations.push({ ...match, params: object, key });
       }
   }
@@ -158,7 +156,8 @@ async function invokePolicy(
       applyDefaults(matchedKind, currentObject);
       return true;
     });
-  if (jsonText(currentObject) !== jsonBefore) replaceContent(kind, object, await convertObject(currentObject, matchedKind, kind));
+  if (jsonText(currentObject) !== jsonBefore)
+    replaceContent(kind, object, await convertObject(currentObject, matchedKind, kind));
   return true;
 }
 

@@ -2,6 +2,7 @@ import {
   ApiError,
   atomicFields,
   decodeObject,
+  duplicateItemMessage,
   groupVersionOf,
   isObject,
   jsonPatch,
@@ -9,16 +10,15 @@ import {
   type KubeObject,
   type Mutation,
   mergeIntent,
-  duplicateItemMessage,
   statusErrors,
   undeclaredFieldsMessage,
 } from '@kubelab/api';
 import { EvaluationError, findTypeNameErrors, toJson, type Value } from '@kubelab/api/cel';
 import { ExpressionError, type ResultType } from './expressions.js';
 import {
+  createPolicyBudget,
   evaluateExpression,
   mutationExpressions,
-  createPolicyBudget,
   type VariablesFactory,
 } from './policy-expressions.js';
 
@@ -72,11 +72,17 @@ function decodeOrThrow(kind: KindInfo, value: unknown, createError: (message: st
  */
 function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Value): unknown {
   const patchError = (why: string) => new ExpressionError(`error applying patch: ${why}`);
-  const conversionError = (why: string) => patchError(`failed to convert patch object to typed object: ${why}`);
+  const conversionError = (why: string) =>
+    patchError(`failed to convert patch object to typed object: ${why}`);
   const json = celToJson(result);
-  const applyConfiguration = { ...(isObject(json) ? json : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
+  const applyConfiguration = {
+    ...(isObject(json) ? json : {}),
+    apiVersion: groupVersionOf(kind),
+    kind: kind.kind,
+  };
   const { object: decodedPatch } = decodeOrThrow(kind, applyConfiguration, conversionError);
-  const problem = undeclaredFieldsMessage(kind, applyConfiguration) ?? duplicateItemMessage(kind.schema, decodedPatch);
+  const problem =
+    undeclaredFieldsMessage(kind, applyConfiguration) ?? duplicateItemMessage(kind.schema, decodedPatch);
   if (problem !== undefined) throw conversionError(problem);
   const atomicPaths = atomicFields(kind.schema, decodedPatch);
   if (atomicPaths.length > 0)

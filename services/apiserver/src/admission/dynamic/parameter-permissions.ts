@@ -43,8 +43,14 @@ function checkPolicyAuthor(
   dependencies: PluginDependencies,
   { scope: { user }, object, old }: Attributes,
 ): FieldError | undefined {
-  const [paramKind, oldParamKind] = [object, old].map((policy: Policy | undefined) => policy?.spec?.paramKind);
-  if (paramKind === undefined || deepEqual(paramKind, oldParamKind) || mayReadParams(dependencies, user, paramKind, {}))
+  const [paramKind, oldParamKind] = [object, old].map(
+    (policy: Policy | undefined) => policy?.spec?.paramKind,
+  );
+  if (
+    paramKind === undefined ||
+    deepEqual(paramKind, oldParamKind) ||
+    mayReadParams(dependencies, user, paramKind, {})
+  )
     return undefined;
   const target = `all objects of the referenced paramKind (kind=${paramKind.kind}, apiVersion=${paramKind.apiVersion})`;
   return fieldErrors.forbidden(

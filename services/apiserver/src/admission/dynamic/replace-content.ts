@@ -4,8 +4,8 @@ import { applyDefaults, fieldErrors, type KindInfo, type KubeObject, statusError
 const protectedFields = ['namespace', 'creationTimestamp', 'resourceVersion'] as const;
 
 /**
- * Overwrites `object` in place with `mutatedObject`, the result of a mutating webhook or policy, and applies defaults.
- * Only a new object can be renamed.
+ * Overwrites `object` in place with `mutatedObject`, the result of a mutating webhook or policy, and applies
+ * defaults. Only a new object can be renamed.
  */
 export function replaceContent(kind: KindInfo, object: KubeObject, mutatedObject: KubeObject): void {
   const { metadata } = object;
@@ -24,6 +24,7 @@ export function replaceContent(kind: KindInfo, object: KubeObject, mutatedObject
   for (const key of protectedFields)
     if (metadata[key] === undefined) Reflect.deleteProperty(mutatedObject.metadata, key);
     else Reflect.set(mutatedObject.metadata, key, metadata[key]);
-  for (const key of Object.keys(object)) if (!Object.hasOwn(mutatedObject, key)) Reflect.deleteProperty(object, key);
+  for (const key of Object.keys(object))
+    if (!Object.hasOwn(mutatedObject, key)) Reflect.deleteProperty(object, key);
   Object.assign(object, mutatedObject);
 }

@@ -3,7 +3,11 @@ import { listOf, mapOf, structOf, type Type, types } from '@kubelab/api/cel';
 export const celStruct = (name: string, fields: Readonly<Record<string, Type>>): Type =>
   structOf(name, new Map(Object.entries(fields).map(([property, type]) => [property, { type, property }])));
 const stringType = types.string;
-const kindType = celStruct('kubernetes.GroupVersionKind', { group: stringType, version: stringType, kind: stringType });
+const kindType = celStruct('kubernetes.GroupVersionKind', {
+  group: stringType,
+  version: stringType,
+  kind: stringType,
+});
 const resourceType = celStruct('kubernetes.GroupVersionResource', {
   group: stringType,
   version: stringType,

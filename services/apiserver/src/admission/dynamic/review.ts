@@ -13,7 +13,10 @@ const optionKinds = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 
  * Builds the `request` of an AdmissionReview, without `object` and `oldObject`. CEL expressions get the same
  * value. `matchedKind` is the version that the matching rule names.
  */
-export function buildAdmissionRequest(attributes: ReviewedAttributes, matchedKind: KindInfo): Record<string, unknown> {
+export function buildAdmissionRequest(
+  attributes: ReviewedAttributes,
+  matchedKind: KindInfo,
+): Record<string, unknown> {
   const { scope, operation, kind, bodyKind, subresource, object } = attributes;
   const { user, dryRun } = scope;
   const resourceOf = ({ group, version, resource }: KindInfo) => ({ group, version, resource });
@@ -23,7 +26,8 @@ export function buildAdmissionRequest(attributes: ReviewedAttributes, matchedKin
       ? { group: '', version: 'v1', kind: object.kind }
       : { group, version, kind: name };
   };
-  const subresourceFields = subresource === '' ? {} : { subResource: subresource, requestSubResource: subresource };
+  const subresourceFields =
+    subresource === '' ? {} : { subResource: subresource, requestSubResource: subresource };
   const { namespace = '' } = object.metadata;
   const includesName = object.metadata.name !== '' && scope.request?.verb !== 'deletecollection';
   return {

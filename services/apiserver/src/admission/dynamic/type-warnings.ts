@@ -36,7 +36,8 @@ type KindLookup = Pick<AdmissionOptions, 'customKind' | 'groupVersions'>;
 export function typeWarnings({ spec }: ValidatingAdmissionPolicy, lookup: KindLookup): ExpressionWarning[] {
   const { matchConstraints, validations = [], variables = [], paramKind } = spec ?? {};
   const schemas = new SchemaTypes();
-  const paramsKind = paramKind === undefined ? undefined : resolveKind(lookup, paramKind.apiVersion, paramKind.kind);
+  const paramsKind =
+    paramKind === undefined ? undefined : resolveKind(lookup, paramKind.apiVersion, paramKind.kind);
   const environments = kindsInRules(matchConstraints?.resourceRules ?? [], lookup).map((kind) => {
     const object = schemas.kindType(kind);
     const declarations = {

@@ -14,14 +14,14 @@ import type {
   ReviewedAttributes,
 } from '../contract.js';
 import { admissionPolicyBindingKind, admissionPolicyKind } from '../kinds.js';
-import { type PolicyMatch, BoundPolicies } from './bound-policies.js';
+import { BoundPolicies, type PolicyMatch } from './bound-policies.js';
 import { checkExpressions } from './check-expressions.js';
 import { asExpressionError, type CelVariables, ExpressionError } from './expressions.js';
 import { checkParameterPermissions } from './parameter-permissions.js';
 import {
+  createPolicyBudget,
   evaluateExpression,
   meetsConditions,
-  createPolicyBudget,
   policyExpressions,
   withVariables,
 } from './policy-expressions.js';
@@ -135,7 +135,9 @@ class PolicyValidator {
     const params = await this.#policyMatcher.resolveParams(attributes, match);
     if (typeof params === 'string') {
       const message = `failed to configure binding: ${params}`;
-      return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message, isConfigError: true }];
+      return policy.spec?.failurePolicy === 'Ignore'
+        ? []
+        : [{ reason: 'Invalid', message, isConfigError: true }];
     }
     const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
     const values = {
@@ -143,7 +145,9 @@ class PolicyValidator {
       object: fromJson(object),
       oldObject: fromJson(oldObject),
     };
-    return params.flatMap((param) => evaluatePolicy(policy, { ...values, params: fromJson(param) }, publishAnnotation));
+    return params.flatMap((param) =>
+      evaluatePolicy(policy, { ...values, params: fromJson(param) }, publishAnnotation),
+    );
   }
 }
 
@@ -166,10 +170,13 @@ export function evaluatePolicy(
     const celVariables = createVariables(budget);
     const denials = validations.flatMap((validation, expressionIndex) => {
       try {
-        const isValid = evaluateExpression(policyExpressions, validation.expression.trim(), celVariables, budget) === true;
+        const isValid =
+          evaluateExpression(policyExpressions, validation.expression.trim(), celVariables, budget) === true;
         return isValid ? [] : [{ expressionIndex, ...buildDenial(validation, celVariables, budget) }];
       } catch (error) {
-        return denialsForError(asExpressionError(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
+        return denialsForError(asExpressionError(error)).map(
+          (failure): Denial => ({ expressionIndex, ...failure }),
+        );
       }
     });
     for (const { key, valueExpression } of spec?.auditAnnotations ?? []) {
@@ -178,7 +185,8 @@ export function evaluatePolicy(
         if (typeof value === 'string' && value.trim() !== '')
           publishAnnotation?.(key, value.trim().slice(0, annotationLengthMax));
       } catch (error) {
-        for (const failure of denialsForError(asExpressionError(error))) denials.push({ isConfigError: true, ...failure });
+        for (const failure of denialsForError(asExpressionError(error)))
+          denials.push({ isConfigError: true, ...failure });
       }
     }
     return denials;
@@ -200,7 +208,10 @@ function buildDenial(
 ): Denial {
   const validReason = validReasons.find((candidate) => candidate === reason) ?? 'Invalid';
   const fallbackMessage = message.trim() === '' ? `failed expression: ${expression.trim()}` : message.trim();
-  return { reason: validReason, message: evaluateMessage(messageExpression, values, budget) ?? fallbackMessage };
+  return {
+    reason: validReason,
+    message: evaluateMessage(messageExpression, values, budget) ?? fallbackMessage,
+  };
 }
 
 /**

@@ -34,7 +34,8 @@ export function verifyResponse(review: DecodedReview, request: ReviewRequest): R
   const response: AdmissionResponse = review.response;
   const { uid = '', allowed = false, patchType } = response;
   const isStrict = request.version === 'v1';
-  if (isStrict && uid !== request.uid) throw invalidResponseError(`expected response.uid="${request.uid}", got "${uid}"`);
+  if (isStrict && uid !== request.uid)
+    throw invalidResponseError(`expected response.uid="${request.uid}", got "${uid}"`);
   const problem = isStrict ? (review.typeMetaError ?? checkPatchFields(response, request)) : undefined;
   if (problem !== undefined) throw invalidResponseError(problem);
   const patch = allowed && request.isMutating && response.patch ? decodePatch(response.patch) : undefined;
@@ -43,7 +44,10 @@ export function verifyResponse(review: DecodedReview, request: ReviewRequest): R
   return { ...response, allowed, patch };
 }
 
-function checkPatchFields({ patch, patchType }: AdmissionResponse, { isMutating }: ReviewRequest): string | undefined {
+function checkPatchFields(
+  { patch, patchType }: AdmissionResponse,
+  { isMutating }: ReviewRequest,
+): string | undefined {
   if (!patch && patchType === undefined) return undefined;
   if (!isMutating) return `validating webhook may not return response.${patch ? 'patch' : 'patchType'}`;
   if (patchType === undefined) return 'webhook returned response.patch but not response.patchType';

@@ -32,8 +32,8 @@ import { authorizerValues, ExpressionError, Expressions } from './expressions.js
 import { matchRequest } from './match.js';
 import { meetsConditions } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
-import { type ReviewResponse, webhookDenial, verifyResponse } from './webhook-response.js';
-import { convertRequestObjects, buildAdmissionRequest, reviewGroup, encodeReview } from './review.js';
+import { buildAdmissionRequest, convertRequestObjects, encodeReview, reviewGroup } from './review.js';
+import { type ReviewResponse, verifyResponse, webhookDenial } from './webhook-response.js';
 
 type Webhook = ValidatingWebhook | MutatingWebhook;
 type Configuration = KubeObject & { readonly webhooks?: readonly Webhook[] };
@@ -77,7 +77,9 @@ class Webhooks {
     // Configurations of webhooks and policies are exempt, so that broken ones can be repaired.
     if (attributes.kind.group === mutatingWebhookKind.group) return;
     const configurations = await this.#lookup.list<Configuration>(this.#configurationKind);
-    const sortedConfigurations = [...configurations].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+    const sortedConfigurations = [...configurations].sort((a, b) =>
+      a.metadata.name < b.metadata.name ? -1 : 1,
+    );
     let matchCount = 0;
     const round = Number('again' in attributes && attributes.again === true);
     const hooks = sortedConfigurations.flatMap(({ webhooks = [], metadata }) =>
@@ -89,7 +91,12 @@ class Webhooks {
       const index = this.#configurationKind === mutatingWebhookKind ? position : matchCount;
       if (matchedKind === undefined) continue;
       matchCount += 1;
-      yield { hook, matchedKind, configuration, auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}` };
+      yield {
+        hook,
+        matchedKind,
+        configuration,
+        auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}`,
+      };
     }
   }
 
@@ -98,7 +105,10 @@ class Webhooks {
     const criteria = { rules, matchPolicy, namespaceSelector, objectSelector };
     const getNamespaceLabels = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
-    const matchedKind = await matchRequest(attributes, criteria, { getNamespaceLabels, equivalents: this.#equivalents });
+    const matchedKind = await matchRequest(attributes, criteria, {
+      getNamespaceLabels,
+      equivalents: this.#equivalents,
+    });
     const conditions = hook.matchConditions ?? [];
     if (matchedKind === undefined || conditions.length === 0) return matchedKind;
     const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
@@ -128,7 +138,11 @@ class Webhooks {
     const { scope } = attributes;
     if (scope.dryRun && hook.sideEffects !== 'None' && hook.sideEffects !== 'NoneOnDryRun')
       throw statusErrors.badRequest(`admission webhook "${hook.name}" does not support dry run`);
-    const response = await this.#recordDuration(attributes, hook, this.#sendReview(attributes, hook, matchedKind));
+    const response = await this.#recordDuration(
+      attributes,
+      hook,
+      this.#sendReview(attributes, hook, matchedKind),
+    );
     if (response === undefined) {
       const type = this.#configurationKind === mutatingWebhookKind ? 'mutation' : 'validating';
       scope.annotate?.(`failed-open.${type}.${auditKey}`, hook.name);
@@ -177,7 +191,11 @@ class Webhooks {
         .catch((error: unknown) => {
           throw new Error(`failed to call webhook: ${messageOf(error)}`);
         });
-      return verifyResponse(review, { uid, version, isMutating: this.#configurationKind === mutatingWebhookKind });
+      return verifyResponse(review, {
+        uid,
+        version,
+        isMutating: this.#configurationKind === mutatingWebhookKind,
+      });
     } catch (error) {
       // All errors are handled alike: the webhook gave no valid response.
       if (hook.failurePolicy === 'Ignore') return undefined;
@@ -244,7 +262,8 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
         const patch = (await hooks.invoke(attributes, match))?.patch;
         const mutated =
-          patch !== undefined && (await patchInPlace(bodyKind ?? kind, bodyKind ?? matchedKind, object, patch));
+          patch !== undefined &&
+          (await patchInPlace(bodyKind ?? kind, bodyKind ?? matchedKind, object, patch));
         hasChanged ||= mutated;
         annotateMutation(attributes, match, { mutated, patch });
         if ('reinvocationPolicy' in hook && hook.reinvocationPolicy === 'IfNeeded')
@@ -268,12 +287,16 @@ function annotateMutation(
   const webhookIdentity = { configuration, webhook: hook.name };
   scope.annotate?.(`mutation.${auditKey}`, jsonText({ ...webhookIdentity, mutated }));
   if (patch !== undefined)
-    scope.annotate?.(`patch.${auditKey}`, jsonText({ ...webhookIdentity, patch, patchType: 'JSONPatch' }), 'Request');
+    scope.annotate?.(
+      `patch.${auditKey}`,
+      jsonText({ ...webhookIdentity, patch, patchType: 'JSONPatch' }),
+      'Request',
+    );
 }
 
 /**
- * Returns whether the patch changed the object. The patch is applied after the object is converted to `matchedKind`.
- * Unknown fields are dropped.
+ * Returns whether the patch changed the object. The patch is applied after the object is converted to
+ * `matchedKind`. Unknown fields are dropped.
  */
 async function patchInPlace(
   kind: KindInfo,
@@ -284,7 +307,11 @@ async function patchInPlace(
   const originalObject = { ...object };
   let mutatedObject: KubeObject;
   try {
-    const converted = await convertObject(kind === matchedKind ? object : deepClone(object), kind, matchedKind);
+    const converted = await convertObject(
+      kind === matchedKind ? object : deepClone(object),
+      kind,
+      matchedKind,
+    );
     const patched = jsonPatch(converted, patch, ({ message }) => new Error(message));
     mutatedObject = await convertObject(decodeObject(matchedKind, patched).object, matchedKind, kind);
   } catch (error) {

@@ -119,6 +119,8 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
       throw rejectionError(`use of ${apiServerSigner} signer with ${group} group is not allowed`);
     const { commonName } = csr;
     if (isReservedUser(commonName))
-      throw rejectionError(`use of ${apiServerSigner} signer with the user name ${commonName} is not allowed`);
+      throw rejectionError(
+        `use of ${apiServerSigner} signer with the user name ${commonName} is not allowed`,
+      );
   },
 };

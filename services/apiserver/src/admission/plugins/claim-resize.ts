@@ -23,7 +23,8 @@ export function persistentVolumeClaimResize({ storage }: PluginDependencies): Ad
         throw forbiddenError('Only bound persistent volume claims can be expanded');
       const className =
         metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
-      const storageClass = className === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', className);
+      const storageClass =
+        className === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', className);
       if (storageClass?.allowVolumeExpansion === true) return;
       throw forbiddenError(
         'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize',

@@ -10,12 +10,15 @@ const ingressAnnotation = 'kubernetes.io/ingress.class';
  * Returns the name of the newest class that is annotated as the default. Ties in creationTimestamp are broken
  * alphabetically by name.
  */
-function defaultClassName(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
+function defaultClassName(
+  classes: readonly KubeObject[],
+  annotations: readonly string[],
+): string | undefined {
   const createdAtMs = ({ metadata }: KubeObject) => Date.parse(metadata.creationTimestamp ?? '');
   return classes
     .filter(({ metadata }) => annotations.some((annotation) => metadata.annotations?.[annotation] === 'true'))
-    .sort((a, b) => createdAtMs(b) - createdAtMs(a) || (a.metadata.name < b.metadata.name ? -1 : 1))[0]?.metadata
-    .name;
+    .sort((a, b) => createdAtMs(b) - createdAtMs(a) || (a.metadata.name < b.metadata.name ? -1 : 1))[0]
+    ?.metadata.name;
 }
 
 /** Admission plugin that sets the default StorageClass on PVCs that specify none. */

@@ -76,7 +76,12 @@ function applyDefaultResources(pod: Pod, limits: readonly LimitRangeItem[]): voi
   metadata.annotations = { ...metadata.annotations, [defaultsAnnotation]: text };
 }
 
-function addDefaults(container: Container, requests: Resources, limits: Resources, containerType: string): string[] {
+function addDefaults(
+  container: Container,
+  requests: Resources,
+  limits: Resources,
+  containerType: string,
+): string[] {
   const resources = { ...container.resources };
   const changes: string[] = [];
   for (const [list, singularName, defaults] of [
@@ -150,7 +155,9 @@ function findViolations(item: LimitRangeItem, { requests, limits }: RequestsAndL
       if (request === 0) return [`${ruleText}, but no request is specified or request is 0`];
       if (limit === 0) return [`${ruleText}, but no limit is specified or limit is 0`];
       const ratio = limit / request;
-      return ratio * 1_000 > toMilliUnits(maximum) ? [`${ruleText}, but provided ratio is ${ratio.toFixed(6)}`] : [];
+      return ratio * 1_000 > toMilliUnits(maximum)
+        ? [`${ruleText}, but provided ratio is ${ratio.toFixed(6)}`]
+        : [];
     }),
   ];
 }

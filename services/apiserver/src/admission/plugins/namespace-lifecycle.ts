@@ -30,7 +30,12 @@ export function namespaceLifecycle({ storage }: PluginDependencies): AdmissionPl
       ]);
     },
     validate: ({ operation, kind, object }) => {
-      if (operation !== 'DELETE' || kind !== namespaceKind || !undeletableNamespaces.has(object.metadata.name)) return;
+      if (
+        operation !== 'DELETE' ||
+        kind !== namespaceKind ||
+        !undeletableNamespaces.has(object.metadata.name)
+      )
+        return;
       throw statusErrors.forbidden(kind, object.metadata.name, 'this namespace may not be deleted');
     },
   };

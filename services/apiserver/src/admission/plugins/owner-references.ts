@@ -27,7 +27,8 @@ export function ownerReferencesPermissionEnforcement(dependencies: PluginDepende
         throw statusErrors.forbidden(kind, name, "cannot set an ownerRef on a resource you can't delete");
       const blockedOwnerUids = new Set(oldReferences.filter(isBlocking).map(({ uid }) => uid));
       for (const owner of ownerReferences)
-        if (isBlocking(owner) && !blockedOwnerUids.has(owner.uid)) assertMayBlockOwner(dependencies, attributes, owner);
+        if (isBlocking(owner) && !blockedOwnerUids.has(owner.uid))
+          assertMayBlockOwner(dependencies, attributes, owner);
     },
   };
 }

@@ -62,14 +62,21 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
         const policy = policyOf(labels, 'audit');
         const podViolations = await findViolations(lookup, policy, pod);
         if (podViolations.length > 0)
-          scope.annotate(`${labelPrefix}audit-violations`, describeViolations('would violate', policy, podViolations));
+          scope.annotate(
+            `${labelPrefix}audit-violations`,
+            describeViolations('would violate', policy, podViolations),
+          );
       }
       if (kind === podKind) {
         const policy = policyOf(labels, 'enforce');
         scope.annotate?.(`${labelPrefix}enforce-policy`, `${policy.level}:${policy.version}`);
         const podViolations = await findViolations(lookup, policy, pod);
         if (podViolations.length > 0)
-          throw statusErrors.forbidden(kind, object.metadata.name, describeViolations('violates', policy, podViolations));
+          throw statusErrors.forbidden(
+            kind,
+            object.metadata.name,
+            describeViolations('violates', policy, podViolations),
+          );
       }
       const policy = policyOf(labels, 'warn');
       const found = await findViolations(lookup, policy, pod);
@@ -155,7 +162,8 @@ async function validateNamespaceLabels(
     `existing pods in namespace "${name}" violate the new PodSecurity enforce level "${policy.level}:${policy.version}"`,
   );
   for (const [reasons, [firstPod = '', ...otherPods]] of podsByViolation) {
-    const otherPodsSuffix = otherPods.length === 1 ? ' (and 1 other pod)' : ` (and ${otherPods.length} other pods)`;
+    const otherPodsSuffix =
+      otherPods.length === 1 ? ' (and 1 other pod)' : ` (and ${otherPods.length} other pods)`;
     scope.warn(`${firstPod}${otherPods.length === 0 ? '' : otherPodsSuffix}: ${reasons}`);
   }
 }

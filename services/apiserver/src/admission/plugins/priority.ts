@@ -34,7 +34,9 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
       }
       const className = spec.priorityClassName ?? '';
       const priorityClass =
-        className === '' ? await findDefaultClass() : await lookup.get<PriorityClass>(priorityClassKind, '', className);
+        className === ''
+          ? await findDefaultClass()
+          : await lookup.get<PriorityClass>(priorityClassKind, '', className);
       if (className !== '' && priorityClass === undefined)
         throw statusErrors.forbidden(
           kind,

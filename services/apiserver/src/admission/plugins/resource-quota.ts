@@ -1,7 +1,6 @@
 import {
   addResources,
   compareQuantities,
-  quotaAppliesToKind,
   deepEqual,
   type KindInfo,
   matchesQuotaScopes,
@@ -9,6 +8,7 @@ import {
   mutableScopeFields,
   type Pod,
   podKind,
+  quotaAppliesToKind,
   quotaUsage,
   type ResourceQuota,
   type Resources,
@@ -119,7 +119,9 @@ function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes
     .filter((resource) => hard[resource] === undefined || used[resource] === undefined)
     .sort();
   if (uncountedResources.length > 0)
-    throw forbiddenError(`status unknown for quota: ${quota.metadata.name}, resources: ${uncountedResources.join(',')}`);
+    throw forbiddenError(
+      `status unknown for quota: ${quota.metadata.name}, resources: ${uncountedResources.join(',')}`,
+    );
   const newUsage = addResources(used, increase);
   const exceededResources = Object.keys(increase).filter(
     (resource) => compareQuantities(newUsage[resource] ?? '0', hard[resource] ?? '0') > 0,

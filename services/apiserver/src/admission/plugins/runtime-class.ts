@@ -1,7 +1,7 @@
 import {
+  canonicalKey,
   compareQuantities,
   deepEqual,
-  canonicalKey,
   getField,
   type Pod,
   podKind,
@@ -83,7 +83,9 @@ const mergedTolerationsMax = 500;
 
 /** Removes duplicate tolerations, and tolerations that a broader toleration makes redundant. */
 function mergeTolerations(tolerations: readonly Toleration[]): Toleration[] {
-  const uniqueTolerations = [...new Map(tolerations.map((toleration) => [canonicalKey(toleration), toleration])).values()];
+  const uniqueTolerations = [
+    ...new Map(tolerations.map((toleration) => [canonicalKey(toleration), toleration])).values(),
+  ];
   if (uniqueTolerations.length > mergedTolerationsMax) return uniqueTolerations;
   const neededTolerations = new Set(uniqueTolerations);
   for (const toleration of uniqueTolerations)

@@ -42,7 +42,9 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
     }
     const nameErrors = nameFormatMessages('path', name).join(' ');
     const cause =
-      nameErrors === '' ? `serviceaccount "${name}" not found` : `invalid resource name "${name}": [${nameErrors}]`;
+      nameErrors === ''
+        ? `serviceaccount "${name}" not found`
+        : `invalid resource name "${name}": [${nameErrors}]`;
     throw forbiddenError(pod, `error looking up service account ${namespace}/${name}: ${cause}`);
   };
   const checkEphemeralContainers = async (timers: Timers, pod: Pod) => {
@@ -72,11 +74,14 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
       mountToken(spec, account, scope.world.random);
     },
     validate: ({ scope, object, subresource }) =>
-      subresource === 'ephemeralcontainers' ? checkEphemeralContainers(scope.world.timers, object) : undefined,
+      subresource === 'ephemeralcontainers'
+        ? checkEphemeralContainers(scope.world.timers, object)
+        : undefined,
   };
 }
 
-const forbiddenError = ({ metadata }: Pod, why: string) => statusErrors.forbidden(podKind, nameForError(metadata), why);
+const forbiddenError = ({ metadata }: Pod, why: string) =>
+  statusErrors.forbidden(podKind, nameForError(metadata), why);
 
 function checkMirrorPod(pod: Pod, { serviceAccountName, volumes = [] }: PodSpec): void {
   if (serviceAccountName) throw forbiddenError(pod, 'a mirror pod may not reference service accounts');

@@ -18,6 +18,7 @@ export const storageObjectInUseProtection: AdmissionPlugin = {
     const finalizer = finalizerByKind.get(kind);
     if (operation !== 'CREATE' || finalizer === undefined || subresource !== '') return;
     const existingFinalizers = object.metadata.finalizers ?? [];
-    if (!existingFinalizers.includes(finalizer)) object.metadata.finalizers = [...existingFinalizers, finalizer];
+    if (!existingFinalizers.includes(finalizer))
+      object.metadata.finalizers = [...existingFinalizers, finalizer];
   },
 };

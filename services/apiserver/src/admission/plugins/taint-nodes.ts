@@ -13,7 +13,11 @@ export const taintNodesByCondition: AdmissionPlugin = {
   admit: ({ object }) => {
     const spec = isObject(object.spec) ? object.spec : {};
     const taints = Array.isArray(spec.taints) ? spec.taints : [];
-    if (!taints.some((taint) => isObject(taint) && taint.key === notReadyTaintKey && taint.effect === 'NoSchedule'))
+    if (
+      !taints.some(
+        (taint) => isObject(taint) && taint.key === notReadyTaintKey && taint.effect === 'NoSchedule',
+      )
+    )
       taints.push({ key: notReadyTaintKey, effect: 'NoSchedule' });
     object.spec = { ...spec, taints };
   },

@@ -105,7 +105,11 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
   if (violators !== undefined)
     forbiddenProfiles.unshift(`${violators} must not set AppArmor profile type to ${quoteAll(types)}`);
   if (forbiddenProfiles.length === 0) return undefined;
-  const reason = plural('forbidden AppArmor profile', 'forbidden AppArmor profiles', forbiddenProfiles.length);
+  const reason = plural(
+    'forbidden AppArmor profile',
+    'forbidden AppArmor profiles',
+    forbiddenProfiles.length,
+  );
   return { reason, detail: forbiddenProfiles.join(', ') };
 };
 
@@ -114,7 +118,9 @@ const capabilitiesBaseline: Check = ({ spec }) => {
     (context.capabilities?.add ?? []).filter((capability) => !baselineCapabilities.has(capability));
   const names = violatingContainers(spec, (context) => forbiddenAdditions(context).length > 0);
   if (names.length === 0) return undefined;
-  const addedCapabilities = sortedUnique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
+  const addedCapabilities = sortedUnique(
+    containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})),
+  );
   const detail = `${describeContainers(names)} must not include ${quoteAll(addedCapabilities)} in securityContext.capabilities.add`;
   return { reason: 'non-default capabilities', detail };
 };
@@ -128,12 +134,19 @@ const capabilitiesRestricted: Check = (pod) => {
     spec,
     (context) => context.capabilities?.drop?.includes('ALL') !== true,
   );
-  const containersAddingForbidden = violatingContainers(spec, (context) => forbiddenAdditions(context).length > 0);
+  const containersAddingForbidden = violatingContainers(
+    spec,
+    (context) => forbiddenAdditions(context).length > 0,
+  );
   const details: string[] = [];
   if (containersNotDroppingAll.length > 0)
-    details.push(`${describeContainers(containersNotDroppingAll)} must set securityContext.capabilities.drop=["ALL"]`);
+    details.push(
+      `${describeContainers(containersNotDroppingAll)} must set securityContext.capabilities.drop=["ALL"]`,
+    );
   if (containersAddingForbidden.length > 0) {
-    const addedCapabilities = sortedUnique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
+    const addedCapabilities = sortedUnique(
+      containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})),
+    );
     details.push(
       `${describeContainers(containersAddingForbidden)} must not include ${quoteAll(addedCapabilities)} in securityContext.capabilities.add`,
     );
@@ -144,7 +157,9 @@ const capabilitiesRestricted: Check = (pod) => {
 };
 
 const hostNamespaces: Check = ({ spec }) => {
-  const enabledFields = (['hostNetwork', 'hostPID', 'hostIPC'] as const).filter((name) => spec[name] === true);
+  const enabledFields = (['hostNetwork', 'hostPID', 'hostIPC'] as const).filter(
+    (name) => spec[name] === true,
+  );
   if (enabledFields.length === 0) return undefined;
   return { reason: 'host namespaces', detail: enabledFields.map((name) => `${name}=true`).join(', ') };
 };
@@ -229,7 +244,9 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
   const options = [pod, ...containersOf(spec).map((container) => container.securityContext ?? {})].map(
     (context) => context.seLinuxOptions ?? {},
   );
-  const types = sortedUnique(options.map(({ type = '' }) => type).filter((type) => !allowedTypes.includes(type)));
+  const types = sortedUnique(
+    options.map(({ type = '' }) => type).filter((type) => !allowedTypes.includes(type)),
+  );
   const details = [
     ...(types.length > 0 ? [`${plural('type', 'types', types.length)} ${quoteAll(types)}`] : []),
     ...(options.some(({ user = '' }) => user !== '') ? ['user may not be set'] : []),
@@ -289,8 +306,12 @@ const safeSysctls: Readonly<Record<string, number>> = {
 
 const sysctls: Check = ({ spec, minor }) => {
   const names = (spec.securityContext?.sysctls ?? []).map(({ name }) => name);
-  const forbiddenSysctls = names.filter((name) => minor < (getField(safeSysctls, name) ?? Number.POSITIVE_INFINITY));
-  return forbiddenSysctls.length === 0 ? undefined : { reason: 'forbidden sysctls', detail: forbiddenSysctls.join(', ') };
+  const forbiddenSysctls = names.filter(
+    (name) => minor < (getField(safeSysctls, name) ?? Number.POSITIVE_INFINITY),
+  );
+  return forbiddenSysctls.length === 0
+    ? undefined
+    : { reason: 'forbidden sysctls', detail: forbiddenSysctls.join(', ') };
 };
 
 const windowsHostProcess: Check = ({ spec }) => {

@@ -30,7 +30,9 @@ type Labels = Readonly<Record<string, string>> | undefined;
 export function policyOf(labels: Labels, mode: Mode): Policy {
   const hasValidEnforceLevel = Object.hasOwn(checksByLevel, labels?.[`${labelPrefix}enforce`] ?? '');
   const sourceMode =
-    mode === 'warn' && hasValidEnforceLevel && labels?.[`${labelPrefix}warn`] === undefined ? 'enforce' : mode;
+    mode === 'warn' && hasValidEnforceLevel && labels?.[`${labelPrefix}warn`] === undefined
+      ? 'enforce'
+      : mode;
   const level = labels?.[`${labelPrefix}${sourceMode}`];
   const version =
     labels?.[`${labelPrefix}${mode}-version`] ?? labels?.[`${labelPrefix}${sourceMode}-version`] ?? 'latest';
@@ -88,7 +90,11 @@ export function evaluate(
 /**
  * Returns a text such as `violates PodSecurity "restricted:latest": privileged (container "c" must not ...)`.
  */
-export function describeViolations(verb: string, { level, version }: Policy, violations: readonly Violation[]): string {
+export function describeViolations(
+  verb: string,
+  { level, version }: Policy,
+  violations: readonly Violation[],
+): string {
   const list = violations.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`));
   return `${verb} PodSecurity "${level}:${version}": ${list.join(', ')}`;
 }
@@ -97,6 +103,9 @@ const levelsByStrictness = ['privileged', 'baseline', 'restricted'];
 
 /** Whether the new policy may reject pods that the old one allowed. */
 export function mayBeStricter(newPolicy: Policy, oldPolicy: Policy): boolean {
-  const [newRank, oldRank] = [levelsByStrictness.indexOf(newPolicy.level), levelsByStrictness.indexOf(oldPolicy.level)];
+  const [newRank, oldRank] = [
+    levelsByStrictness.indexOf(newPolicy.level),
+    levelsByStrictness.indexOf(oldPolicy.level),
+  ];
   return newRank > oldRank || (newRank > 0 && newPolicy.version !== oldPolicy.version);
 }

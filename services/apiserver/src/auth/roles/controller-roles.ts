@@ -146,7 +146,11 @@ export const controllerRoles: RoleTable = {
   ],
   'pod-garbage-collector': ['delete list watch | - | pods', 'read | - | nodes', 'patch | - | pods/status'],
   'pv-protection-controller': ['read update | - | persistentvolumes', writeEventsRule],
-  'pvc-protection-controller': ['read update | - | persistentvolumeclaims', 'read | - | pods', writeEventsRule],
+  'pvc-protection-controller': [
+    'read update | - | persistentvolumeclaims',
+    'read | - | pods',
+    writeEventsRule,
+  ],
   'replicaset-controller': [
     'read update | apps extensions | replicasets',
     'update | apps extensions | replicasets/status',

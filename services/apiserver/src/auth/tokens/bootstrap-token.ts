@@ -20,9 +20,11 @@ export function bootstrapTokenVerifier(dependencies: {
   return async (token, audiences) => {
     const [, tokenId = '', tokenSecret = ''] = tokenPattern.exec(token) ?? [];
     if (tokenId === '') return undefined;
-    const secretObject = (await dependencies.lookUp(secretKind, 'kube-system', `bootstrap-token-${tokenId}`)) as
-      | Secret
-      | undefined;
+    const secretObject = (await dependencies.lookUp(
+      secretKind,
+      'kube-system',
+      `bootstrap-token-${tokenId}`,
+    )) as Secret | undefined;
     const readField = (key: string) => Buffer.from(secretObject?.data?.[key] ?? '', 'base64').toString();
     if (
       secretObject === undefined ||

@@ -1,8 +1,8 @@
 import {
   generateSigningKeyPem,
   jsonWebKey,
-  type ServiceAccountKeys,
   parseServiceAccountKeys,
+  type ServiceAccountKeys,
 } from '@kubelab/pki/tokens';
 import type { World } from '@kubelab/world';
 import { objectKeyText } from '../../storage/keys.js';

@@ -126,7 +126,9 @@ function stillExists(
 ) {
   if (currentObject === undefined || currentObject.metadata.uid !== uid) return false;
   const deletedAt = currentObject.metadata.deletionTimestamp;
-  return deletedAt === undefined || Date.parse(deletedAt) >= dependencies.world.clock.nowMs() - deletionLeewayMs;
+  return (
+    deletedAt === undefined || Date.parse(deletedAt) >= dependencies.world.clock.nowMs() - deletionLeewayMs
+  );
 }
 
 /**

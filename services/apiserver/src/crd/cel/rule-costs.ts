@@ -64,7 +64,10 @@ export class RuleCosts {
     const totalCost = Math.min(saturationLimit, cost * evaluationsMax);
     if (totalCost > expressionCostMax)
       this.errors.push(
-        fieldErrors.forbidden(field, overBudgetMessage(`estimated ${expressionField} cost`, totalCost, expressionCostMax)),
+        fieldErrors.forbidden(
+          field,
+          overBudgetMessage(`estimated ${expressionField} cost`, totalCost, expressionCostMax),
+        ),
       );
     this.#schemaCost = Math.min(saturationLimit, this.#schemaCost + totalCost);
     if (totalCost >= schemaCostMax / 100) this.#costlyRules.push({ field, cost: totalCost });

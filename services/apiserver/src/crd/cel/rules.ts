@@ -2,12 +2,12 @@ import {
   additionalPropertiesOf,
   type FieldError,
   fieldErrors,
+  findOldItem,
   getField,
   isEmbedded,
   isObject,
   isUnchangedValue,
   itemsOf,
-  findOldItem,
   propertiesOf,
   propertyOf,
   resolveFieldPath,
@@ -30,7 +30,13 @@ import {
   type Value,
 } from '@kubelab/api/cel';
 import { childOccurrencesMax, RuleCosts } from './rule-costs.js';
-import { itemTypeName, propertyTypeName, type SchemaType, SchemaTypes, valueTypeName } from './schema-type.js';
+import {
+  itemTypeName,
+  propertyTypeName,
+  type SchemaType,
+  SchemaTypes,
+  valueTypeName,
+} from './schema-type.js';
 
 /** Kubernetes' cost limits for one rule and for all rules of an object. */
 const ruleCostMax = 1_000_000;
@@ -168,7 +174,8 @@ class Compiler {
             name: itemTypeName(typeName),
             occurrencesMax,
             isResource: isEmbedded(items),
-            keylessListPath: keylessListPath ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
+            keylessListPath:
+              keylessListPath ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
           });
     const additionalNode =
       additionalSchema === undefined
@@ -192,7 +199,10 @@ class Compiler {
     location: SchemaLocation,
   ): { type: Type; rules: CompiledRule[] } {
     if (validations.length === 0 || this.ruleCount > rulesMax) return { type: types.dyn, rules: [] };
-    const schemaType = this.#types.typeOf(schema, location.isResource, location.name) ?? { type: types.dyn, bytesMin: 2 };
+    const schemaType = this.#types.typeOf(schema, location.isResource, location.name) ?? {
+      type: types.dyn,
+      bytesMin: 2,
+    };
     // Rules are not evaluated for null.
     const type = { ...schemaType.type, isNullable: false };
     const environments = [type, optionalOf(type)].map(
@@ -220,7 +230,12 @@ class Compiler {
       const field = `${path}.${expressionField}`;
       const program = this.#compile(environment, rule, expressionField, field);
       const cost = program?.estimate().max ?? 0;
-      this.costs.add(expressionField, { field, cost, count: expressionField === 'rule' ? occurrencesMax : 1, bytesMin: schemaType.bytesMin });
+      this.costs.add(expressionField, {
+        field,
+        cost,
+        count: expressionField === 'rule' ? occurrencesMax : 1,
+        bytesMin: schemaType.bytesMin,
+      });
       return program;
     };
     const program = compile('rule');
@@ -252,7 +267,9 @@ class Compiler {
       );
     } catch (error) {
       if (!(error instanceof CompileError)) throw error;
-      addError(`${expressionField === 'rule' ? '' : 'messageExpression '}compilation failed: ${error.message}`);
+      addError(
+        `${expressionField === 'rule' ? '' : 'messageExpression '}compilation failed: ${error.message}`,
+      );
     }
     return undefined;
   }
@@ -321,7 +338,8 @@ class RuleEvaluator {
     for (const old of [value, undefined])
       if (this.errors.length === errorCount) this.validateNode(node, { value, old, path: `${path}.default` });
     if (node.items !== undefined) this.validateDefaults(node.items, `${path}.items`);
-    for (const [name, property] of node.properties) this.validateDefaults(property, `${path}.properties[${name}]`);
+    for (const [name, property] of node.properties)
+      this.validateDefaults(property, `${path}.properties[${name}]`);
   }
 
   validateNode(node: RuleNode, position: Omit<Position, 'schema'>): void {
@@ -369,7 +387,12 @@ class RuleEvaluator {
     }
   }
 
-  #evaluateRule(compiledRule: CompiledRule, context: RuleVariables, typeName: string, position: Position): void {
+  #evaluateRule(
+    compiledRule: CompiledRule,
+    context: RuleVariables,
+    typeName: string,
+    position: Position,
+  ): void {
     const { rule, program, fieldPath, usesOldSelf } = compiledRule;
     const { path } = position;
     const errorPath = path === '' ? '<nil>' : path;
@@ -424,7 +447,12 @@ class RuleEvaluator {
   }
 }
 
-function createFieldError(reason: string | undefined, path: string, typeName: string, detail: string): FieldError {
+function createFieldError(
+  reason: string | undefined,
+  path: string,
+  typeName: string,
+  detail: string,
+): FieldError {
   switch (reason) {
     case 'FieldValueForbidden':
       return fieldErrors.forbidden(path, detail);

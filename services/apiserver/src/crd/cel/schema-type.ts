@@ -69,7 +69,8 @@ export class SchemaTypes {
         return stringTypeOf(schema);
       case 'array': {
         const items = itemsOf(schema);
-        const item = items === undefined ? undefined : this.typeOf(items, isEmbedded(items), itemTypeName(typeName));
+        const item =
+          items === undefined ? undefined : this.typeOf(items, isEmbedded(items), itemTypeName(typeName));
         if (item === undefined) return undefined;
         const sizeMax = schema.maxItems ?? Math.floor((requestBytesMax - 2) / (item.bytesMin + 1));
         const listKeys =
@@ -97,7 +98,11 @@ export class SchemaTypes {
     const fields = new Map<string, Field>();
     let bytesMin = 2;
     for (const [property, propertySchema] of propertiesOf(isResource ? withResourceFields(schema) : schema)) {
-      const propertyType = this.typeOf(propertySchema, isEmbedded(propertySchema), propertyTypeName(typeName, property));
+      const propertyType = this.typeOf(
+        propertySchema,
+        isEmbedded(propertySchema),
+        propertyTypeName(typeName, property),
+      );
       if (propertyType === undefined) continue;
       const { type } = propertyType;
       const escaped = escapeName(property);
@@ -123,7 +128,8 @@ function stringTypeOf({ format = '', maxLength, enum: values = [] }: Schema): Sc
   }
   // maxLength counts characters, which have up to four bytes.
   const longestEnumBytes = Math.max(0, ...values.map((value) => Buffer.byteLength(String(value))));
-  const sizeMax = maxLength !== undefined ? maxLength * 4 : values.length > 0 ? longestEnumBytes : requestBytesMax - 2;
+  const sizeMax =
+    maxLength !== undefined ? maxLength * 4 : values.length > 0 ? longestEnumBytes : requestBytesMax - 2;
   return { type: { ...types.string, sizeMax }, bytesMin: 2 };
 }
 
@@ -131,5 +137,8 @@ function stringTypeOf({ format = '', maxLength, enum: values = [] }: Schema): Sc
 function withResourceFields(schema: Schema): Schema {
   const stringSchema: Schema = { type: 'string' };
   const metadata: Schema = { type: 'object', properties: { name: stringSchema, generateName: stringSchema } };
-  return { ...schema, properties: { ...schema.properties, apiVersion: stringSchema, kind: stringSchema, metadata } };
+  return {
+    ...schema,
+    properties: { ...schema.properties, apiVersion: stringSchema, kind: stringSchema, metadata },
+  };
 }

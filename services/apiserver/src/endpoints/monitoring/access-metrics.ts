@@ -49,7 +49,11 @@ export class AccessMetrics {
 
   /** Counts an allowed request. Authorizers here never deny: they allow, or have no opinion. */
   countAllowed(authorizer: 'Node' | 'RBAC'): void {
-    this.#authorizationDecisions.add({ type: authorizer, name: authorizer.toLowerCase(), decision: 'allowed' });
+    this.#authorizationDecisions.add({
+      type: authorizer,
+      name: authorizer.toLowerCase(),
+      decision: 'allowed',
+    });
   }
 }
 
@@ -64,10 +68,18 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
     );
   const pluginDurations = durationHistogram('controller', ['name', ...stepLabels]);
   const phaseDurations = durationHistogram('step', stepLabels);
-  const webhookDurations = durationHistogram('webhook', ['name', ...stepLabels], [...admissionBuckets, 10, 25]);
+  const webhookDurations = durationHistogram(
+    'webhook',
+    ['name', ...stepLabels],
+    [...admissionBuckets, 10, 25],
+  );
   const checkPrefix = 'apiserver_validating_admission_policy_check';
   const checkLabels = ['policy', 'policy_binding', 'error_type', 'enforcement_action'];
-  const checkCounter = metrics.counter(`${checkPrefix}_total`, 'Failed validations of policies.', checkLabels);
+  const checkCounter = metrics.counter(
+    `${checkPrefix}_total`,
+    'Failed validations of policies.',
+    checkLabels,
+  );
   const checkDurations = metrics.histogram(
     `${checkPrefix}_duration_seconds`,
     'Time of policies with a failed validation.',
@@ -94,7 +106,10 @@ function ruleTimer(clock: World['clock'], metrics: Metrics): RuleTimer {
       [],
       ruleBuckets,
     );
-  const histogramByStep = { compilation: durationHistogram('compilation'), evaluation: durationHistogram('evaluation') };
+  const histogramByStep = {
+    compilation: durationHistogram('compilation'),
+    evaluation: durationHistogram('evaluation'),
+  };
   return (step, work) => {
     const startedAtMs = clock.monotonicMs();
     const result = work();

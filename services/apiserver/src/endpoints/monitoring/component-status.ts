@@ -53,7 +53,9 @@ export async function serveComponentStatuses(
     checkEtcd(dependencies.storage),
   ]);
   const labelSelector = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
-  const matchingStatuses = allStatuses.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
+  const matchingStatuses = allStatuses.filter(
+    ({ metadata }) => info.name === '' || metadata.name === info.name,
+  );
   if (matchingStatuses.length === 0) throw statusErrors.notFound(componentStatusKind, info.name);
   if (form.form === 'table') {
     const options = {
@@ -94,7 +96,11 @@ async function checkLeaderLease(
     if (holderIdentity === '' || renewTime === undefined) return buildStatus(name, '', 'nobody leads');
     const expiredForMs = world.clock.nowMs() - Date.parse(renewTime) - leaseDurationSeconds * 1000;
     if (expiredForMs > 0)
-      return buildStatus(name, '', `the lease of ${holderIdentity} ran out ${Math.ceil(expiredForMs / 1000)} s ago`);
+      return buildStatus(
+        name,
+        '',
+        `the lease of ${holderIdentity} ran out ${Math.ceil(expiredForMs / 1000)} s ago`,
+      );
     return buildStatus(name, 'ok');
   } catch (error) {
     return errorStatus(name, error);

@@ -21,15 +21,29 @@ export interface HealthChecks {
 
 const alwaysPassing = (name: string): HealthCheck => ({ name, passes: () => true });
 
-/** `readinessProbes` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for /livez. */
+/**
+ * `readinessProbes` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for
+ * /livez.
+ */
 export function createHealthChecks(readinessProbes: Readonly<Record<string, () => boolean>>): HealthChecks {
   const readinessChecks = Object.entries(readinessProbes).map(([name, passes]) => ({ name, passes }));
   const results = new Metrics();
   const labels = ['name', 'type'];
-  const lastResultGauge = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
-  const runCounter = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
+  const lastResultGauge = results.gauge(
+    'kubernetes_healthcheck',
+    '1 if the last run of a check passed.',
+    labels,
+  );
+  const runCounter = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [
+    ...labels,
+    'status',
+  ]);
   return {
-    liveness: [alwaysPassing('ping'), alwaysPassing('log'), ...readinessChecks.filter(({ name }) => name === 'etcd')],
+    liveness: [
+      alwaysPassing('ping'),
+      alwaysPassing('log'),
+      ...readinessChecks.filter(({ name }) => name === 'etcd'),
+    ],
     readiness: [alwaysPassing('ping'), ...readinessChecks],
     results,
     run: ({ name, passes }, type) => {
@@ -57,7 +71,8 @@ export function serveHealth(checks: HealthChecks, call: ApiCall, path: string): 
   const [endpoint = '', ...checkPath] = path.split('/').filter((part) => part !== '');
   if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
   const endpointChecks = endpoint === 'readyz' ? checks.readiness : checks.liveness;
-  if (checkPath.length > 0) return singleCheckReply(endpointChecks.find((check) => check.name === checkPath.join('/')));
+  if (checkPath.length > 0)
+    return singleCheckReply(endpointChecks.find((check) => check.name === checkPath.join('/')));
   const excludedNames = call.query.exclude ?? [];
   const failedChecks: HealthCheck[] = [];
   const lines = endpointChecks.map((check) => {

@@ -85,7 +85,10 @@ export class MetricsApi {
     this.groupVersions = versions.map((version) => ({
       group,
       version,
-      kinds: [defineKind(version, 'NodeMetrics', 'nodes', false), defineKind(version, 'PodMetrics', 'pods', true)],
+      kinds: [
+        defineKind(version, 'NodeMetrics', 'nodes', false),
+        defineKind(version, 'PodMetrics', 'pods', true),
+      ],
     }));
   }
 
@@ -101,7 +104,9 @@ export class MetricsApi {
     if (metricsKind === undefined || !metricsKind.verbs.includes(info.verb)) return undefined;
     const isPodMetrics = metricsKind.kind === 'PodMetrics';
     const reports = await this.#collectReports(apiObjects);
-    const allMetrics = isPodMetrics ? podMetrics(apiObjects, info, reports) : nodeMetrics(apiObjects, reports);
+    const allMetrics = isPodMetrics
+      ? podMetrics(apiObjects, info, reports)
+      : nodeMetrics(apiObjects, reports);
     const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
     const apiVersion = `${group}/${info.version}`;
     const items = allMetrics
@@ -129,7 +134,11 @@ export class MetricsApi {
     for (const key of this.#cache.keys()) if (!nodeByAddress.has(key)) this.#cache.delete(key);
     const reports: (UsageReport | undefined)[] = [];
     const pendingNodes = [...nodeByAddress];
-    for (let batch = pendingNodes.splice(0, requestsMax); batch.length > 0; batch = pendingNodes.splice(0, requestsMax))
+    for (
+      let batch = pendingNodes.splice(0, requestsMax);
+      batch.length > 0;
+      batch = pendingNodes.splice(0, requestsMax)
+    )
       reports.push(...(await Promise.all(batch.map(([key, node]) => this.#cachedReport(key, node)))));
     return reports.filter((report) => report !== undefined);
   }

@@ -93,7 +93,10 @@ export class ApiMetrics {
   }
 
   /** Passes a streamed list through, and records its total size at the end. */
-  async *measureStreamedList(request: MeasuredRequest, body: AsyncIterable<StreamChunk>): AsyncGenerator<StreamChunk> {
+  async *measureStreamedList(
+    request: MeasuredRequest,
+    body: AsyncIterable<StreamChunk>,
+  ): AsyncGenerator<StreamChunk> {
     let size = 0;
     for await (const chunk of body) {
       size += chunk.bytes.byteLength;
@@ -191,7 +194,11 @@ export function meteredStore(store: Store, world: Pick<World, 'clock'>, metrics:
   };
 }
 
-const verbLabels: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', deletecollection: 'DELETE' };
+const verbLabels: Readonly<Record<string, string>> = {
+  create: 'POST',
+  update: 'PUT',
+  deletecollection: 'DELETE',
+};
 const labeledPathPattern = /^\/(healthz|livez|readyz|version)\b/;
 
 function verbOf({ call, info, isLongRunning }: MeasuredRequest): string {
@@ -208,7 +215,16 @@ function labelsOf(request: MeasuredRequest) {
   if (!info.resource || kind === undefined) {
     const [subresource = ''] = labeledPathPattern.exec(call.path) ?? [];
     const component = subresource === '' ? 'apiserver' : '';
-    return { verb, dry_run: dryRunLabel, component, group: '', version: '', resource: '', subresource, scope: '' };
+    return {
+      verb,
+      dry_run: dryRunLabel,
+      component,
+      group: '',
+      version: '',
+      resource: '',
+      subresource,
+      scope: '',
+    };
   }
   const { group, version, resourceName: resource, namespace, name } = info;
   const isKnownSubresource =

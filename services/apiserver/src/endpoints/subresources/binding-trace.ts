@@ -15,7 +15,8 @@ export async function continuePodTrace(request: ObjectCall, name: string): Promi
   const { storage } = apiObjects;
   // If the pod is not cached yet, waits for the cache to catch up. The scheduler may have seen the pod
   // through another apiserver.
-  const pod = storage.cache(podKind).get(key) ?? (await storage.consistentCache(podKind, call.signal)).get(key);
+  const pod =
+    storage.cache(podKind).get(key) ?? (await storage.consistentCache(podKind, call.signal)).get(key);
   const span = scope.tracer?.start('POST pods/binding', 'server', pod?.trace);
   if (span === undefined) return undefined;
   span.set('http.request.method', call.method);

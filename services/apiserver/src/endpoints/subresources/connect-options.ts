@@ -5,7 +5,11 @@ import type { ObjectCall } from '../objects.js';
  * Builds the options object that admission webhooks and policies receive for an exec, attach, portforward or
  * proxy request, such as PodExecOptions. Returns undefined for other subresources.
  */
-export function buildConnectOptions({ call, kind, subresource }: ObjectCall): Record<string, unknown> | undefined {
+export function buildConnectOptions({
+  call,
+  kind,
+  subresource,
+}: ObjectCall): Record<string, unknown> | undefined {
   const { query, path } = call;
   switch (subresource) {
     case 'exec':

@@ -22,7 +22,7 @@ import type { ApiReply } from '../../request/contract.js';
 import type { DeleteOptions } from '../../request/delete-options.js';
 import { Lookup } from '../../storage/lookup.js';
 import { parseOptionalBody, reply } from '../negotiate.js';
-import { parseDeleteOptions, type ObjectCall } from '../objects.js';
+import { type ObjectCall, parseDeleteOptions } from '../objects.js';
 
 /** Maximum of evictions per budget that the disruption controller has not processed yet. */
 const disruptedPodsMax = 2_000;
@@ -51,7 +51,8 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const { body, scope } = admissionResult;
   const rawDeleteOptions = isObject(body.deleteOptions) ? body.deleteOptions : {};
   checkOptions(request, rawDeleteOptions);
-  const dryRun = scope.dryRun || (Array.isArray(rawDeleteOptions.dryRun) && rawDeleteOptions.dryRun.includes('All'));
+  const dryRun =
+    scope.dryRun || (Array.isArray(rawDeleteOptions.dryRun) && rawDeleteOptions.dryRun.includes('All'));
   const options = parseDeleteOptions(rawDeleteOptions);
   const ref = { kind: podKind, namespace, name };
   const pod = (await apiObjects.get(ref)) as Pod;
@@ -59,7 +60,8 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const evictionRequest = { ...request, scope: { ...scope, dryRun } };
   const unchargedBudget = await chargeBudget(evictionRequest, pod);
   const { resourceVersion } = pod.metadata;
-  const pinsResourceVersion = unchargedBudget !== undefined && options.preconditions?.resourceVersion === undefined;
+  const pinsResourceVersion =
+    unchargedBudget !== undefined && options.preconditions?.resourceVersion === undefined;
   const pinnedOptions = pinsResourceVersion
     ? { ...options, preconditions: { ...options.preconditions, resourceVersion } }
     : options;
@@ -123,7 +125,9 @@ async function markDisrupted(
     };
   };
   // No field manager owns the condition.
-  const { metadata } = await apiObjects.mutate(scope, ref, 'status', addCondition, { keepsManagedFields: true });
+  const { metadata } = await apiObjects.mutate(scope, ref, 'status', addCondition, {
+    keepsManagedFields: true,
+  });
   const { preconditions } = options;
   if (preconditions?.resourceVersion === undefined) return options;
   return { ...options, preconditions: { ...preconditions, resourceVersion: metadata.resourceVersion } };
@@ -213,5 +217,7 @@ function staleBudgetError({ metadata }: PodDisruptionBudget): Error {
 function budgetError(message: string, retrySeconds: number): Error {
   const text = "Cannot evict pod as it would violate the pod's disruption budget.";
   const retryDetails = retrySeconds === 0 ? {} : { retryAfterSeconds: retrySeconds };
-  return apiError('TooManyRequests', text, { details: { causes: [{ reason: causeReason, message }], ...retryDetails } });
+  return apiError('TooManyRequests', text, {
+    details: { causes: [{ reason: causeReason, message }], ...retryDetails },
+  });
 }

@@ -46,7 +46,10 @@ export const resizeAspect: Aspect = {
     const errors = containerListErrors(oldSpec, requestedSpec);
     if (errors.length > 0) throw statusErrors.invalid(podKind, old.metadata.name, errors);
     const updatedPod = deepClone(old) as Pod;
-    const spec: PodSpec = { ...oldSpec, containers: resizeContainers(oldSpec.containers, requestedSpec.containers) };
+    const spec: PodSpec = {
+      ...oldSpec,
+      containers: resizeContainers(oldSpec.containers, requestedSpec.containers),
+    };
     if (oldSpec.initContainers !== undefined)
       spec.initContainers = resizeContainers(oldSpec.initContainers, requestedSpec.initContainers ?? []);
     if (oldSpec.resources !== undefined) spec.resources = requestedSpec.resources ?? {};
@@ -75,13 +78,17 @@ function containerListErrors(oldSpec: PodSpec, requestedSpec: PodSpec): FieldErr
   });
 }
 
-function resizeContainers(oldContainers: readonly Container[], requestedContainers: readonly Container[]): Container[] {
+function resizeContainers(
+  oldContainers: readonly Container[],
+  requestedContainers: readonly Container[],
+): Container[] {
   return oldContainers.map((container) => {
     const requestedContainer = requestedContainers.find(({ name }) => name === container.name);
     if (requestedContainer === undefined) return container;
     const resources = { ...requestedContainer.resources };
     if (resources.limits !== undefined) resources.requests = { ...resources.limits, ...resources.requests };
-    const policy = requestedContainer.resizePolicy === undefined ? {} : { resizePolicy: requestedContainer.resizePolicy };
+    const policy =
+      requestedContainer.resizePolicy === undefined ? {} : { resizePolicy: requestedContainer.resizePolicy };
     return { ...container, ...policy, resources };
   });
 }

@@ -6,7 +6,7 @@ import type { ApiReply, RequestedStreams } from '../../request/contract.js';
 import { readBoolean } from '../../request/request-info.js';
 import { textReply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
-import { resolveContainerName, dialKubelet } from './pods.js';
+import { dialKubelet, resolveContainerName } from './pods.js';
 
 /** Maximum of ports per request. Each one uses two of the 255 channels. */
 const portsMax = 100;
@@ -40,11 +40,17 @@ export async function serveExecOrAttach(
   assertUpgradable(request);
   const kubelet = await dialKubelet(request, pod, context, tls);
   const type = subresource === 'exec' ? 'exec' : 'attach';
-  const stream = kubelet.openCommand(type, { container, command, ...kubeletPodRef(pod), ...requestedStreams });
+  const stream = kubelet.openCommand(type, {
+    container,
+    command,
+    ...kubeletPodRef(pod),
+    ...requestedStreams,
+  });
   const close = () => kubelet.close();
   try {
     const firstMessage = await stream[Symbol.asyncIterator]().next();
-    if (firstMessage.done === true) throw new WireError('internal', 'the kubelet ended the stream before it began');
+    if (firstMessage.done === true)
+      throw new WireError('internal', 'the kubelet ended the stream before it began');
   } catch (error) {
     close();
     if (!(error instanceof WireError)) throw error;

@@ -18,7 +18,7 @@ import {
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import type { KubeletLink } from '../../kubelets/contract.js';
-import { openKubelet, kubeletPodRef } from '../../kubelets/open.js';
+import { kubeletPodRef, openKubelet } from '../../kubelets/open.js';
 import { checkPreconditions } from '../../objects/preconditions.js';
 import type { ApiCall, ApiReply, StreamChunk } from '../../request/contract.js';
 import { readBoolean } from '../../request/request-info.js';
@@ -121,7 +121,8 @@ function checkLogOptions({ call, name }: ObjectCall): void {
   const checkMinimum = (field: string, minimum: number, text: string) => {
     const rawValue = queryValue(field);
     if (rawValue === '') return;
-    if (!/^-?\d+$/.test(rawValue)) throw statusErrors.badRequest(`${field}: "${rawValue}" is not a whole number`);
+    if (!/^-?\d+$/.test(rawValue))
+      throw statusErrors.badRequest(`${field}: "${rawValue}" is not a whole number`);
     if (Number(rawValue) < minimum) errors.push(fieldErrors.invalid(field, Number(rawValue), text));
   };
   checkMinimum('tailLines', 0, 'must be greater than or equal to 0');
@@ -135,23 +136,30 @@ function checkLogOptions({ call, name }: ObjectCall): void {
 }
 
 /** GET pods/NAME/log: streams the log from the pod's kubelet. */
-export async function servePodLog(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
+export async function servePodLog(
+  request: ObjectCall,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<ApiReply> {
   const { call, apiObjects, namespace, name } = request;
   checkLogOptions(request);
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
   const container = resolveContainerName(pod, call.query.container?.[0]);
   const nodeName = pod.spec?.nodeName ?? '';
-  if (nodeName === '') return { code: 204, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
+  if (nodeName === '')
+    return { code: 204, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
   const options: Record<string, string> = {};
   for (const parameter of logParameters)
     if (call.query[parameter]?.[0] !== undefined) options[parameter] = call.query[parameter][0];
-  for (const parameter of booleanLogParameters) if (readBoolean(call.query, parameter)) options[parameter] = 'true';
+  for (const parameter of booleanLogParameters)
+    if (readBoolean(call.query, parameter)) options[parameter] = 'true';
   const kubelet = await dialKubelet(request, pod, context, tls);
   const iterator = kubelet.streamLogs({ container, ...kubeletPodRef(pod) }, options)[Symbol.asyncIterator]();
   try {
     // The first message only confirms that the container and its log exist.
     const firstMessage = await iterator.next();
-    if (firstMessage.done === true) throw new WireError('internal', 'the kubelet ended the log before it began');
+    if (firstMessage.done === true)
+      throw new WireError('internal', 'the kubelet ended the log before it began');
   } catch (error) {
     kubelet.close();
     throw toLogApiError(error, nodeName);

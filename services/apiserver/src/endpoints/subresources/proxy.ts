@@ -12,7 +12,7 @@ import {
 } from '@kubelab/api';
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { requireKubeletAddress, openKubelet, kubeletPodRef } from '../../kubelets/open.js';
+import { kubeletPodRef, openKubelet, requireKubeletAddress } from '../../kubelets/open.js';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import { queryStringOf, splitProxyPath } from '../../request/request-info.js';
 import { type ProxyTarget, proxyHttp } from '../../streaming/http-proxy.adapter.js';
@@ -42,7 +42,11 @@ export function parseProxyReference(text: string): ProxyReference {
  * pods/NAME/proxy/PATH, services/NAME/proxy/PATH, nodes/NAME/proxy/PATH:
  * forwards HTTP requests to the target.
  */
-export async function serveProxy(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
+export async function serveProxy(
+  request: ObjectCall,
+  context: WireContext,
+  tls: TlsMaterial,
+): Promise<ApiReply> {
   const { call, kind, name } = request;
   const { prefix, rest } = splitProxyPath(call.path, kind);
   const search = call.search ?? queryStringOf(call.query);
@@ -53,7 +57,8 @@ export async function serveProxy(request: ObjectCall, context: WireContext, tls:
   const urlParts = { path: `${rest || '/'}${search}`, prefix, scheme: reference.scheme };
   const resolveTarget = async (): Promise<Omit<ProxyTarget, keyof typeof urlParts> | ApiReply> => {
     if (kind === podKind) return connectToPod(request, reference, context, tls);
-    if (kind === serviceKind) return connectToService(request, { ...reference, podsOnly: true }, context, tls);
+    if (kind === serviceKind)
+      return connectToService(request, { ...reference, podsOnly: true }, context, tls);
     return proxyToNode(request, reference, urlParts.path, context, tls);
   };
   const target = await resolveTarget();
@@ -137,7 +142,9 @@ export async function connectToService(
         ({ conditions, targetRef }) =>
           conditions?.ready !== false && (!podsOnly || isPodIn(namespace, targetRef)),
       );
-      return portNumber === undefined ? [] : readyEndpoints.map((endpoint) => ({ endpoint, number: portNumber }));
+      return portNumber === undefined
+        ? []
+        : readyEndpoints.map((endpoint) => ({ endpoint, number: portNumber }));
     });
   const choice = candidates[world.random.int(Math.max(1, candidates.length))];
   if (choice === undefined)

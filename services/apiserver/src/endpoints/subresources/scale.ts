@@ -17,7 +17,7 @@ import {
   trackUpdate,
 } from '@kubelab/api';
 import type { ScalePaths } from '../../crd/scale-paths.js';
-import { decodePatched, applyPlainPatch } from '../../objects/patches.js';
+import { applyPlainPatch, decodePatched } from '../../objects/patches.js';
 import { checkNameMatchesUrl, checkPreconditions } from '../../objects/preconditions.js';
 import { scaleColumns } from '../../printers/scale-columns.js';
 import { tableWithColumns } from '../../printers/table.js';
@@ -61,28 +61,42 @@ export async function serveScale(request: ObjectCall, getCustomPaths: CustomPath
   return reply(call, 200, tableWithColumns(scaleColumns, [scaleObject], options), form);
 }
 
-function writeScale(request: ObjectCall, paths: ScalePaths, getCustomPaths: CustomPaths): Promise<KubeObject> {
+function writeScale(
+  request: ObjectCall,
+  paths: ScalePaths,
+  getCustomPaths: CustomPaths,
+): Promise<KubeObject> {
   const { apiObjects, scope, kind } = request;
-  const replicasPathFor = (apiVersion = '') => (getCustomPaths(kind.custom?.findVersion?.(apiVersion) ?? kind) ?? paths).spec;
+  const replicasPathFor = (apiVersion = '') =>
+    (getCustomPaths(kind.custom?.findVersion?.(apiVersion) ?? kind) ?? paths).spec;
   const applyScale = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
     old.metadata.managedFields = managedFieldsOfScale(object, replicasPathFor);
     if (getAt(object, paths.spec) === undefined) old.spec = { replicas: missingReplicasMarker };
     const newScale = requestedScale(request, old);
-    if (old.spec?.replicas === missingReplicasMarker && getAt(newScale, builtInPaths.spec) === missingReplicasMarker)
+    if (
+      old.spec?.replicas === missingReplicasMarker &&
+      getAt(newScale, builtInPaths.spec) === missingReplicasMarker
+    )
       throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
     checkNameMatchesUrl(request, newScale);
     checkPreconditions(request, object, newScale.metadata);
     const managedFields = managedFieldsFromScale(object, replicasPathFor, newScale);
     // Webhooks see a Scale as a client does: without managedFields.
     for (const { metadata } of [newScale, old]) delete metadata.managedFields;
-    const { body } = await apiObjects.admitRequestBody(scope, request, { bodyKind: scaleKind, body: newScale, old });
+    const { body } = await apiObjects.admitRequestBody(scope, request, {
+      bodyKind: scaleKind,
+      body: newScale,
+      old,
+    });
     const replicas = Number(getAt(body, builtInPaths.spec) ?? 0);
     if (replicas < 0 && paths === builtInPaths) throw negativeReplicasError(request, replicas);
     setAt(object, paths.spec, replicas);
     object.metadata.managedFields = managedFields.length === 0 ? undefined : managedFields;
   };
-  return apiObjects.mutate({ ...scope, skipsWebhooks: true }, request, 'scale', applyScale, { keepsManagedFields: true });
+  return apiObjects.mutate({ ...scope, skipsWebhooks: true }, request, 'scale', applyScale, {
+    keepsManagedFields: true,
+  });
 }
 
 /** Returns the requested Scale, with its managedFields. */

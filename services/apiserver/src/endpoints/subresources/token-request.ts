@@ -60,11 +60,20 @@ export async function createToken(
   );
   const metadata = isObject(object.metadata) ? object.metadata : {};
   checkMetadata(metadata, { namespace, name });
-  const { body } = await apiObjects.admitRequestBody(scope, request, { bodyKind: tokenRequestKind, body: object });
+  const { body } = await apiObjects.admitRequestBody(scope, request, {
+    bodyKind: tokenRequestKind,
+    body: object,
+  });
   const account = await getAccount(request, body.metadata.uid);
   const spec = readSpec(body.spec, tokens.config.audiences);
-  const { boundRef: boundRef, requestedAudiences } = spec;
-  assertTokenForOwnPod(authorizer, scope.user, { kind, namespace, name, boundObject: boundRef, audiences: requestedAudiences });
+  const { boundRef, requestedAudiences } = spec;
+  assertTokenForOwnPod(authorizer, scope.user, {
+    kind,
+    namespace,
+    name,
+    boundObject: boundRef,
+    audiences: requestedAudiences,
+  });
   const bound = await resolveBoundObjects(request, spec.boundRef);
   const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
   const isExtended =
@@ -141,13 +150,18 @@ function checkMetadata(
 
 function readSpec(value: unknown, defaultAudiences: readonly string[]): TokenRequestSpec {
   const spec = isObject(value) ? value : {};
-  const lifetimeSeconds = typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultLifetimeSeconds;
+  const lifetimeSeconds =
+    typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultLifetimeSeconds;
   const errors: FieldError[] = [];
   const field = 'spec.expirationSeconds';
   if (lifetimeSeconds < lifetimeSecondsMin)
-    errors.push(fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration less than 10 minutes'));
+    errors.push(
+      fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration less than 10 minutes'),
+    );
   if (lifetimeSeconds > lifetimeSecondsMax)
-    errors.push(fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration larger than 2^32 seconds'));
+    errors.push(
+      fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration larger than 2^32 seconds'),
+    );
   if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, '', errors);
   const audiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
   const bound = isObject(spec.boundObjectRef) ? spec.boundObjectRef : undefined;
@@ -159,7 +173,12 @@ function readSpec(value: unknown, defaultAudiences: readonly string[]): TokenReq
     boundRef:
       bound === undefined
         ? undefined
-        : { apiVersion: boundField('apiVersion'), kind: boundField('kind'), name: boundField('name'), uid: boundField('uid') },
+        : {
+            apiVersion: boundField('apiVersion'),
+            kind: boundField('kind'),
+            name: boundField('name'),
+            uid: boundField('uid'),
+          },
   };
 }
 

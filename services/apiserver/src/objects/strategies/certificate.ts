@@ -59,7 +59,9 @@ function certificateErrors({ status }: PartialCsr, old: PartialCsr): FieldError[
   const problem = parsePemBlocks(status?.certificate ?? '')
     .map((block) => keyPairError(block))
     .find(Boolean);
-  return problem === undefined ? [] : [fieldErrors.invalid('status.certificate', '<certificate data>', problem)];
+  return problem === undefined
+    ? []
+    : [fieldErrors.invalid('status.certificate', '<certificate data>', problem)];
 }
 
 /** Only the `approval` subresource may change the Approved and Denied conditions. */

@@ -17,8 +17,8 @@ export const priorityClassStrategy: Strategy = {
 };
 
 /**
- * Rejects changes to the spec of the mandatory flow control objects in `mandatoryNames`. An unchanged spec is always
- * accepted, because earlier kubelab releases allowed users to edit these objects.
+ * Rejects changes to the spec of the mandatory flow control objects in `mandatoryNames`. An unchanged spec is
+ * always accepted, because earlier kubelab releases allowed users to edit these objects.
  */
 export function fixedSpecStrategy(kind: KindInfo, mandatoryNames: readonly string[]): Strategy {
   return {

@@ -37,14 +37,21 @@ export function addressCompanions(
 ): Companions {
   const [oldAddresses, newAddresses] = [clusterAddresses(oldService), clusterAddresses(newService)];
   const addedAddresses = newAddresses.filter((address) => !oldAddresses.includes(address));
-  const puts = newService === undefined ? [] : addedAddresses.map((address) => buildPutOperation(world, newService, address));
+  const puts =
+    newService === undefined
+      ? []
+      : addedAddresses.map((address) => buildPutOperation(world, newService, address));
   const deletes = oldAddresses
     .filter((address) => !newAddresses.includes(address))
     .map((address): Operation => ({ type: 'deleteRange', key: keyOf(address) }));
   return { compare: addedAddresses.map(absentCondition), operations: [...puts, ...deletes] };
 }
 
-function buildPutOperation(world: World, { metadata: { namespace, name } }: Service, address: string): Operation {
+function buildPutOperation(
+  world: World,
+  { metadata: { namespace, name } }: Service,
+  address: string,
+): Operation {
   const labels = {
     'ipaddress.kubernetes.io/ip-family': ipFamilyOf(address) ?? '',
     'ipaddress.kubernetes.io/managed-by': 'ipallocator.k8s.io',

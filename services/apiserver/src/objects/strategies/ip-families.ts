@@ -14,7 +14,10 @@ const dualStackRequiredText = "must be 'RequireDualStack' or 'PreferDualStack' w
  * settings that the cluster does not support. Only an update that changes a policy, a family or an address
  * adds or removes a family: Services stay as they are when a cluster gets a second service range or loses it.
  */
-export function completeFamilies(spec: ServiceSpec, { oldSpec, clusterFamilies }: FamilyContext): FieldError[] {
+export function completeFamilies(
+  spec: ServiceSpec,
+  { oldSpec, clusterFamilies }: FamilyContext,
+): FieldError[] {
   if (spec.type === 'ExternalName' || familiesAreUnchanged(spec, oldSpec)) return [];
   const allowsAnyFamily = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= oldSpec?.ipFamilyPolicy ?? (allowsAnyFamily ? 'RequireDualStack' : 'SingleStack');
@@ -32,7 +35,10 @@ export function completeFamilies(spec: ServiceSpec, { oldSpec, clusterFamilies }
   }
   const primaryFamily = requestedFamilies[0] ?? clusterFamilies[0] ?? 'IPv4';
   const isDual = spec.ipFamilyPolicy !== 'SingleStack' && (allowsAnyFamily || clusterFamilies.length === 2);
-  spec.ipFamilies = requestedFamilies.length < 2 && isDual ? [primaryFamily, otherFamily(primaryFamily)] : [primaryFamily, ...requestedFamilies.slice(1)];
+  spec.ipFamilies =
+    requestedFamilies.length < 2 && isDual
+      ? [primaryFamily, otherFamily(primaryFamily)]
+      : [primaryFamily, ...requestedFamilies.slice(1)];
   return [];
 }
 

@@ -20,11 +20,15 @@ export async function requestErrors(
   const readPublicKey = async () => createPublicKey(await csrPublicKey(stubCsr));
   if (old === undefined) {
     const problem = (await csrProblem(stubCsr)) ?? keyTypeError(await readPublicKey());
-    return problem === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omittedValue, problem)];
+    return problem === undefined
+      ? []
+      : [fieldErrors.invalid('spec.stubPKCS10Request', omittedValue, problem)];
   }
   if (old.status?.conditions !== undefined || request.status?.conditions?.[0]?.type !== 'Issued') return [];
   const blocks = parsePemBlocks(Buffer.from(request.status.certificateChain ?? '').toString('base64'));
-  const chainErrors = (problem: string) => [fieldErrors.invalid('status.certificateChain', omittedValue, problem)];
+  const chainErrors = (problem: string) => [
+    fieldErrors.invalid('status.certificateChain', omittedValue, problem),
+  ];
   if (blocks[0] === undefined)
     return chainErrors('issued certificate chain must contain at least one certificate');
   if (blocks.some((block) => keyPairError(block)))

@@ -1,5 +1,4 @@
 import {
-  profileFromAnnotation,
   appArmorPrefix,
   containerResources,
   deepEqual,
@@ -8,6 +7,7 @@ import {
   type ObjectMeta,
   type PodAffinityTerm,
   type PodSpec,
+  profileFromAnnotation,
 } from '@kubelab/api';
 
 /*

@@ -21,7 +21,9 @@ export const podStrategy: Strategy = {
       copyAppArmorAnnotations(spec, object.metadata);
     }
     const lastTransitionTime = object.metadata.creationTimestamp;
-    const gatedStatus = spec?.schedulingGates?.length ? { conditions: [{ lastTransitionTime, ...gatedCondition }] } : {};
+    const gatedStatus = spec?.schedulingGates?.length
+      ? { conditions: [{ lastTransitionTime, ...gatedCondition }] }
+      : {};
     object.status = {
       phase: 'Pending',
       ...gatedStatus,
@@ -48,7 +50,8 @@ export const podStrategy: Strategy = {
       old.status?.conditions?.map(({ type, observedGeneration }) => [type, observedGeneration]),
     );
     for (const condition of status.conditions ?? [])
-      if (oldGenerations.get(condition.type)) condition.observedGeneration ??= oldGenerations.get(condition.type);
+      if (oldGenerations.get(condition.type))
+        condition.observedGeneration ??= oldGenerations.get(condition.type);
   },
   decideDelete: (object, requestedSeconds) => {
     const { spec, status } = object as Pod;
@@ -56,6 +59,9 @@ export const podStrategy: Strategy = {
     const isFinished = status?.phase === 'Succeeded' || status?.phase === 'Failed';
     const gracePeriod = requestedSeconds ?? spec?.terminationGracePeriodSeconds ?? 30;
     // An unscheduled or finished pod has no running containers, so it needs no grace period.
-    return { graceSeconds: isUnscheduled || isFinished ? 0 : Math.max(0, gracePeriod), isRemovalBlocked: false };
+    return {
+      graceSeconds: isUnscheduled || isFinished ? 0 : Math.max(0, gracePeriod),
+      isRemovalBlocked: false,
+    };
   },
 };

@@ -43,7 +43,10 @@ export class ServiceRange {
     const ip = parseIp(address);
     if (ip === undefined || !containsIp(this.#cidr, ip)) return false;
     const isNetworkAddress = ip.bits === networkOf(this.#cidr).bits;
-    return !isNetworkAddress && (this.family === 'IPv6' || formatIp(ip) !== this.addressAt(sizeOfCidr(this.#cidr) - 1));
+    return (
+      !isNetworkAddress &&
+      (this.family === 'IPv6' || formatIp(ip) !== this.addressAt(sizeOfCidr(this.#cidr) - 1))
+    );
   }
 
   /** The positions from which Services get an address automatically. */

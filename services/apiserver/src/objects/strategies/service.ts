@@ -91,9 +91,12 @@ export class ServiceAllocator {
     if (spec?.type === 'ExternalName') delete spec.internalTrafficPolicy;
     if (spec === undefined || spec.type === 'ExternalName') return;
     // Earlier releases stored families without checking them.
-    const formatErrors = oldSpec !== undefined && hasSameFamilies(spec, oldSpec) ? [] : serviceFamilyErrors(spec);
+    const formatErrors =
+      oldSpec !== undefined && hasSameFamilies(spec, oldSpec) ? [] : serviceFamilyErrors(spec);
     const errors =
-      formatErrors.length > 0 ? formatErrors : completeFamilies(spec, { oldSpec, clusterFamilies: this.#families });
+      formatErrors.length > 0
+        ? formatErrors
+        : completeFamilies(spec, { oldSpec, clusterFamilies: this.#families });
     if (errors.length > 0) throw statusErrors.invalid(serviceKind, metadata.name, errors);
   }
 
@@ -108,7 +111,8 @@ export class ServiceAllocator {
       ? [...allocationKeys(newService)].filter((key) => key.startsWith(ipPrefix) || this.#isOutOfRange(key))
       : [];
     if (scope?.dryRun && newService !== undefined) await this.#checkDryRun(newService, oldKeys);
-    if (newService !== undefined) await this.#allocate(newService as Service, new Set([...oldKeys, ...uncheckedKeys]));
+    if (newService !== undefined)
+      await this.#allocate(newService as Service, new Set([...oldKeys, ...uncheckedKeys]));
     const newKeys = allocationKeys(newService as Service | undefined);
     const owner = bytesOf(`${newService?.metadata.namespace ?? ''}/${newService?.metadata.name ?? ''}`);
     const addedKeys = [...newKeys].filter((key) => !oldKeys.has(key)).map(bytesOf);
@@ -125,7 +129,8 @@ export class ServiceAllocator {
   /** In a dry run, Kubernetes returns a different message for an address outside the ranges. */
   async #checkDryRun({ metadata, spec }: Service, heldKeys: ReadonlySet<string>): Promise<void> {
     for (const address of spec?.clusterIPs ?? []) {
-      if (address === 'None' || heldKeys.has(addressKey(address)) || (await this.#isInAnyRange(address))) continue;
+      if (address === 'None' || heldKeys.has(addressKey(address)) || (await this.#isInAnyRange(address)))
+        continue;
       const range = this.#ranges.find(({ family }) => family === ipFamilyOf(address)) ?? this.#ranges[0];
       const why = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${range?.cidrText}`;
       throw statusErrors.invalid(serviceKind, metadata.name, [
@@ -156,7 +161,8 @@ export class ServiceAllocator {
     const addresses = [...(spec.clusterIPs ?? [])];
     for (const [index, family] of (spec.ipFamilies ?? []).entries()) {
       const range = this.#ranges.find((candidate) => candidate.family === family);
-      if (addresses[index] !== undefined) errors.push(...(await this.#addressErrors(addresses, index, heldKeys)));
+      if (addresses[index] !== undefined)
+        errors.push(...(await this.#addressErrors(addresses, index, heldKeys)));
       // If the cluster no longer has the Service's second family, the Service keeps the family but gets no
       // address.
       else if (range !== undefined) addresses[index] = await this.#findFreeAddress(range);
@@ -184,7 +190,8 @@ export class ServiceAllocator {
       else {
         if ((port.nodePort ?? 0) === 0)
           port.nodePort =
-            nodePortByPort.get(port.port) ?? (await this.#findFreePort(chosenPorts, mayUsePreferredPort(ports, port.port)));
+            nodePortByPort.get(port.port) ??
+            (await this.#findFreePort(chosenPorts, mayUsePreferredPort(ports, port.port)));
         const { nodePort = 0 } = port;
         const field = `spec.ports[${index}].nodePort`;
 
@@ -200,7 +207,10 @@ export class ServiceAllocator {
   /** Allocates the port at which load balancers check whether a node has endpoints. */
   async #allocateHealthCheckPort(
     spec: ServiceSpec,
-    { heldKeys, chosenPorts }: { readonly heldKeys: ReadonlySet<string>; readonly chosenPorts: ReadonlySet<number> },
+    {
+      heldKeys,
+      chosenPorts,
+    }: { readonly heldKeys: ReadonlySet<string>; readonly chosenPorts: ReadonlySet<number> },
   ): Promise<FieldError[]> {
     if (!needsHealthCheckPort(spec)) {
       delete spec.healthCheckNodePort;
@@ -210,7 +220,8 @@ export class ServiceAllocator {
       spec.healthCheckNodePort = await this.#findFreePort(chosenPorts, false);
     const { healthCheckNodePort: port = 0 } = spec;
     const field = 'spec.healthCheckNodePort';
-    if (chosenPorts.has(port)) return [fieldErrors.invalid(field, port, 'provided port is already allocated')];
+    if (chosenPorts.has(port))
+      return [fieldErrors.invalid(field, port, 'provided port is already allocated')];
     return this.#portErrors(port, field, heldKeys);
   }
 
@@ -228,7 +239,8 @@ export class ServiceAllocator {
     if (!(await this.#isInAnyRange(address)))
       return allocationErrors('the provided network does not match the current range');
     const isTaken =
-      (await this.#isTaken(key)) || (await this.#isTaken(`${ipAddressObjectPrefix}${canonicalAddress(address)}`));
+      (await this.#isTaken(key)) ||
+      (await this.#isTaken(`${ipAddressObjectPrefix}${canonicalAddress(address)}`));
     return isTaken ? allocationErrors('provided IP is already allocated') : [];
   }
 
@@ -241,7 +253,9 @@ export class ServiceAllocator {
    * Returns the ranges of all ServiceCIDRs except the default one, whose range comes from the server's flag.
    */
   async #readExtraRanges(): Promise<ServiceRange[]> {
-    const all = (await this.#storage.consistentCache(serviceCidrKind)).all().map(({ object }): ServiceCIDR => object);
+    const all = (await this.#storage.consistentCache(serviceCidrKind))
+      .all()
+      .map(({ object }): ServiceCIDR => object);
     return all
       .filter(({ metadata }) => metadata.name !== 'kubernetes' && metadata.deletionTimestamp === undefined)
       .flatMap(({ spec }) => spec?.cidrs ?? [])
@@ -293,10 +307,14 @@ export class ServiceAllocator {
     const findFreeIn = async (range: ServiceRange): Promise<string | undefined> => {
       const { first, count } = range.dynamicBand;
       for (;;) {
-        const freeIndex = count > 0 ? this.#findFreeIndex(count, (index) => !takenAddresses.has(range.addressAt(first + index))) : undefined;
+        const freeIndex =
+          count > 0
+            ? this.#findFreeIndex(count, (index) => !takenAddresses.has(range.addressAt(first + index)))
+            : undefined;
         if (freeIndex === undefined) return undefined;
         const address = range.addressAt(first + freeIndex);
-        if (range.isAssignable(address) && !(await this.#isTaken(`${ipAddressObjectPrefix}${address}`))) return address;
+        if (range.isAssignable(address) && !(await this.#isTaken(`${ipAddressObjectPrefix}${address}`)))
+          return address;
         takenAddresses.add(address);
       }
     };
@@ -318,8 +336,10 @@ export class ServiceAllocator {
     const { first: nodePortMin, last: nodePortMax } = this.#nodePortPolicy.range ?? nodePortRangeDefault;
     const count = nodePortMax - nodePortMin + 1;
     const freeIndex =
-      this.#findFreeIndex(count, (index) => isFree(nodePortMin + index) && !preferred.includes(nodePortMin + index)) ??
-      this.#findFreeIndex(count, (index) => isFree(nodePortMin + index));
+      this.#findFreeIndex(
+        count,
+        (index) => isFree(nodePortMin + index) && !preferred.includes(nodePortMin + index),
+      ) ?? this.#findFreeIndex(count, (index) => isFree(nodePortMin + index));
     if (freeIndex === undefined) throw statusErrors.internal('failed to allocate a nodePort: range is full');
     return nodePortMin + freeIndex;
   }

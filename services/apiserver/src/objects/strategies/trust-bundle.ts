@@ -13,7 +13,9 @@ export const trustBundleStrategy: Strategy = {
 
 function bundleErrors(blocks: readonly PemBlock[]): string[] {
   if (blocks.length === 0) return ['at least one trust anchor must be provided'];
-  const problems = blocks.map(anchorError).flatMap((problem, index) => (problem ? `entry ${index} ${problem}` : []));
+  const problems = blocks
+    .map(anchorError)
+    .flatMap((problem, index) => (problem ? `entry ${index} ${problem}` : []));
   if (problems.length > 0) return problems;
   const indicesByPem = new Map<string, number[]>();
   for (const [index, { text }] of blocks.entries())

@@ -1,4 +1,4 @@
-import { apiError, parseChannelHeader, channels, getField } from '@kubelab/api';
+import { apiError, channels, getField, parseChannelHeader } from '@kubelab/api';
 import { noBytes, WireError } from '@kubelab/wire';
 import type { ByteTransport } from '@kubelab/wire/spdy';
 import type { World } from '@kubelab/world';
@@ -24,7 +24,10 @@ export async function relayCommandOverSpdy(
   const { stream: kubelet, requestedStreams } = upgrade;
   const streamsByChannel = new Map<number, SpdyStream>();
   const channelByStreamId = new Map<number, number>();
-  const expectedChannels = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => requestedStreams[name])]
+  const expectedChannels = [
+    'error',
+    ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => requestedStreams[name]),
+  ]
     .map((name) => channelByStreamType[name])
     .concat(requestedStreams.tty ? [channels.resize] : []);
   let resolveAllOpen: () => void = () => {};
@@ -37,7 +40,12 @@ export async function relayCommandOverSpdy(
       if (channel === undefined) return;
       streamsByChannel.set(channel, stream);
       channelByStreamId.set(stream.id, channel);
-      if (expectedChannels.every((expectedChannel) => expectedChannel !== undefined && streamsByChannel.has(expectedChannel))) resolveAllOpen();
+      if (
+        expectedChannels.every(
+          (expectedChannel) => expectedChannel !== undefined && streamsByChannel.has(expectedChannel),
+        )
+      )
+        resolveAllOpen();
     },
     onData: async ({ id }, payload) => {
       const channel = channelByStreamId.get(id);

@@ -63,7 +63,12 @@ export async function portForwardOverSpdy(
   }
 }
 
-async function relayToClient(kubeletStream: WireStream, dataStream: SpdyStream, errorStream: SpdyStream, port: number): Promise<void> {
+async function relayToClient(
+  kubeletStream: WireStream,
+  dataStream: SpdyStream,
+  errorStream: SpdyStream,
+  port: number,
+): Promise<void> {
   try {
     for await (const { payload } of kubeletStream) if (payload.length > 0) await dataStream.write(payload);
   } catch (failure) {

@@ -1,6 +1,6 @@
 import { controllerCalls } from '@kubelab/wire/csi';
-import { createGrpcClient, createDispatcher, GrpcChannel, serveGrpc } from '@kubelab/wire/grpc';
-import { waitForAbort, type World } from '@kubelab/world';
+import { createDispatcher, createGrpcClient, GrpcChannel, serveGrpc } from '@kubelab/wire/grpc';
+import { type World, waitForAbort } from '@kubelab/world';
 import type { Disks } from '../../provider.js';
 import { createDiskController } from './controller-plugin.js';
 import { DiskFolder } from './folder.adapter.js';

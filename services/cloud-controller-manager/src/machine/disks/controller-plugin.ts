@@ -92,7 +92,8 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   if (existingDisk !== undefined) {
     const { requiredBytes = 0, limitBytes = 0 } = capacityRange ?? {};
     const isSizeInRange =
-      existingDisk.capacityBytes >= requiredBytes && (limitBytes === 0 || existingDisk.capacityBytes <= limitBytes);
+      existingDisk.capacityBytes >= requiredBytes &&
+      (limitBytes === 0 || existingDisk.capacityBytes <= limitBytes);
     if (existingDisk.capacityBytes > 0 && (!isSizeInRange || existingDisk.source !== source))
       throw new GrpcError(grpcCode.alreadyExists, `disk ${volumeId} exists with another size or source`);
     return { volume: { volumeId, capacityBytes: existingDisk.capacityBytes, contentSource } };

@@ -118,7 +118,9 @@ export class DiskFolder {
     const { clock, timers } = this.#world;
     const { attachment, device } = diskPaths(this.#root, id);
     await rm(device(node), { force: true });
-    const guardPipeNames = (await listDirectory(attachment(node))).filter((name) => name.startsWith(diskGuardPrefix));
+    const guardPipeNames = (await listDirectory(attachment(node))).filter((name) =>
+      name.startsWith(diskGuardPrefix),
+    );
     const guardPipes = guardPipeNames.map((name) => `${attachment(node)}/${name}`);
     const deadlineAtMs = clock.monotonicMs() + guardWaitMs;
     for (const guardPipe of guardPipes)

@@ -9,7 +9,8 @@ const waitMaxMs = 86_400_000;
 const clusterInfoKey = 'kube-public/cluster-info';
 const signaturePrefix = 'jws-kubeconfig-';
 
-const isBootstrapToken = ({ type, metadata }: Secret) => type === tokenType && metadata.namespace === 'kube-system';
+const isBootstrapToken = ({ type, metadata }: Secret) =>
+  type === tokenType && metadata.namespace === 'kube-system';
 const decodeField = (secret: Secret | undefined, key: string) =>
   Buffer.from(secret?.data?.[key] ?? '', 'base64').toString();
 
@@ -57,7 +58,9 @@ export const bootstrapSigner: Controller = {
     const configMaps = context.informer<ConfigMap>(configMapKind);
     const onTokenChanged = (secret: Secret) => isBootstrapToken(secret) && queue.add(clusterInfoKey);
     secrets.addHandlers({ changed: onTokenChanged, deleted: onTokenChanged });
-    configMaps.addHandlers({ changed: (configMap) => keyOf(configMap) === clusterInfoKey && queue.add(clusterInfoKey) });
+    configMaps.addHandlers({
+      changed: (configMap) => keyOf(configMap) === clusterInfoKey && queue.add(clusterInfoKey),
+    });
     return async (key, callContext) => {
       const configMap = configMaps.get(key);
       const kubeconfig = configMap?.data?.kubeconfig;
@@ -98,6 +101,8 @@ function canSign(token: Secret, nowMs: number): boolean {
 function signDetachedJws(content: string, token: Secret): string {
   const toBase64Url = (text: string) => Buffer.from(text).toString('base64url');
   const header = toBase64Url(JSON.stringify({ alg: 'HS256', kid: decodeField(token, 'token-id') }));
-  const hmac = createHmac('sha256', decodeField(token, 'token-secret')).update(`${header}.${toBase64Url(content)}`);
+  const hmac = createHmac('sha256', decodeField(token, 'token-secret')).update(
+    `${header}.${toBase64Url(content)}`,
+  );
   return `${header}..${hmac.digest('base64url')}`;
 }

@@ -79,10 +79,16 @@ function findNodeRejectionReason(
   if (otherNames.length > 0)
     return `${otherNames.some((name) => name.includes('@')) ? 'Email' : 'URI'} subjectAltNames are not allowed`;
   if (!commonName.startsWith('system:node:')) return 'subject common name does not begin with system:node:';
-  const allowedUsages = ['digital signature', 'key encipherment', isServer ? 'server auth' : 'client auth'].sort();
+  const allowedUsages = [
+    'digital signature',
+    'key encipherment',
+    isServer ? 'server auth' : 'client auth',
+  ].sort();
   // `key encipherment` is optional, because only RSA keys need it. So add it before the comparison.
   const requestedUsages = [...new Set([...usages, 'key encipherment'])].sort();
-  return requestedUsages.join() === allowedUsages.join() ? undefined : `usages did not match [${allowedUsages.join(' ')}]`;
+  return requestedUsages.join() === allowedUsages.join()
+    ? undefined
+    : `usages did not match [${allowedUsages.join(' ')}]`;
 }
 
 /** Approves the client certificates of kubelets if the requesting user is authorized (csrapproving). */
@@ -192,7 +198,12 @@ export const certificateSigner: Controller = {
           : findRejectionReason(signerName, parsedRequest, usages);
       const client = context.client.for<Csr>(certificateRequestKind);
       if (rejection !== undefined) {
-        const condition = { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message: rejection };
+        const condition = {
+          type: 'Failed',
+          status: 'True',
+          reason: 'SignerValidationFailure',
+          message: rejection,
+        };
         const conditions = withCondition(request.status?.conditions, condition, nowMs);
         await ignoringNotFound(
           client.updateStatus({ ...request, status: { ...request.status, conditions } }, callContext),
@@ -245,7 +256,9 @@ function createCleaner<T extends KubeObject>(
         const remainingMs = expiryMsOf(request) - context.world.clock.nowMs();
         if (remainingMs > 0) return { requeueAfterMs: remainingMs };
         const preconditions = { uid: request.metadata.uid };
-        await ignoringNotFound(context.client.for(kind).delete(request.metadata, { preconditions }, callContext));
+        await ignoringNotFound(
+          context.client.for(kind).delete(request.metadata, { preconditions }, callContext),
+        );
         return undefined;
       };
     },
@@ -268,6 +281,10 @@ export function csrExpiryMsOf({ metadata, status }: Csr): number {
   });
   // A request that is approved but not signed yet is kept as long as a pending one.
   const awaitsSigning =
-    isTrue(status?.conditions, 'Approved') && (status?.certificate ?? '') === '' && expiryTimesMs.length === 1;
-  return expiryTimesMs.length === 0 || awaitsSigning ? createdAtMs + retentionMs.pending : Math.min(...expiryTimesMs);
+    isTrue(status?.conditions, 'Approved') &&
+    (status?.certificate ?? '') === '' &&
+    expiryTimesMs.length === 1;
+  return expiryTimesMs.length === 0 || awaitsSigning
+    ? createdAtMs + retentionMs.pending
+    : Math.min(...expiryTimesMs);
 }

@@ -32,7 +32,9 @@ export const clusterRoleAggregationController: Controller = {
       const omitsRules = rules.length === 0 && managedFields.some(({ manager }) => manager === fieldManager);
       const applyPatch = { apiVersion, kind, metadata: { name, uid }, ...(omitsRules ? {} : { rules }) };
       const options = { fieldManager, force: true, ...callContext };
-      await ignoringNotFound(context.client.for(clusterRoleKind).patch({ name }, 'apply', applyPatch, options));
+      await ignoringNotFound(
+        context.client.for(clusterRoleKind).patch({ name }, 'apply', applyPatch, options),
+      );
       return undefined;
     };
   },

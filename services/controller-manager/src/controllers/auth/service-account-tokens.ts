@@ -47,7 +47,11 @@ export const serviceAccountTokenController: Controller = {
 };
 
 /** Removes a deleted token from the `secrets` of accounts. */
-async function removeFromAccounts(context: ControllerContext, key: string, callContext: CallContext): Promise<void> {
+async function removeFromAccounts(
+  context: ControllerContext,
+  key: string,
+  callContext: CallContext,
+): Promise<void> {
   const { namespace, name } = splitKey(key);
   for (const account of context.informer<ServiceAccount>(serviceAccountKind).inNamespace(namespace)) {
     const secrets = account.secrets?.filter((reference) => reference.name !== name);
@@ -56,7 +60,11 @@ async function removeFromAccounts(context: ControllerContext, key: string, callC
   }
 }
 
-async function reconcile(context: ControllerContext, secret: Secret, callContext: CallContext): Promise<void> {
+async function reconcile(
+  context: ControllerContext,
+  secret: Secret,
+  callContext: CallContext,
+): Promise<void> {
   const { metadata } = secret;
   const name = metadata.annotations?.[nameAnnotation] ?? '';
   const annotatedUid = metadata.annotations?.[uidAnnotation] ?? '';

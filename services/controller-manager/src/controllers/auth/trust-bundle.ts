@@ -26,9 +26,14 @@ export const trustBundlePublisher: Controller = {
       const hash = createHash('sha256').update(spec.trustBundle).digest('hex').slice(0, 24);
       const name = `${signerName.replace('/', ':')}:${hash}`;
       const existingBundle = bundles.get(name);
-      const emptyBundle = { apiVersion: 'certificates.k8s.io/v1', kind: trustBundleKind.kind, metadata: { name } };
+      const emptyBundle = {
+        apiVersion: 'certificates.k8s.io/v1',
+        kind: trustBundleKind.kind,
+        metadata: { name },
+      };
       if (existingBundle === undefined) await client.create({ ...emptyBundle, spec }, callContext);
-      else if (existingBundle.spec.trustBundle !== spec.trustBundle) await client.update({ ...existingBundle, spec }, callContext);
+      else if (existingBundle.spec.trustBundle !== spec.trustBundle)
+        await client.update({ ...existingBundle, spec }, callContext);
       for (const { metadata } of bundles.list().filter(hasOurSigner))
         if (metadata.name !== name) await ignoringNotFound(client.delete(metadata, {}, callContext));
       return undefined;

@@ -28,7 +28,11 @@ export function claimKeysOf(pod: Pod): string[] {
  * Creates a pod's missing ResourceClaims from their templates. For a pod that bypassed the scheduler, it also
  * reserves the allocated claims.
  */
-export async function ensurePodClaims(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {
+export async function ensurePodClaims(
+  context: ControllerContext,
+  pod: Pod,
+  callContext: CallContext,
+): Promise<void> {
   const claims = context.informer<ResourceClaim>(resourceClaimKind);
   const entriesWithoutClaim = (pod.spec?.resourceClaims ?? []).filter((entry) => {
     const source = resolveResourceClaim(pod, entry);
@@ -58,7 +62,9 @@ async function createClaims(
   // status has yet.
   const { items } = await context.client.for(resourceClaimKind).list({ namespace }, callContext);
   const ownedClaims = items.filter((claim) => isOwnedBy(claim, pod));
-  const statuses = new Map(pod.status?.resourceClaimStatuses?.map((claimStatus) => [claimStatus.name, claimStatus]));
+  const statuses = new Map(
+    pod.status?.resourceClaimStatuses?.map((claimStatus) => [claimStatus.name, claimStatus]),
+  );
   for (const entry of entries) {
     const claim =
       ownedClaims.find(({ metadata }) => metadata.annotations?.[entryAnnotation] === entry.name) ??
@@ -75,7 +81,12 @@ async function createClaims(
 }
 
 /** Returns undefined if the template does not exist. */
-async function createClaim(context: ControllerContext, pod: Pod, entry: PodResourceClaim, callContext: CallContext) {
+async function createClaim(
+  context: ControllerContext,
+  pod: Pod,
+  entry: PodResourceClaim,
+  callContext: CallContext,
+) {
   const recordWarning = (problem: string) => {
     const message = `PodResourceClaim ${entry.name}: ${problem}`;
     context.events.record(pod, { type: 'Warning', reason: 'FailedResourceClaimCreation', message });

@@ -28,7 +28,8 @@ export const resourceClaimController: Controller = {
     const claims = context.informer<ResourceClaim>(resourceClaimKind);
     const podsByClaim = pods.index(claimKeysOf);
     const enqueuePods = (candidates: readonly Pod[]) => {
-      for (const pod of candidates) if (pod.spec?.resourceClaims !== undefined) queue.add(`pod ${keyOf(pod)}`);
+      for (const pod of candidates)
+        if (pod.spec?.resourceClaims !== undefined) queue.add(`pod ${keyOf(pod)}`);
     };
     const enqueueClaimsOf = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) queue.add(`claim ${key}`);
@@ -61,7 +62,11 @@ export const resourceClaimController: Controller = {
  * Removes the reservations of pods that are done. When no reservation remains, the claim's devices are
  * deallocated.
  */
-async function releaseClaim(context: ControllerContext, claim: ResourceClaim, callContext: CallContext): Promise<void> {
+async function releaseClaim(
+  context: ControllerContext,
+  claim: ResourceClaim,
+  callContext: CallContext,
+): Promise<void> {
   const client = context.client.for<ResourceClaim>(resourceClaimKind);
   const { namespace, uid, finalizers = [], deletionTimestamp } = claim.metadata;
   const currentConsumers = claim.status?.reservedFor ?? [];
@@ -77,7 +82,10 @@ async function releaseClaim(context: ControllerContext, claim: ResourceClaim, ca
   ) {
     const deallocatedClaim = await client.updateStatus({ ...claim, status: {} }, callContext);
     const otherFinalizers = finalizers.filter((entry) => entry !== allocatedClaimFinalizer);
-    await client.update({ ...deallocatedClaim, metadata: { ...deallocatedClaim.metadata, finalizers: otherFinalizers } }, callContext);
+    await client.update(
+      { ...deallocatedClaim, metadata: { ...deallocatedClaim.metadata, finalizers: otherFinalizers } },
+      callContext,
+    );
   } else if (hasRemovedConsumers)
     await client.updateStatus({ ...claim, status: { ...claim.status, reservedFor } }, callContext);
   // Delete the claim of a finished pod now. The garbage collector would wait until the pod is deleted.

@@ -60,7 +60,14 @@ function createWallClock(timeZone: string): WallClock {
   return (timeMs) => {
     const parts = new Map(formatter.formatToParts(timeMs).map((part) => [part.type, Number(part.value)]));
     const partOf = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? 0;
-    const wallMs = Date.UTC(partOf('year'), partOf('month') - 1, partOf('day'), partOf('hour'), partOf('minute'), partOf('second'));
+    const wallMs = Date.UTC(
+      partOf('year'),
+      partOf('month') - 1,
+      partOf('day'),
+      partOf('hour'),
+      partOf('minute'),
+      partOf('second'),
+    );
     const localTime = new Date(wallMs);
     return {
       month: partOf('month'),

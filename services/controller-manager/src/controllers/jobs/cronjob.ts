@@ -68,10 +68,14 @@ async function reconcile(
   }
   const schedule = deletionTimestamp === undefined ? parseScheduleOrWarn(context, cronJob) : undefined;
   const statusAfterStart =
-    schedule === undefined ? undefined : await startDueJob(context, { cronJob, jobs, status, schedule }, callContext);
+    schedule === undefined
+      ? undefined
+      : await startDueJob(context, { cronJob, jobs, status, schedule }, callContext);
   const newStatus = statusAfterStart ?? status;
   if (!deepEqual(newStatus, cronJob.status ?? {})) {
-    await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: newStatus }, callContext);
+    await context.client
+      .for<CronJob>(cronJobKind)
+      .updateStatus({ ...cronJob, status: newStatus }, callContext);
     // Record Events only after the status was written, so that a retry after a conflict does not repeat them.
     for (const [reason, message] of jobEvents) recordEvent(context, cronJob, 'Normal', reason, message);
   }
@@ -85,7 +89,11 @@ async function reconcile(
  * Returns the CronJob's jobs. If the cache disagrees with `status.active`, the Job is read from the
  * apiserver.
  */
-async function listOwnedJobs(context: ControllerContext, cronJob: CronJob, callContext: CallContext): Promise<Job[]> {
+async function listOwnedJobs(
+  context: ControllerContext,
+  cronJob: CronJob,
+  callContext: CallContext,
+): Promise<Job[]> {
   const { namespace } = cronJob.metadata;
   const namesToFetch = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
   const jobs: Job[] = [];
@@ -170,7 +178,10 @@ function computeStatus(
     else if (activeReference !== undefined && !prunedJobs.includes(job))
       jobEvents.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
     if (type === 'Complete')
-      lastSuccessAtMs = Math.max(lastSuccessAtMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
+      lastSuccessAtMs = Math.max(
+        lastSuccessAtMs,
+        Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'),
+      );
   }
   for (const reference of oldStatus.active ?? [])
     if (!jobs.some((job) => job.metadata.uid === reference.uid))
@@ -203,14 +214,17 @@ interface ScheduleInput {
   readonly schedule: Schedule;
 }
 
-/** Returns the last run that should have started, and the number of missed runs, up to `missedRunsMax` + 1. */
+/**
+ * Returns the last run that should have started, and the number of missed runs, up to `missedRunsMax` + 1.
+ */
 export function mostRecentScheduleTime(
   cronJob: CronJob,
   schedule: Schedule,
   nowMs: number,
 ): { readonly atMs: number | undefined; readonly missedCount: number } {
   const { startingDeadlineSeconds } = cronJob.spec ?? {};
-  const lastScheduledAt = cronJob.status?.lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? timestamp(nowMs);
+  const lastScheduledAt =
+    cronJob.status?.lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? timestamp(nowMs);
   const earliestStartMs = nowMs - (startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
   let atMs: number | undefined;
   let missedCount = 0;
@@ -392,7 +406,8 @@ async function pruneHistory(
 ): Promise<Job[]> {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
   const startedAtMsOf = ({ status }: Job) => Date.parse(status?.startTime ?? '9999');
-  const byStart = (a: Job, b: Job) => startedAtMsOf(a) - startedAtMsOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
+  const byStart = (a: Job, b: Job) =>
+    startedAtMsOf(a) - startedAtMsOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
   const findExcessJobs = (type: 'Complete' | 'Failed', limit: number) => {
     const finishedJobs = jobs.filter(
       (job) => finalConditionOf(job) === type && job.metadata.deletionTimestamp === undefined,

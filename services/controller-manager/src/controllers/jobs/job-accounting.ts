@@ -41,7 +41,8 @@ export function countPods(job: Job, pods: readonly Pod[], endingCondition?: Endi
   const oldStatus = job.status ?? {};
   const trackedPods = pods.filter(isTracked);
   const trackedUids = new Set(trackedPods.map(uidOf));
-  const { succeeded: uncountedSucceeded = [], failed: uncountedFailed = [] } = oldStatus.uncountedTerminatedPods ?? {};
+  const { succeeded: uncountedSucceeded = [], failed: uncountedFailed = [] } =
+    oldStatus.uncountedTerminatedPods ?? {};
   const succeeded = uncountedSucceeded.filter((uid) => trackedUids.has(uid));
   const failed = uncountedFailed.filter((uid) => trackedUids.has(uid));
   const counts = {
@@ -52,21 +53,34 @@ export function countPods(job: Job, pods: readonly Pod[], endingCondition?: Endi
   const isNew = (pod: Pod) => !uncountedUids.has(uidOf(pod)) && hasValidIndex(job, pod);
   // Pods that a successful job deletes do not count as failed.
   const isFinished = (pod: Pod) =>
-    isSucceeded(pod) || (isFailed(job, pod) && !(endingCondition === 'SuccessCriteriaMet' && isTerminating(pod)));
+    isSucceeded(pod) ||
+    (isFailed(job, pod) && !(endingCondition === 'SuccessCriteriaMet' && isTerminating(pod)));
   const finishedPods = trackedPods.filter((pod) => isNew(pod) && isFinished(pod));
-  const indexAccounting = isIndexed(job.spec) ? countIndexes(job, finishedPods, pods.filter(isActive)) : undefined;
+  const indexAccounting = isIndexed(job.spec)
+    ? countIndexes(job, finishedPods, pods.filter(isActive))
+    : undefined;
   const failedByIndex = indexAccounting?.failedByIndex ?? new Map<number, Pod>();
   const releasesAll = endingCondition !== undefined || job.metadata.deletionTimestamp !== undefined;
   const podsToRelease = trackedPods
-    .filter((pod) => releasesAll || (isFinished(pod) && failedByIndex.get(completionIndexOf(pod) ?? -1) !== pod))
+    .filter(
+      (pod) => releasesAll || (isFinished(pod) && failedByIndex.get(completionIndexOf(pod) ?? -1) !== pod),
+    )
     .slice(0, uncountedMax);
   for (const pod of podsToRelease.filter(isNew)) {
     if (isSucceeded(pod)) {
       if (indexAccounting === undefined) succeeded.push(uidOf(pod));
-    } else if ((isFinished(pod) || endingCondition === 'FailureTarget') && matchFailurePolicy(job, pod).action !== 'Ignore')
+    } else if (
+      (isFinished(pod) || endingCondition === 'FailureTarget') &&
+      matchFailurePolicy(job, pod).action !== 'Ignore'
+    )
       failed.push(uidOf(pod));
   }
-  const status = { ...oldStatus, ...counts, ...indexAccounting?.status, uncountedTerminatedPods: { succeeded, failed } };
+  const status = {
+    ...oldStatus,
+    ...counts,
+    ...indexAccounting?.status,
+    uncountedTerminatedPods: { succeeded, failed },
+  };
   return { status, podsToRelease, finishedPods, failedByIndex };
 }
 
@@ -103,7 +117,11 @@ function countIndexes(
     else failedByIndex.set(index, pod);
   }
   for (const index of completedIndexes) failedIndexes.delete(index);
-  for (const index of [...completedIndexes, ...failedIndexes, ...activePods.flatMap((pod) => completionIndexOf(pod) ?? [])])
+  for (const index of [
+    ...completedIndexes,
+    ...failedIndexes,
+    ...activePods.flatMap((pod) => completionIndexOf(pod) ?? []),
+  ])
     failedByIndex.delete(index);
   return { status: { ...status, failedIndexes: formatIndexes(failedIndexes) }, failedByIndex };
 }
@@ -118,7 +136,9 @@ export async function releasePods(
   callContext: CallContext,
 ): Promise<void> {
   for (let offset = 0; offset < pods.length; offset += concurrentPatchesMax)
-    await Promise.all(pods.slice(offset, offset + concurrentPatchesMax).map((pod) => releasePod(context, pod, callContext)));
+    await Promise.all(
+      pods.slice(offset, offset + concurrentPatchesMax).map((pod) => releasePod(context, pod, callContext)),
+    );
 }
 
 async function releasePod(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {

@@ -7,7 +7,8 @@ import { isSucceeded, matchFailurePolicy } from './job-policy.js';
  * The delay after the first failure, the second, and so on. The last delay applies to all further failures.
  */
 const delaysMs = [10, 20, 40, 80, 160, 320, 600].map((seconds) => seconds * 1000);
-const delayMsAfter = (failureCount: number): number => delaysMs[Math.min(failureCount, delaysMs.length) - 1] ?? 0;
+const delayMsAfter = (failureCount: number): number =>
+  delaysMs[Math.min(failureCount, delaysMs.length) - 1] ?? 0;
 
 /** Returns when the pod's last container exited, or else when it became unready, or else was deleted. */
 function finishTimeMsOf(pod: Pod): number {
@@ -62,7 +63,9 @@ export function readFailureCounts({ metadata }: Pod): { counted: number; ignored
 }
 
 export function indexBackoffEndMs(failedPod: Pod | undefined): number {
-  return failedPod === undefined ? 0 : finishTimeMsOf(failedPod) + delayMsAfter(readFailureCounts(failedPod).all + 1);
+  return failedPod === undefined
+    ? 0
+    : finishTimeMsOf(failedPod) + delayMsAfter(readFailureCounts(failedPod).all + 1);
 }
 
 /**

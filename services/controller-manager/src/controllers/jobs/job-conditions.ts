@@ -3,7 +3,7 @@ import { isTrue, withCondition } from '../../common/conditions.js';
 import { isActive } from '../../pods.js';
 import { type EndingCondition, type PodAccounting, totalPodCount } from './job-accounting.js';
 import { parseIndexes } from './job-indexes.js';
-import { isSucceeded, matchFailurePolicy, matchSuccessPolicy, countRestarts } from './job-policy.js';
+import { countRestarts, isSucceeded, matchFailurePolicy, matchSuccessPolicy } from './job-policy.js';
 
 export interface JobOutcome {
   readonly type: EndingCondition;
@@ -11,7 +11,11 @@ export interface JobOutcome {
   readonly message: string;
 }
 
-const makeFailure = (reason: string, message: string): JobOutcome => ({ type: 'FailureTarget', reason, message });
+const makeFailure = (reason: string, message: string): JobOutcome => ({
+  type: 'FailureTarget',
+  reason,
+  message,
+});
 const makeSuccess = (reason: string, message: string): JobOutcome => ({
   type: 'SuccessCriteriaMet',
   reason,

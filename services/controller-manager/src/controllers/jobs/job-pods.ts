@@ -45,13 +45,18 @@ export function planPods(
   const occupyingPods = replacesOnlyFailed(job) ? [...active, ...terminating] : active;
   const missingCount = Math.min(desiredCount - occupyingPods.length, burstMax);
   if (missingCount <= 0 || podsToDelete.length > 0) return { podsToDelete };
-  if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { requeueAfterMs: backoffEndMs - nowMs };
-  if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missingCount }, () => buildPod(job)) };
+  if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs)
+    return { requeueAfterMs: backoffEndMs - nowMs };
+  if (!isIndexed(job.spec))
+    return { podsToCreate: Array.from({ length: missingCount }, () => buildPod(job)) };
   const indexes = findPendingIndexes(job, accounting, occupyingPods, missingCount);
   const backoffLeftMsOf = (index: number) => indexBackoffEndMs(accounting.failedByIndex.get(index)) - nowMs;
   const dueIndexes = indexes.filter((index) => backoffLeftMsOf(index) <= 0);
-  if (dueIndexes.length === 0 && indexes.length > 0) return { requeueAfterMs: Math.min(...indexes.map(backoffLeftMsOf)) };
-  return { podsToCreate: dueIndexes.map((index) => buildPod(job, index, accounting.failedByIndex.get(index))) };
+  if (dueIndexes.length === 0 && indexes.length > 0)
+    return { requeueAfterMs: Math.min(...indexes.map(backoffLeftMsOf)) };
+  return {
+    podsToCreate: dueIndexes.map((index) => buildPod(job, index, accounting.failedByIndex.get(index))),
+  };
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
@@ -60,14 +65,20 @@ function findSurplusPods(job: Job, active: readonly Pod[], desiredCount: number)
   const excessPods: Pod[] = [];
   for (const pod of sortForDeletion(active).reverse()) {
     const slot = isIndexed(job.spec) ? completionIndexOf(pod) : pod;
-    if (retainedSlots.size < desiredCount && !retainedSlots.has(slot) && hasValidIndex(job, pod)) retainedSlots.add(slot);
+    if (retainedSlots.size < desiredCount && !retainedSlots.has(slot) && hasValidIndex(job, pod))
+      retainedSlots.add(slot);
     else excessPods.push(pod);
   }
   return excessPods;
 }
 
 /** Returns the first `count` indexes that have neither a result nor a pod. */
-function findPendingIndexes(job: Job, { status }: PodAccounting, occupyingPods: readonly Pod[], count: number): number[] {
+function findPendingIndexes(
+  job: Job,
+  { status }: PodAccounting,
+  occupyingPods: readonly Pod[],
+  count: number,
+): number[] {
   const indexCount = job.spec?.completions ?? 0;
   const takenIndexes = new Set([
     ...parseIndexes(status.completedIndexes, indexCount),
@@ -75,7 +86,8 @@ function findPendingIndexes(job: Job, { status }: PodAccounting, occupyingPods: 
     ...occupyingPods.map(completionIndexOf),
   ]);
   const freeIndexes: number[] = [];
-  for (let index = 0; index < indexCount && freeIndexes.length < count; index += 1) if (!takenIndexes.has(index)) freeIndexes.push(index);
+  for (let index = 0; index < indexCount && freeIndexes.length < count; index += 1)
+    if (!takenIndexes.has(index)) freeIndexes.push(index);
   return freeIndexes;
 }
 

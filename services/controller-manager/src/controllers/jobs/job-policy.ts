@@ -84,7 +84,9 @@ export function matchSuccessPolicy(
         ? undefined
         : parseIndexes(rule.succeededIndexes, spec?.completions ?? 0);
     const succeededCount =
-      requiredIndexes === undefined ? completedIndexes.size : [...requiredIndexes].filter((index) => completedIndexes.has(index)).length;
+      requiredIndexes === undefined
+        ? completedIndexes.size
+        : [...requiredIndexes].filter((index) => completedIndexes.has(index)).length;
     const requiredCount = rule.succeededCount ?? requiredIndexes?.size ?? Number.POSITIVE_INFINITY;
     if (succeededCount >= requiredCount) return `Matched rules at index ${ruleIndex}`;
   }

@@ -10,7 +10,11 @@ const causesMax = 3;
  * Returns the entry ("step") for kubelab's incident timeline when a Job fails because its pods failed.
  * Returns undefined for other outcomes, and if the failure was already recorded.
  */
-export function buildFailureStep(job: Job, pods: readonly Pod[], { type, reason }: JobOutcome): Step | undefined {
+export function buildFailureStep(
+  job: Job,
+  pods: readonly Pod[],
+  { type, reason }: JobOutcome,
+): Step | undefined {
   const isAlreadyReported = job.status?.conditions?.some((condition) => condition.type === 'FailureTarget');
   const createdAtMsOf = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
   const failedPods = pods.filter(hasFailedContainer).sort((a, b) => createdAtMsOf(b) - createdAtMsOf(a));

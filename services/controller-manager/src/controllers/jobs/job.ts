@@ -18,8 +18,8 @@ import {
 import { claimObjects } from '../../common/claim.js';
 import type { ConditionLike } from '../../common/conditions.js';
 import { Expectations } from '../../common/expectations.js';
-import { watchOwnedPods } from '../../common/watch-pods.js';
 import { createPod, deletePods, slowStart } from '../../common/pod-control.js';
+import { watchOwnedPods } from '../../common/watch-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { jobKind } from '../../kinds.js';
 import { controllerOf, isOwnedBy } from '../../owners.js';
@@ -33,10 +33,10 @@ import {
 } from './job-accounting.js';
 import { Backoff } from './job-backoff.js';
 import {
-  msUntilDeadline,
+  decideOutcome,
   finalConditionOf,
   type JobOutcome,
-  decideOutcome,
+  msUntilDeadline,
   withOutcome,
   withSuspension,
 } from './job-conditions.js';
@@ -148,7 +148,14 @@ class JobManager {
     const pods = await claimObjects(context, { finalizer: trackingFinalizer, ...claim }, callContext);
     const terminating = pods.filter((pod) => isTerminating(pod) && !isFinished(pod));
     const nowMs = context.world.clock.nowMs();
-    const snapshot = { job, pods, active: pods.filter(isActive), terminating, expectationsSatisfied: expectationsWaitMs === 0, nowMs };
+    const snapshot = {
+      job,
+      pods,
+      active: pods.filter(isActive),
+      terminating,
+      expectationsSatisfied: expectationsWaitMs === 0,
+      nowMs,
+    };
     const accounting = countPods(job, pods);
     const outcome = decideOutcome(job, pods, accounting, nowMs);
     const failure = await (outcome === undefined
@@ -170,7 +177,9 @@ class JobManager {
     this.#backoffs.set(key, backoff);
     backoff.recordFinished(accounting.finishedPods);
     const mayChangePods = expectationsSatisfied && job.metadata.deletionTimestamp === undefined;
-    const plan = mayChangePods ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endsAtMs }) : {};
+    const plan = mayChangePods
+      ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endsAtMs })
+      : {};
     const removedPods = new Set(plan.podsToDelete);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
     await releasePods(this.#context, [...removedPods].filter(isTracked), callContext);
@@ -215,7 +224,11 @@ class JobManager {
     );
     const incidentStep = buildFailureStep(job, pods, outcome);
     if (incidentStep !== undefined) this.#context.tracer?.recordStep(incidentStep);
-    const { failure } = await this.#applyPlan(job, expectationsSatisfied ? { podsToDelete: active } : {}, callContext);
+    const { failure } = await this.#applyPlan(
+      job,
+      expectationsSatisfied ? { podsToDelete: active } : {},
+      callContext,
+    );
     await releasePods(this.#context, podsToRelease, callContext);
     return failure;
   }
@@ -256,13 +269,16 @@ class JobManager {
    */
   async #writeStatus(job: Job, status: JobStatus, callContext: CallContext): Promise<void> {
     if (sameStatus(jobKind, status, job.status)) return;
-    const { metadata } = await this.#context.client.for<Job>(jobKind).updateStatus({ ...job, status }, callContext);
+    const { metadata } = await this.#context.client
+      .for<Job>(jobKind)
+      .updateStatus({ ...job, status }, callContext);
     if (metadata.resourceVersion !== job.metadata.resourceVersion) this.#staleJobs.add(job);
     const oldConditions = job.status?.conditions;
     for (const condition of status.conditions ?? []) {
       const event = eventOf(condition);
       const isNew = oldConditions?.find(({ type }) => type === condition.type)?.status !== condition.status;
-      if (event !== undefined && isNew) this.#context.events.record(job, { ...event, trace: callContext.trace });
+      if (event !== undefined && isNew)
+        this.#context.events.record(job, { ...event, trace: callContext.trace });
     }
   }
 }

@@ -38,13 +38,17 @@ export const ttlAfterFinishedController: Controller = {
       if (remainingMs > 0) return { requeueAfterMs: remainingMs };
       const { namespace, name, uid } = job.metadata;
       // Read the current object, because the watch may be behind and the user may have extended the TTL.
-      const liveJob = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, callContext));
+      const liveJob = await ignoringNotFound(
+        context.client.for<Job>(jobKind).get(namespace, name, callContext),
+      );
       const liveExpiryMs = expiryMsOf(liveJob);
       if (liveJob?.metadata.uid !== uid || liveExpiryMs === undefined) return undefined;
       if (liveExpiryMs > context.world.clock.nowMs())
         return { requeueAfterMs: liveExpiryMs - context.world.clock.nowMs() };
       const options = { propagationPolicy: 'Foreground', preconditions: { uid } };
-      await ignoringNotFound(context.client.for<Job>(jobKind).delete({ namespace, name }, options, callContext));
+      await ignoringNotFound(
+        context.client.for<Job>(jobKind).delete({ namespace, name }, options, callContext),
+      );
       return undefined;
     };
   },

@@ -43,7 +43,11 @@ export async function migrate(
   const definition = await ignoringNotFound(
     client.for<CustomResourceDefinition>(crdKind).get(undefined, name, callContext),
   );
-  const knownKinds = [...kindsOf(world), ...viewKinds, ...(await discoverAggregatedKinds(context, callContext)).kinds];
+  const knownKinds = [
+    ...kindsOf(world),
+    ...viewKinds,
+    ...(await discoverAggregatedKinds(context, callContext)).kinds,
+  ];
   const kind = definition
     ? kindOfCrd(definition)
     : knownKinds.find((candidate) => qualifiedResource(candidate) === name);
@@ -106,7 +110,9 @@ function updateMigrationStatus(
   if (type !== 'Running' && isTrue(conditions, 'Running'))
     conditions = withCondition(conditions, { ...condition, type: 'Running', status: 'False' }, nowMs);
   const status = { ...migration.status, conditions };
-  return client.for<StorageVersionMigration>(migrationKind).updateStatus({ ...migration, status }, callContext);
+  return client
+    .for<StorageVersionMigration>(migrationKind)
+    .updateStatus({ ...migration, status }, callContext);
 }
 
 /**
@@ -126,7 +132,9 @@ async function updateCrdStatus(
     type: 'StorageMigrating',
     status: type === 'Running' ? 'True' : 'False',
     reason: `Migration${type}`,
-    message: isUnchanged ? message : `${message}; the stored versions stay, because the definition has changed`,
+    message: isUnchanged
+      ? message
+      : `${message}; the stored versions stay, because the definition has changed`,
     observedGeneration: generation,
   };
   const conditions = withCondition(definition.status?.conditions, condition, world.clock.nowMs());

@@ -80,13 +80,19 @@ export const rootCaPublisher: Controller = {
       const data = { 'ca.crt': context.options.caPem };
       const existingConfigMap = configMaps.get(`${namespace}/${rootCaName}`);
       const client = context.client.for<ConfigMap>(configMapKind);
-      const annotations = { ...existingConfigMap?.metadata.annotations, [descriptionAnnotation]: rootCaDescription };
+      const annotations = {
+        ...existingConfigMap?.metadata.annotations,
+        [descriptionAnnotation]: rootCaDescription,
+      };
       const metadata = { ...existingConfigMap?.metadata, name: rootCaName, namespace, annotations };
       if (existingConfigMap === undefined)
         return ignoreExpectedErrors(
           client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, callContext),
         );
-      if (!deepEqual(existingConfigMap.data, data) || !existingConfigMap.metadata.annotations?.[descriptionAnnotation])
+      if (
+        !deepEqual(existingConfigMap.data, data) ||
+        !existingConfigMap.metadata.annotations?.[descriptionAnnotation]
+      )
         await client.update({ ...existingConfigMap, metadata, data }, callContext);
       return undefined;
     };

@@ -17,14 +17,19 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { listCustomKinds } from '../../custom-kinds.js';
 import { apiServiceKind } from '../../kinds.js';
-import { type NamespaceContent, computeNamespaceConditions, contentWhilePodsRemain } from './namespace-conditions.js';
+import {
+  computeNamespaceConditions,
+  contentWhilePodsRemain,
+  type NamespaceContent,
+} from './namespace-conditions.js';
 
 const requeueMinMs = 500;
 /** The longest delay before the next check while finalizers remain, as in Kubernetes. */
 const requeueMaxMs = 8_000;
 const finalizer = 'kubernetes';
 
-const isEmpty = ({ countsByKind: remainingContent, failures }: NamespaceContent) => remainingContent.size + failures.length === 0;
+const isEmpty = ({ countsByKind: remainingContent, failures }: NamespaceContent) =>
+  remainingContent.size + failures.length === 0;
 
 /**
  * Deletes the content of a terminating namespace, kind by kind, and removes its
@@ -64,11 +69,16 @@ async function reconcile(
   const nonPodKinds = [...kindsOf(context.world), ...listCustomKinds(context), ...discovery.kinds].filter(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
-  const remainingContent: NamespaceContent = { countsByKind: new Map(), countsByFinalizer: new Map(), failures: [] };
+  const remainingContent: NamespaceContent = {
+    countsByKind: new Map(),
+    countsByFinalizer: new Map(),
+    failures: [],
+  };
   // A create that was admitted before the deletion may arrive late, so repeat until a pass finds nothing to
   // delete.
   let deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
-  while (deletedCount > 0 && isEmpty(remainingContent)) deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
+  while (deletedCount > 0 && isEmpty(remainingContent))
+    deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
   const contentToReport = remainingContent.countsByKind.has('pods.')
@@ -89,7 +99,9 @@ async function reconcile(
   }
   const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
   const body = { ...latestNamespace, spec: { ...namespace.spec, finalizers } };
-  await ignoringNotFound(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, callContext));
+  await ignoringNotFound(
+    context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, callContext),
+  );
   return undefined;
 }
 
@@ -122,7 +134,8 @@ async function deleteContent(
   // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
   let deletedCount = await deleteObjectsOfKind(context, namespace, podKind, remainingContent, callContext);
   if (remainingContent.countsByKind.size > 0) return deletedCount;
-  for (const kind of nonPodKinds) deletedCount += await deleteObjectsOfKind(context, namespace, kind, remainingContent, callContext);
+  for (const kind of nonPodKinds)
+    deletedCount += await deleteObjectsOfKind(context, namespace, kind, remainingContent, callContext);
   return deletedCount;
 }
 
@@ -144,15 +157,18 @@ async function deleteObjectsOfKind(
     const { items } = await client.list({ namespace }, callContext);
     const liveObjects = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     if (liveObjects.length > 0) await deleteAll(client, namespace, liveObjects, callContext);
-    const remainingObjects = liveObjects.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
+    const remainingObjects =
+      liveObjects.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
     for (const { metadata } of remainingObjects) {
       increment(remainingContent.countsByKind, `${kind.resource}.${kind.group}`);
-      for (const finalizerName of metadata.finalizers ?? []) increment(remainingContent.countsByFinalizer, finalizerName);
+      for (const finalizerName of metadata.finalizers ?? [])
+        increment(remainingContent.countsByFinalizer, finalizerName);
     }
     return liveObjects.length;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (!isNotFound(error) || !(await isKindRemoved(context, kind, callContext))) remainingContent.failures.push(error);
+    if (!isNotFound(error) || !(await isKindRemoved(context, kind, callContext)))
+      remainingContent.failures.push(error);
     return 0;
   }
 }
@@ -197,6 +213,8 @@ async function writeConditions(
   if (deepEqual(conditions, currentConditions)) return namespace;
   const updatedNamespace = { ...namespace, status: { ...namespace.status, conditions } };
   return (
-    (await ignoringNotFound(context.client.for<Namespace>(namespaceKind).updateStatus(updatedNamespace, callContext))) ?? updatedNamespace
+    (await ignoringNotFound(
+      context.client.for<Namespace>(namespaceKind).updateStatus(updatedNamespace, callContext),
+    )) ?? updatedNamespace
   );
 }

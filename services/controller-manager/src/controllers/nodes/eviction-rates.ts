@@ -68,7 +68,8 @@ export class EvictionRateLimiter {
     const perSecond = evictionsPerSecond(zone, nodes);
     const nowMs = this.#world.clock.monotonicMs();
     if (perSecond === 0 || nowMs < (this.#nextEvictionAtMs.get(zone) ?? 0)) return false;
-    for (const [otherZone, atMs] of this.#nextEvictionAtMs) if (atMs <= nowMs) this.#nextEvictionAtMs.delete(otherZone);
+    for (const [otherZone, atMs] of this.#nextEvictionAtMs)
+      if (atMs <= nowMs) this.#nextEvictionAtMs.delete(otherZone);
     this.#nextEvictionAtMs.set(zone, nowMs + 1_000 / perSecond);
     return true;
   }

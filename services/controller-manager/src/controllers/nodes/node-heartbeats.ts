@@ -26,7 +26,10 @@ export interface NodeTimeouts {
  * If the user sets only the limit for heartbeats, it also applies to a kubelet's restart, so no node counts
  * as lost before that limit.
  */
-export function resolveNodeTimeouts({ nodeMonitorGraceMs, nodeRestartGraceMs }: ControllerOptions): NodeTimeouts {
+export function resolveNodeTimeouts({
+  nodeMonitorGraceMs,
+  nodeRestartGraceMs,
+}: ControllerOptions): NodeTimeouts {
   const isDefault = nodeMonitorGraceMs === nodeMonitorGraceMsDefault;
   const restartGraceMs = nodeRestartGraceMs ?? (isDefault ? nodeRestartGraceMsDefault : nodeMonitorGraceMs);
   return { heartbeatTimeoutMs: Math.max(twoRenewalsMs, nodeMonitorGraceMs), restartGraceMs };
@@ -85,7 +88,10 @@ export class NodeHeartbeats {
 
   /** Called whenever the node renews its Lease or posts its status. */
   recordHeartbeat(name: string): void {
-    const heartbeat = { atMs: this.#context.world.clock.monotonicMs(), observedAtMs: this.#observedTime.sample() };
+    const heartbeat = {
+      atMs: this.#context.world.clock.monotonicMs(),
+      observedAtMs: this.#observedTime.sample(),
+    };
     this.#heartbeats.set(name, heartbeat);
     void this.#backdateIfLate(name, heartbeat);
   }
@@ -163,9 +169,11 @@ export class NodeHeartbeats {
     if (watchedKubelet === undefined && !canWatch) return undefined;
     const onExit = () => {
       const kubelet = this.#kubeletsByAddress.get(kubeletAddress);
-      for (const nodeName of kubelet?.watch.hasResponded === true ? kubelet.nodes : []) this.#onExit?.(nodeName);
+      for (const nodeName of kubelet?.watch.hasResponded === true ? kubelet.nodes : [])
+        this.#onExit?.(nodeName);
     };
-    const watch = watchedKubelet?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, onExit });
+    const watch =
+      watchedKubelet?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, onExit });
     if (watch === undefined) return undefined;
     const kubelet = watchedKubelet ?? { watch, nodes: new Set() };
     kubelet.nodes.add(name);

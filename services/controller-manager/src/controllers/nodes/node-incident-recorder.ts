@@ -1,6 +1,6 @@
 import { type Pod, type Taint, tolerates } from '@kubelab/api';
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
-import { failureCauseOf, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
+import { failureCauseOf, formatSeconds, type StepWait, type Tracer } from '@kubelab/telemetry';
 import type { NodeTimeouts } from './node-heartbeats.js';
 import { computeEvictionTime } from './taint-eviction.js';
 
@@ -15,7 +15,10 @@ const unreachableTaint: Taint = { key: 'node.kubernetes.io/unreachable', effect:
 export class NodeIncidentRecorder {
   readonly #tracer: Tracer | undefined;
   readonly #limits: NodeTimeouts;
-  readonly #lossesByNode = new Map<string, { readonly trace: string; isEvictionDelayed?: true; isTainted?: true }>();
+  readonly #lossesByNode = new Map<
+    string,
+    { readonly trace: string; isEvictionDelayed?: true; isTainted?: true }
+  >();
 
   constructor(tracer: Tracer | undefined, limits: NodeTimeouts) {
     this.#tracer = tracer;
@@ -44,7 +47,11 @@ export class NodeIncidentRecorder {
   recordLoss(node: string, reason: 'ended' | 'silent', callContext: CallContext): CallContext {
     const tracer = this.#tracer;
     if (tracer === undefined || this.#lossesByNode.has(node)) return this.withLossTrace(node, callContext);
-    const [subject, trace, hasExited] = [`node/${node}` as const, tracer.newSampledContext(), reason === 'ended'];
+    const [subject, trace, hasExited] = [
+      `node/${node}` as const,
+      tracer.newSampledContext(),
+      reason === 'ended',
+    ];
     const span = tracer.adopt('node lost', 'internal', trace, undefined);
     span?.set('k8s.object', node);
     span?.end();
@@ -101,7 +108,12 @@ export class NodeIncidentRecorder {
     const subject = `node/${node}` as const;
     const reason = hasReadyNode ? 'the rate of evictions is limited' : 'no node is ready to take its pods';
     const text = `evicts nothing from ${node} for now: ${reason}`;
-    this.#tracer?.recordStep({ kind: 'node.spared', subject, text, causes: [{ kind: 'node.notReady', subject }] });
+    this.#tracer?.recordStep({
+      kind: 'node.spared',
+      subject,
+      text,
+      causes: [{ kind: 'node.notReady', subject }],
+    });
   }
 
   recordTaint(node: string, pods: readonly Pod[], timeMs: number | undefined, { trace }: CallContext): void {
@@ -121,7 +133,9 @@ export class NodeIncidentRecorder {
       causes: [{ kind: wasDelayed ? 'node.spared' : 'node.notReady', subject }],
       wait: wasDelayed ? wait : undefined,
       untilMs:
-        timeMs === undefined || tolerationTimesMs.length === 0 ? undefined : timeMs + Math.min(...tolerationTimesMs),
+        timeMs === undefined || tolerationTimesMs.length === 0
+          ? undefined
+          : timeMs + Math.min(...tolerationTimesMs),
       timeMs,
       trace,
     });

@@ -25,14 +25,21 @@ const configKey = `${joinConfigMap.namespace}/${joinConfigMap.name}`;
  * Returns a /24 of an IPv4 range that overlaps none of `usedCidrs`. The search wraps around, and begins after
  * `lastAssignedCidr`, so the addresses of a deleted node are used again as late as possible.
  */
-export function findFreePodCidr(range: string, usedCidrs: readonly string[], lastAssignedCidr = ''): string | undefined {
+export function findFreePodCidr(
+  range: string,
+  usedCidrs: readonly string[],
+  lastAssignedCidr = '',
+): string | undefined {
   const clusterRange = parseCidr(range);
   if (clusterRange?.address.version !== 4 || clusterRange.prefix > nodePrefixLength) return undefined;
   const usedSubnets = usedCidrs.flatMap((text) => parseCidr(text) ?? []);
   const overlapsUsedSubnet = (subnet: Cidr) =>
     usedSubnets.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
   const length = Math.min(subnetsMax, sizeOfCidr(clusterRange) / addressesPerNode);
-  const subnets = Array.from({ length }, (_, index) => `${addressInCidr(clusterRange, index * addressesPerNode)}/${nodePrefixLength}`);
+  const subnets = Array.from(
+    { length },
+    (_, index) => `${addressInCidr(clusterRange, index * addressesPerNode)}/${nodePrefixLength}`,
+  );
   const startIndex = subnets.indexOf(lastAssignedCidr) + 1;
   return [...subnets.slice(startIndex), ...subnets.slice(0, startIndex)].find((text) => {
     const subnet = parseCidr(text);
@@ -62,7 +69,9 @@ export const nodeIpamController: Controller = {
       if (configMaps.get(configKey) === undefined) return;
       for (const node of nodes.list().filter(lacksCidr)) queue.add(node.metadata.name);
     };
-    configMaps.addHandlers({ changed: (configMap) => keyOf(configMap) === configKey && enqueueNodesWithoutCidr() });
+    configMaps.addHandlers({
+      changed: (configMap) => keyOf(configMap) === configKey && enqueueNodesWithoutCidr(),
+    });
     nodes.addHandlers({
       changed: (node, _old, trace) => lacksCidr(node) && queue.add(node.metadata.name, trace),
       deleted: ({ metadata }) => {
@@ -74,7 +83,10 @@ export const nodeIpamController: Controller = {
       const node = nodes.get(name);
       const range = configMaps.get(configKey)?.data?.podRange;
       if (node === undefined || range === undefined || !lacksCidr(node)) return undefined;
-      const usedCidrs = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...assignedCidrs.values()];
+      const usedCidrs = [
+        ...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []),
+        ...assignedCidrs.values(),
+      ];
       const podCIDR = assignedCidrs.get(name) ?? findFreePodCidr(range, usedCidrs, lastAssignedCidr);
       if (podCIDR === undefined) {
         recordNodeEvent(context, node, 'CIDRNotAvailable', 'status is now: CIDRNotAvailable');

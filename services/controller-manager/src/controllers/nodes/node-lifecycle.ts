@@ -16,7 +16,7 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { EvictionRateLimiter } from './eviction-rates.js';
 import { NodeHeartbeats, resolveNodeTimeouts } from './node-heartbeats.js';
 import { NodeIncidentRecorder } from './node-incident-recorder.js';
-import { isReadinessNoExecute, computeTaints, unreachableTaintKey } from './node-taints.js';
+import { computeTaints, isReadinessNoExecute, unreachableTaintKey } from './node-taints.js';
 
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
@@ -46,7 +46,8 @@ export const nodeLifecycleController: Controller = {
             'RegisteredNode',
             `event: Registered Node ${node.metadata.name} in Controller`,
           );
-        if (heartbeatTimeOf(node) !== heartbeatTimeOf(oldNode)) heartbeats.recordHeartbeat(node.metadata.name);
+        if (heartbeatTimeOf(node) !== heartbeatTimeOf(oldNode))
+          heartbeats.recordHeartbeat(node.metadata.name);
         queue.add(node.metadata.name, trace);
       },
       deleted: (node) => {
@@ -77,8 +78,18 @@ export const nodeLifecycleController: Controller = {
       const updatedNode =
         lossReason === undefined || conditionStatusOf(node, 'Ready') === 'Unknown'
           ? node
-          : await markUnknown({ ...context, incidents }, node, podsByNode.get(name), incidents.recordLoss(name, lossReason, callContext));
-      await syncNode({ ...context, incidents }, updatedNode, rateLimiter, incidents.withLossTrace(name, callContext));
+          : await markUnknown(
+              { ...context, incidents },
+              node,
+              podsByNode.get(name),
+              incidents.recordLoss(name, lossReason, callContext),
+            );
+      await syncNode(
+        { ...context, incidents },
+        updatedNode,
+        rateLimiter,
+        incidents.withLossTrace(name, callContext),
+      );
       return { requeueAfterMs: checkEveryMs };
     };
   },
@@ -155,7 +166,12 @@ async function markPodsNotReady(
     const patch = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime }] } };
     const target = { namespace: pod.metadata.namespace, name: pod.metadata.name, subresource: 'status' };
     const message = 'Node is not ready';
-    context.events.record(pod, { type: 'Warning', reason: 'NodeNotReady', message, trace: callContext.trace });
+    context.events.record(pod, {
+      type: 'Warning',
+      reason: 'NodeNotReady',
+      message,
+      trace: callContext.trace,
+    });
     try {
       const timeMs = context.incidents.nowMs();
       await context.client.for<Pod>(podKind).patch(target, 'strategic', patch, callContext);
@@ -190,7 +206,8 @@ async function syncNode(
   const nodes = isNotReady ? context.informer<Node>(nodeKind).list() : [];
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => conditionStatusOf(other, 'Ready') === 'True');
-  const mayEvict = hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rateLimiter.tryAcquire(node, nodes));
+  const mayEvict =
+    hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rateLimiter.tryAcquire(node, nodes));
   if (isNotReady && !mayEvict) context.incidents.recordEvictionDelay(node.metadata.name, { hasReadyNode });
   const taints = computeTaints(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = betaLabelUpdatesOf(node);
@@ -199,8 +216,10 @@ async function syncNode(
   const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };
   const timeMs = context.incidents.nowMs();
   await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext);
-  const isUnreachableNoExecute = (taint: Taint) => taint.key === unreachableTaintKey && taint.effect === 'NoExecute';
+  const isUnreachableNoExecute = (taint: Taint) =>
+    taint.key === unreachableTaintKey && taint.effect === 'NoExecute';
   if (taints.some(isUnreachableNoExecute) && !oldTaints.some(isUnreachableNoExecute))
     context.incidents.recordTaint(name, context.informer<Pod>(podKind).list(), timeMs, callContext);
-  if (!isNotReady && oldTaints.some(({ key }) => key === unreachableTaintKey)) context.incidents.recordReady(name, timeMs);
+  if (!isNotReady && oldTaints.some(({ key }) => key === unreachableTaintKey))
+    context.incidents.recordReady(name, timeMs);
 }

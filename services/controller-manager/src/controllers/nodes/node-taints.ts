@@ -28,14 +28,17 @@ export function computeTaints({ spec, status }: Node, mayEvict: boolean, timeAdd
     ({ type, status: state }) => conditionTaints.get(`${type}=${state}`) ?? [],
   );
   if (spec?.unschedulable === true) taintKeys.push(unschedulableTaintKey);
-  const taintsWithEffect = (effect: string) => [...new Set(taintKeys)].map((key) => ({ key, effect, timeAdded }));
+  const taintsWithEffect = (effect: string) =>
+    [...new Set(taintKeys)].map((key) => ({ key, effect, timeAdded }));
   const desiredTaints = [
     ...taintsWithEffect('NoSchedule'),
     ...(mayEvict ? taintsWithEffect('NoExecute').filter(isReadinessNoExecute) : []),
   ];
   const isManaged = (taint: Taint) =>
     isReadinessNoExecute(taint) || (taint.effect === 'NoSchedule' && managedKeys.has(taint.key));
-  const retainedTaints = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || hasTaint(desiredTaints, taint));
+  const retainedTaints = (spec?.taints ?? []).filter(
+    (taint) => !isManaged(taint) || hasTaint(desiredTaints, taint),
+  );
   return [...retainedTaints, ...desiredTaints.filter((taint) => !hasTaint(retainedTaints, taint))];
 }
 

@@ -22,7 +22,9 @@ export const nodeTtlController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const nodes = context.informer<Node>(nodeKind);
-    nodes.addHandlers({ changed: (node, _old, trace) => newTtlOf(node) && queue.add(node.metadata.name, trace) });
+    nodes.addHandlers({
+      changed: (node, _old, trace) => newTtlOf(node) && queue.add(node.metadata.name, trace),
+    });
     return async (name, callContext) => {
       const node = nodes.get(name);
       const seconds = node && newTtlOf(node);
@@ -37,7 +39,9 @@ export const nodeTtlController: Controller = {
       const matchingRanges = ttlRanges.filter(
         ({ nodesMin, nodesMax }) => nodesMin <= nodes.size && nodes.size <= nodesMax,
       );
-      const isUpToDate = matchingRanges.some(({ seconds }) => seconds === metadata.annotations?.[ttlAnnotation]);
+      const isUpToDate = matchingRanges.some(
+        ({ seconds }) => seconds === metadata.annotations?.[ttlAnnotation],
+      );
       return isUpToDate ? undefined : matchingRanges[0]?.seconds;
     }
   },

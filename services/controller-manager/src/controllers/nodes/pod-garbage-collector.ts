@@ -48,7 +48,8 @@ export const podGarbageCollector: Controller = {
     queue.add(sweepKey);
     return async (key, callContext) => {
       if (key === sweepKey) {
-        for (const pod of podsByNode.get('').filter(isTerminatingWhilePending)) await failAndDelete(context, pod, false, callContext);
+        for (const pod of podsByNode.get('').filter(isTerminatingWhilePending))
+          await failAndDelete(context, pod, false, callContext);
         return sweepTerminatedPods(context, callContext);
       }
       const pod = pods.get(key);

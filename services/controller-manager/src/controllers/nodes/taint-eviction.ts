@@ -9,7 +9,7 @@ import {
   tolerates,
 } from '@kubelab/api';
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
-import { type Step, formatSeconds } from '@kubelab/telemetry';
+import { formatSeconds, type Step } from '@kubelab/telemetry';
 import { deleteDisruptedPod } from '../../common/disrupt.js';
 import { getLostPodTracker } from '../../common/lost-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -60,7 +60,9 @@ export const taintEvictionController: Controller = {
       changed: (node, old, trace) => {
         const previousTimes = firstSeenTimes.get(node.metadata.name);
         const nowMs = context.world.clock.nowMs();
-        const taintTimes = noExecuteTaintsOf(node).map(({ key }) => [key, previousTimes?.get(key) ?? nowMs] as const);
+        const taintTimes = noExecuteTaintsOf(node).map(
+          ({ key }) => [key, previousTimes?.get(key) ?? nowMs] as const,
+        );
         if (taintTimes.length === 0) firstSeenTimes.delete(node.metadata.name);
         else firstSeenTimes.set(node.metadata.name, new Map(taintTimes));
         if (deepEqual(noExecuteTaintsOf(node), noExecuteTaintsOf(old))) return;
@@ -73,7 +75,8 @@ export const taintEvictionController: Controller = {
         const hasNodeChanged = old?.spec?.nodeName !== pod.spec?.nodeName;
         const needsCheck =
           old === undefined || hasNodeChanged || !deepEqual(old.spec?.tolerations, pod.spec?.tolerations);
-        if (needsCheck && noExecuteTaintsOf(nodes.get(pod.spec?.nodeName ?? '')).length > 0) queue.add(keyOf(pod), trace);
+        if (needsCheck && noExecuteTaintsOf(nodes.get(pod.spec?.nodeName ?? '')).length > 0)
+          queue.add(keyOf(pod), trace);
       },
       deleted: cancelEviction,
     });
@@ -130,7 +133,10 @@ async function evict(
 ): Promise<void> {
   const timeMs = context.tracer?.nowMs();
   recordEvent(context, pod, 'Marking for deletion', callContext.trace);
-  const disruptionCause = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' };
+  const disruptionCause = {
+    reason: 'DeletionByTaintManager',
+    message: 'Taint manager: deleting due to NoExecute taint',
+  };
   if (!(await deleteDisruptedPod(context, pod, disruptionCause, callContext))) return;
   context.tracer?.recordStep({ ...buildEvictionStep(pod, taints), timeMs, trace: callContext.trace });
 }

@@ -15,7 +15,9 @@ const concurrentDeletionsMax = 16;
  */
 export function findSurplusPods(pods: readonly Pod[], threshold: number): Pod[] {
   if (threshold <= 0) return [];
-  const terminatedPods = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
+  const terminatedPods = pods.filter(
+    ({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed',
+  );
   const isEvicted = ({ status }: Pod) => status?.phase === 'Failed' && status.reason === 'Evicted';
   const sortKeyOf = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`;
   return terminatedPods

@@ -24,7 +24,9 @@ const defaultScaleUpPolicies: readonly HPAScalingPolicy[] = [
   { type: 'Pods', value: 4, periodSeconds: 15 },
   { type: 'Percent', value: 100, periodSeconds: 15 },
 ];
-const defaultScaleDownPolicies: readonly HPAScalingPolicy[] = [{ type: 'Percent', value: 100, periodSeconds: 15 }];
+const defaultScaleDownPolicies: readonly HPAScalingPolicy[] = [
+  { type: 'Percent', value: 100, periodSeconds: 15 },
+];
 
 export interface ScalingDecision {
   readonly replicas: number;
@@ -61,7 +63,9 @@ export function decideReplicas(
   const highestRecommendation = Math.max(desiredReplicas, ...recommendationsWithin(downWindowMs));
   history.recommendations.push({ atMs: nowMs, replicas: desiredReplicas });
   const hasNoBehavior = spec.behavior === undefined;
-  const stabilizedReplicas = hasNoBehavior ? highestRecommendation : Math.min(Math.max(currentReplicas, lowestRecommendation), highestRecommendation);
+  const stabilizedReplicas = hasNoBehavior
+    ? highestRecommendation
+    : Math.min(Math.max(currentReplicas, lowestRecommendation), highestRecommendation);
   const stabilizationReason =
     stabilizedReplicas === desiredReplicas
       ? undefined
@@ -76,9 +80,16 @@ export function decideReplicas(
           ] as const);
   const minReplicas = spec.minReplicas ?? 1;
   if (stabilizedReplicas > currentReplicas) {
-    const policyMax = hasNoBehavior ? Math.max(2 * currentReplicas, 4) : computeScaleUpLimit(scaleUpRules, history, currentReplicas, nowMs);
+    const policyMax = hasNoBehavior
+      ? Math.max(2 * currentReplicas, 4)
+      : computeScaleUpLimit(scaleUpRules, history, currentReplicas, nowMs);
     const limit = Math.min(policyMax, spec.maxReplicas);
-    if (stabilizedReplicas <= limit) return { replicas: Math.max(stabilizedReplicas, minReplicas), stabilizationReason, limitReason: undefined };
+    if (stabilizedReplicas <= limit)
+      return {
+        replicas: Math.max(stabilizedReplicas, minReplicas),
+        stabilizationReason,
+        limitReason: undefined,
+      };
     const limitReason =
       policyMax < spec.maxReplicas
         ? ([
@@ -86,13 +97,21 @@ export function decideReplicas(
             'the desired replica count is increasing faster than the maximum scale rate',
           ] as const)
         : (['TooManyReplicas', 'the desired replica count is more than the maximum replica count'] as const);
-    return { replicas: Math.max(limit, Math.min(minReplicas, spec.maxReplicas)), stabilizationReason, limitReason };
+    return {
+      replicas: Math.max(limit, Math.min(minReplicas, spec.maxReplicas)),
+      stabilizationReason,
+      limitReason,
+    };
   }
   if (stabilizedReplicas < currentReplicas) {
     const policyMin = computeScaleDownLimit(scaleDownRules, history, currentReplicas, nowMs);
     const limit = Math.max(policyMin, minReplicas);
     if (stabilizedReplicas >= limit)
-      return { replicas: Math.min(stabilizedReplicas, spec.maxReplicas), stabilizationReason, limitReason: undefined };
+      return {
+        replicas: Math.min(stabilizedReplicas, spec.maxReplicas),
+        stabilizationReason,
+        limitReason: undefined,
+      };
     const limitReason =
       policyMin > minReplicas
         ? ([
@@ -121,7 +140,9 @@ function computeScaleUpLimit(
   if (selectPolicy === 'Disabled') return currentReplicas;
   const limits = (rules?.policies ?? defaultScaleUpPolicies).map(({ type, value, periodSeconds }) => {
     const periodStartReplicas =
-      currentReplicas - sumRecentChanges(history.scaleUps, periodSeconds, nowMs) + sumRecentChanges(history.scaleDowns, periodSeconds, nowMs);
+      currentReplicas -
+      sumRecentChanges(history.scaleUps, periodSeconds, nowMs) +
+      sumRecentChanges(history.scaleDowns, periodSeconds, nowMs);
     return type === 'Pods' ? periodStartReplicas + value : Math.ceil(periodStartReplicas * (1 + value / 100));
   });
   return Math.max(currentReplicas, selectPolicy === 'Min' ? Math.min(...limits) : Math.max(...limits));
@@ -137,17 +158,27 @@ function computeScaleDownLimit(
   if (selectPolicy === 'Disabled') return currentReplicas;
   const limits = (rules?.policies ?? defaultScaleDownPolicies).map(({ type, value, periodSeconds }) => {
     const periodStartReplicas =
-      currentReplicas + sumRecentChanges(history.scaleDowns, periodSeconds, nowMs) - sumRecentChanges(history.scaleUps, periodSeconds, nowMs);
-    return type === 'Pods' ? periodStartReplicas - value : Math.floor(periodStartReplicas * (1 - value / 100));
+      currentReplicas +
+      sumRecentChanges(history.scaleDowns, periodSeconds, nowMs) -
+      sumRecentChanges(history.scaleUps, periodSeconds, nowMs);
+    return type === 'Pods'
+      ? periodStartReplicas - value
+      : Math.floor(periodStartReplicas * (1 - value / 100));
   });
   return Math.min(currentReplicas, selectPolicy === 'Min' ? Math.max(...limits) : Math.min(...limits));
 }
 
 /** Records a change of size. Policies consider at most the last half hour. */
-export function recordScaleEvent(history: ScalingHistory, oldReplicas: number, newReplicas: number, nowMs: number): void {
+export function recordScaleEvent(
+  history: ScalingHistory,
+  oldReplicas: number,
+  newReplicas: number,
+  nowMs: number,
+): void {
   const dropExpired = (changes: TimedReplicas[]) => changes.filter(({ atMs }) => nowMs - atMs < periodMaxMs);
   history.scaleUps = dropExpired(history.scaleUps);
   history.scaleDowns = dropExpired(history.scaleDowns);
   if (newReplicas > oldReplicas) history.scaleUps.push({ atMs: nowMs, replicas: newReplicas - oldReplicas });
-  if (newReplicas < oldReplicas) history.scaleDowns.push({ atMs: nowMs, replicas: oldReplicas - newReplicas });
+  if (newReplicas < oldReplicas)
+    history.scaleDowns.push({ atMs: nowMs, replicas: oldReplicas - newReplicas });
 }

@@ -42,7 +42,11 @@ export function readPodMetrics(list: unknown, resource: string): Map<string, Pod
     }
     const timestampMs = Date.parse(String(item.timestamp));
     const windowMatch = /^(\d+(?:\.\d+)?)s$/.exec(String(item.window));
-    usageByPod.set(item.metadata.name, { byContainer, timestampMs, windowMs: Number(windowMatch?.[1] ?? 0) * 1000 });
+    usageByPod.set(item.metadata.name, {
+      byContainer,
+      timestampMs,
+      windowMs: Number(windowMatch?.[1] ?? 0) * 1000,
+    });
   }
   return usageByPod;
 }
@@ -119,7 +123,8 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     const target = toMilli(quantityValue(averageValue));
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
     const replicas = computeReplicas(input, groups, { totalUsage, ratioOf, assumedUsageOf: () => target });
-    const metricName = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
+    const metricName =
+      spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
     return { replicas, status: toMetricStatus({ averageValue: averageText }), metricName };
   }
   const missingRequestError = describeMissingRequest(input.pods, source.name, container);
@@ -180,7 +185,9 @@ function isWarmingUp(pod: Pod, usage: PodUsage | undefined, nowMs: number): bool
   if (condition === undefined || Number.isNaN(startedAtMs)) return true;
   const readinessChangedAtMs = Date.parse(condition.lastTransitionTime ?? '');
   if (startedAtMs + cpuInitializationMs > nowMs)
-    return condition.status !== 'True' || (usage?.timestampMs ?? 0) < readinessChangedAtMs + (usage?.windowMs ?? 0);
+    return (
+      condition.status !== 'True' || (usage?.timestampMs ?? 0) < readinessChangedAtMs + (usage?.windowMs ?? 0)
+    );
   return condition.status !== 'True' && startedAtMs + initialReadinessMs > readinessChangedAtMs;
 }
 
@@ -218,7 +225,9 @@ function describeMissingRequest(
   for (const pod of pods) {
     if (podRequestOf(pod, resource, container) !== undefined) continue;
     const containers = longRunningContainers(pod, container);
-    const containerWithoutRequest = containers.find(({ resources }) => resources?.requests?.[resource] === undefined);
+    const containerWithoutRequest = containers.find(
+      ({ resources }) => resources?.requests?.[resource] === undefined,
+    );
     if (containerWithoutRequest !== undefined)
       return `missing request for ${resource} in container ${containerWithoutRequest.name} of Pod ${pod.metadata.name}`;
   }
@@ -245,10 +254,17 @@ function computeReplicas(
   { totalUsage, ratioOf, assumedUsageOf }: Load,
 ): number {
   const ratio = ratioOf(totalUsage, measuredPods);
-  const countedPods = [...measuredPods, ...(ratio === 1 ? [] : podsWithoutMetrics), ...(ratio > 1 ? unreadyPods : [])];
+  const countedPods = [
+    ...measuredPods,
+    ...(ratio === 1 ? [] : podsWithoutMetrics),
+    ...(ratio > 1 ? unreadyPods : []),
+  ];
   if (countedPods.length === measuredPods.length)
     return isWithinTolerance(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measuredPods.length);
-  const conservativeRatio = ratioOf(ratio < 1 ? totalUsage + sum(podsWithoutMetrics.map(assumedUsageOf)) : totalUsage, countedPods);
+  const conservativeRatio = ratioOf(
+    ratio < 1 ? totalUsage + sum(podsWithoutMetrics.map(assumedUsageOf)) : totalUsage,
+    countedPods,
+  );
   if (
     isWithinTolerance(conservativeRatio, tolerance) ||
     (ratio < 1 && conservativeRatio > 1) ||

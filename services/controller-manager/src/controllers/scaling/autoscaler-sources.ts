@@ -14,8 +14,8 @@ import type { CallContext } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { isReady } from '../../pods.js';
 import {
-  isWithinTolerance,
   formatMilli,
+  isWithinTolerance,
   type PodUsage,
   type Proposal,
   proposeReplicas,
@@ -23,7 +23,7 @@ import {
   type ScalingInput,
 } from './autoscaler-metrics.js';
 import { formatGoSelector } from './go-selector.js';
-import { kindOfReference, groupResourceOf } from './scale-target.js';
+import { groupResourceOf, kindOfReference } from './scale-target.js';
 
 /** An adapter, such as prometheus-adapter, serves these APIs. */
 const metricsApiGroups = { custom: 'custom.metrics.k8s.io', external: 'external.metrics.k8s.io' } as const;
@@ -105,7 +105,9 @@ async function proposeByCustomMetric(
     if (object !== undefined) {
       const { metric, describedObject, target } = object;
       const path = `${objectPath(reader, describedObject)}/${encodeURIComponent(metric.name)}`;
-      const [metricValue] = await readMetric(reader, 'custom', path, { metricLabelSelector: selectorTextOf(metric) });
+      const [metricValue] = await readMetric(reader, 'custom', path, {
+        metricLabelSelector: selectorTextOf(metric),
+      });
       const { replicas, current } = replicasForTotal(input, target, metricValue?.value ?? 0);
       const status = { type: 'Object', object: { metric, describedObject, current } };
       const metricName =
@@ -117,7 +119,9 @@ async function proposeByCustomMetric(
     if (external !== undefined) {
       const { metric, target } = external;
       const path = `namespaces/${namespace}/${encodeURIComponent(metric.name)}`;
-      const metricValues = await readMetric(reader, 'external', path, { labelSelector: selectorTextOf(metric) });
+      const metricValues = await readMetric(reader, 'external', path, {
+        labelSelector: selectorTextOf(metric),
+      });
       const total = metricValues.reduce((sum, { value }) => sum + value, 0);
       const { replicas, current } = replicasForTotal(input, target, total);
       const status = { type: 'External', external: { metric, current } };

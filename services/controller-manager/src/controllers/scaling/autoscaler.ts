@@ -18,7 +18,7 @@ import { type CallContext, isConflict, keyOf } from '@kubelab/client';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { autoscalerKind } from '../../kinds.js';
-import { decideReplicas, type ScalingHistory, newHistory, recordScaleEvent } from './autoscaler-behavior.js';
+import { decideReplicas, newHistory, recordScaleEvent, type ScalingHistory } from './autoscaler-behavior.js';
 import { type Proposal, toleranceDefault } from './autoscaler-metrics.js';
 import { failurePrefixOf, proposeByMetric } from './autoscaler-sources.js';
 import { getScale, type ScaleTarget } from './scale-target.js';
@@ -77,7 +77,12 @@ class Reconciliation {
   readonly #generationField: { readonly observedGeneration?: number };
   readonly #status: HorizontalPodAutoscalerStatus;
 
-  constructor(context: ControllerContext, autoscaler: Autoscaler, history: ScalingHistory, callContext: CallContext) {
+  constructor(
+    context: ControllerContext,
+    autoscaler: Autoscaler,
+    history: ScalingHistory,
+    callContext: CallContext,
+  ) {
     this.#context = context;
     this.#autoscaler = autoscaler;
     this.#history = history;
@@ -103,7 +108,8 @@ class Reconciliation {
       const { recommendations } = this.#history;
       if (recommendations.length === 0)
         recommendations.push({ atMs: this.#nowMs, replicas: target.replicas });
-      const desiredScale = this.#decideByBounds(spec, target) ?? (await this.#decideByMetrics(spec, target, selectors));
+      const desiredScale =
+        this.#decideByBounds(spec, target) ?? (await this.#decideByMetrics(spec, target, selectors));
       if (desiredScale !== undefined) await this.#scale(target, desiredScale);
     }
     await this.#writeStatus();
@@ -121,7 +127,12 @@ class Reconciliation {
     const actionText = "to get the target's current scale";
     try {
       const target = await getScale(this.#context, { namespace, ...scaleTargetRef }, this.#callContext);
-      this.#setCondition('AbleToScale', 'True', 'SucceededGetScale', `the HPA controller was able ${actionText}`);
+      this.#setCondition(
+        'AbleToScale',
+        'True',
+        'SucceededGetScale',
+        `the HPA controller was able ${actionText}`,
+      );
       return target;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -136,7 +147,10 @@ class Reconciliation {
     }
   }
 
-  #decideByBounds({ minReplicas = 1, maxReplicas }: Spec, { replicas }: ScaleTarget): DesiredScale | undefined {
+  #decideByBounds(
+    { minReplicas = 1, maxReplicas }: Spec,
+    { replicas }: ScaleTarget,
+  ): DesiredScale | undefined {
     // A workload that another client has scaled to zero is paused (KEP-2021).
     const mayScaleFromZero = hasFeature(this.#context.world, 'HPAScaleToZero')
       ? this.#isScaledToZero
@@ -153,9 +167,14 @@ class Reconciliation {
     return undefined;
   }
 
-  async #decideByMetrics(spec: Spec, target: ScaleTarget, selectors: Selectors): Promise<DesiredScale | undefined> {
+  async #decideByMetrics(
+    spec: Spec,
+    target: ScaleTarget,
+    selectors: Selectors,
+  ): Promise<DesiredScale | undefined> {
     const pods = this.#selectPods(target, selectors);
-    const highestProposal = typeof pods === 'string' ? pods : await this.#findHighestProposal(spec, target, pods);
+    const highestProposal =
+      typeof pods === 'string' ? pods : await this.#findHighestProposal(spec, target, pods);
     if (typeof highestProposal === 'string') {
       this.#recordEvent('Warning', 'FailedComputeMetricsReplicas', highestProposal);
       return undefined;
@@ -180,7 +199,10 @@ class Reconciliation {
     );
     return {
       replicas,
-      reason: highestProposal.replicas > currentReplicas ? `${highestProposal.metricName} above target` : 'All metrics below target',
+      reason:
+        highestProposal.replicas > currentReplicas
+          ? `${highestProposal.metricName} above target`
+          : 'All metrics below target',
     };
   }
 
@@ -207,7 +229,10 @@ class Reconciliation {
       .inNamespace(namespace)
       .filter((autoscaler) => {
         const otherSelector = selectors.get(keyOf(autoscaler));
-        return otherSelector !== undefined && pods.some(({ metadata }) => matchesAll(otherSelector, metadata.labels));
+        return (
+          otherSelector !== undefined &&
+          pods.some(({ metadata }) => matchesAll(otherSelector, metadata.labels))
+        );
       });
     if (matchingAutoscalers.length < 2) return pods;
     const autoscalerNames = matchingAutoscalers.map(keyOf).join(' ');
@@ -248,7 +273,8 @@ class Reconciliation {
       this.#status.currentMetrics?.push(typeof proposal === 'string' ? { type: '' } : proposal.status);
       if (typeof proposal === 'string')
         failures.push({ spec, reason: `FailedGet${spec.type}Metric`, message: proposal });
-      else if (highestProposal === undefined || proposal.replicas > highestProposal.replicas) highestProposal = proposal;
+      else if (highestProposal === undefined || proposal.replicas > highestProposal.replicas)
+        highestProposal = proposal;
     }
     for (const { reason, message } of failures) this.#recordEvent('Warning', reason, message);
     const [firstFailure] = failures;

@@ -19,8 +19,8 @@ import { disruptionBudgetKind } from '../../kinds.js';
 import { controllerOf } from '../../owners.js';
 import { isReady } from '../../pods.js';
 import { formatGoSelector } from './go-selector.js';
-import { getScale, hasScale, kindOfReference, groupResourceOf } from './scale-target.js';
-import { resetStaleDisruption, disruptionExpiryMsOf } from './stale-disruption.js';
+import { getScale, groupResourceOf, hasScale, kindOfReference } from './scale-target.js';
+import { disruptionExpiryMsOf, resetStaleDisruption } from './stale-disruption.js';
 
 /** A granted eviction counts for this long, unless the pod's deletion is seen earlier. */
 const deletionTimeoutMs = 120_000;
@@ -96,7 +96,8 @@ async function reconcile(
   recordProblems(context, budget, { pods, expected }, callContext.trace);
   if (!sameStatus(disruptionBudgetKind, status, budget.status))
     await context.client.for<Budget>(disruptionBudgetKind).updateStatus({ ...budget, status }, callContext);
-  for (const grantedAt of Object.values(disruptedPods)) queue.addAfter(key, Date.parse(grantedAt) + deletionTimeoutMs - nowMs);
+  for (const grantedAt of Object.values(disruptedPods))
+    queue.addAfter(key, Date.parse(grantedAt) + deletionTimeoutMs - nowMs);
   return undefined;
 }
 
@@ -194,7 +195,8 @@ async function sumOwnerScales(
     // rollout.
     const topOwner = setOwner?.kind === 'Deployment' ? setOwner : owner;
     const ownerScale = await ignoringNotFound(getScale(context, { namespace, ...topOwner }, callContext));
-    if (ownerScale?.scale.metadata.uid !== topOwner.uid) return `found no controllers for pod "${pod.metadata.name}"`;
+    if (ownerScale?.scale.metadata.uid !== topOwner.uid)
+      return `found no controllers for pod "${pod.metadata.name}"`;
     // Marks the direct owner as visited. Only the top-level owner contributes its scale.
     scalesByOwner.set(owner.uid, 0);
     scalesByOwner.set(topOwner.uid, ownerScale.replicas);
@@ -204,7 +206,12 @@ async function sumOwnerScales(
 
 function buildStatus(
   budget: Budget,
-  observedState: { pods: readonly Pod[]; disruptedPods: Record<string, string>; expected: ExpectedCounts; nowMs: number },
+  observedState: {
+    pods: readonly Pod[];
+    disruptedPods: Record<string, string>;
+    expected: ExpectedCounts;
+    nowMs: number;
+  },
 ): PodDisruptionBudgetStatus {
   const { pods, disruptedPods, expected, nowMs } = observedState;
   const healthyCount = pods.filter(
@@ -229,7 +236,7 @@ function buildStatus(
     disruptionsAllowed: allowedCount,
     expectedPods: count,
     observedGeneration: budget.metadata.generation ?? 0,
-    ...(Object.keys(disruptedPods).length === 0 ? {} : { disruptedPods: disruptedPods }),
+    ...(Object.keys(disruptedPods).length === 0 ? {} : { disruptedPods }),
     conditions: withCondition(budget.status?.conditions, condition, nowMs),
   };
 }

@@ -45,7 +45,8 @@ export function watchServices(context: ControllerContext, queue: WorkQueue): voi
     changed: (pod, old, trace) => {
       if (old !== undefined && !affectsEndpoints(pod, old)) return;
       enqueueServicesOf(pod, trace);
-      if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels)) enqueueServicesOf(old, trace);
+      if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels))
+        enqueueServicesOf(old, trace);
     },
     deleted: enqueueServicesOf,
   });
@@ -145,7 +146,14 @@ export function groupByPorts(
       const portNumber = resolveTargetPort(port, pod);
       return portNumber === undefined
         ? []
-        : [{ name: port.name ?? '', port: portNumber, protocol: port.protocol ?? 'TCP', ...appProtocolOf(port) }];
+        : [
+            {
+              name: port.name ?? '',
+              port: portNumber,
+              protocol: port.protocol ?? 'TCP',
+              ...appProtocolOf(port),
+            },
+          ];
     });
     const key = JSON.stringify(ports);
     const group = groups.get(key) ?? { ports, pods: [] };
@@ -227,8 +235,15 @@ async function reconcileEndpoints(
   });
   const overCapacityValue = isTruncated ? 'truncated' : undefined;
   // As in Kubernetes, the headless label alone causes no write.
-  const storedLabels = definedEntries({ ...existingEndpoints?.metadata.labels, [headlessLabel]: headlessValue });
-  const storedState = [existingEndpoints?.subsets ?? [], storedLabels, existingEndpoints?.metadata.annotations?.[overCapacityAnnotation]];
+  const storedLabels = definedEntries({
+    ...existingEndpoints?.metadata.labels,
+    [headlessLabel]: headlessValue,
+  });
+  const storedState = [
+    existingEndpoints?.subsets ?? [],
+    storedLabels,
+    existingEndpoints?.metadata.annotations?.[overCapacityAnnotation],
+  ];
   if (deepEqual(storedState, [subsets, labels, overCapacityValue])) return undefined;
   const annotations = definedEntries({
     ...existingEndpoints?.metadata.annotations,
@@ -239,7 +254,9 @@ async function reconcileEndpoints(
   const metadata = { ...existingEndpoints?.metadata, namespace, name, labels, annotations };
   const desiredEndpoints: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
   try {
-    await (existingEndpoints === undefined ? client.create(desiredEndpoints, callContext) : client.update(desiredEndpoints, callContext));
+    await (existingEndpoints === undefined
+      ? client.create(desiredEndpoints, callContext)
+      : client.update(desiredEndpoints, callContext));
   } catch (error) {
     const [reason, action] = existingEndpoints
       ? ['FailedToUpdateEndpoint', 'update endpoint']
@@ -278,17 +295,19 @@ function buildSubsets(service: Service, matchingPods: readonly Pod[]) {
     targetRef: targetRefOf(pod),
   });
   const addressesOf = (pods: readonly Pod[]) => pods.map(addressOf).sort((a, b) => (a.ip < b.ip ? -1 : 1));
-  const subsets = groupByPods(service, backendPods.slice(0, addressesMax)).map(({ ports, pods }): EndpointSubset => {
-    const addresses = addressesOf(pods.filter(countsAsReady));
-    const notReadyAddresses = addressesOf(pods.filter((pod) => !countsAsReady(pod)));
-    return {
-      ...(addresses.length === 0 ? {} : { addresses }),
-      ...(notReadyAddresses.length === 0 ? {} : { notReadyAddresses }),
-      ...(ports.length === 0
-        ? {}
-        : { ports: ports.map(({ name, ...port }) => (name === '' ? port : { name, ...port })) }),
-    };
-  });
+  const subsets = groupByPods(service, backendPods.slice(0, addressesMax)).map(
+    ({ ports, pods }): EndpointSubset => {
+      const addresses = addressesOf(pods.filter(countsAsReady));
+      const notReadyAddresses = addressesOf(pods.filter((pod) => !countsAsReady(pod)));
+      return {
+        ...(addresses.length === 0 ? {} : { addresses }),
+        ...(notReadyAddresses.length === 0 ? {} : { notReadyAddresses }),
+        ...(ports.length === 0
+          ? {}
+          : { ports: ports.map(({ name, ...port }) => (name === '' ? port : { name, ...port })) }),
+      };
+    },
+  );
   return { subsets, isTruncated: backendPods.length > addressesMax };
 }
 
@@ -296,11 +315,16 @@ function buildSubsets(service: Service, matchingPods: readonly Pod[]) {
  * Groups ports by the set of pods that serve them. So each port is in one subset, and a pod may be in
  * several.
  */
-function groupByPods(service: Service, backendPods: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
+function groupByPods(
+  service: Service,
+  backendPods: readonly Pod[],
+): { ports: ResolvedPort[]; pods: Pod[] }[] {
   const groups = groupByPorts(service, backendPods);
   // A headless Service needs no ports.
   if ((service.spec?.ports ?? []).length === 0) return groups;
-  const distinctPorts = new Map(groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]));
+  const distinctPorts = new Map(
+    groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]),
+  );
   const subsets = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
   for (const port of sortPortsByHash('Endpoints', [...distinctPorts.values()])) {
     const groupsWithPort = groups.filter(({ ports }) => ports.some((other) => deepEqual(other, port)));

@@ -12,12 +12,12 @@ import { keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddressOf } from '../../pods.js';
 import {
-  hasManagedEndpoints,
   groupByPorts,
+  hasManagedEndpoints,
   hostnameFieldOf,
   isBackend,
-  needsUserAction,
   listSelectedPods,
+  needsUserAction,
   serviceFamilies,
   targetRefOf,
   watchServices,
@@ -56,7 +56,9 @@ export const endpointSliceController: Controller = {
       if (writer.requeueIfCacheStale(key, callContext)) return undefined;
       const service = services.get(key);
       if (service === undefined) {
-        const ownedSlices = writer.slicesOf(key).filter(({ metadata }) => metadata.ownerReferences !== undefined);
+        const ownedSlices = writer
+          .slicesOf(key)
+          .filter(({ metadata }) => metadata.ownerReferences !== undefined);
         await writer.remove(key, ownedSlices, callContext);
         return undefined;
       }
@@ -70,14 +72,21 @@ export const endpointSliceController: Controller = {
       };
       try {
         await writer.write(
-          { owner: service, groups, labels, triggerTime: triggerTimes.computeTriggerTime(service, matchingPods) },
+          {
+            owner: service,
+            groups,
+            labels,
+            triggerTime: triggerTimes.computeTriggerTime(service, matchingPods),
+          },
           callContext,
         );
       } catch (error) {
         const [slice] = writer.slicesOf(key);
         const action = slice === undefined ? 'create' : `update ${slice.metadata.name}`;
         if (needsUserAction(error))
-          recordUpdateFailure(context, service, [`failed to ${action} EndpointSlice for Service ${key}: ${error.message}`]);
+          recordUpdateFailure(context, service, [
+            `failed to ${action} EndpointSlice for Service ${key}: ${error.message}`,
+          ]);
         throw error;
       }
       return pods.length < matchingPods.length ? { requeueAfterMs: missingNodeRetryMs } : undefined;
@@ -99,7 +108,11 @@ function watchTopology(context: ControllerContext, enqueue: (key: string) => voi
   });
 }
 
-function recordUpdateFailure({ events }: ControllerContext, service: Service, errors: readonly string[]): void {
+function recordUpdateFailure(
+  { events }: ControllerContext,
+  service: Service,
+  errors: readonly string[],
+): void {
   const errorText = errors.length === 1 ? errors[0] : `[${errors.join(', ')}]`;
   const message = `Error updating Endpoint Slices for Service ${keyOf(service)}: ${errorText}`;
   events.record(service, { type: 'Warning', reason: 'FailedToUpdateEndpointSlices', message });
@@ -151,12 +164,21 @@ function buildEndpointGroups(
     hintEvents.update(service, addressType, disabledReason);
     if (groups.length === 0) return [{ addressType, ports: [], endpoints: [] }];
     const remainingEndpoints = [...endpoints];
-    return groups.map(({ ports, pods }) => ({ addressType, ports, endpoints: remainingEndpoints.splice(0, pods.length) }));
+    return groups.map(({ ports, pods }) => ({
+      addressType,
+      ports,
+      endpoints: remainingEndpoints.splice(0, pods.length),
+    }));
   });
 }
 
 /** `serving` means that the pod is ready; `ready` also requires that it is not terminating (KEP-1672). */
-function buildEndpoint(context: ControllerContext, service: Service, pod: Pod, addressType: IpFamily): Endpoint {
+function buildEndpoint(
+  context: ControllerContext,
+  service: Service,
+  pod: Pod,
+  addressType: IpFamily,
+): Endpoint {
   const terminating = pod.metadata.deletionTimestamp !== undefined;
   const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
   const serving = isReady(pod);

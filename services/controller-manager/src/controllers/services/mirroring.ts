@@ -54,14 +54,18 @@ function isMirrored({ metadata: { labels, annotations } }: Endpoints, service: S
 
 function buildEndpointGroups({ subsets = [] }: Endpoints): EndpointGroup[] {
   return subsets.flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {
-    const mirroredAddresses = [...addresses, ...notReadyAddresses].slice(0, endpointsMax).map(({ ip, ...rest }, index) => ({
-      family: ipFamilyOf(ip),
-      endpoint: { addresses: [standardIp(ip)], conditions: { ready: index < addresses.length }, ...rest },
-    }));
+    const mirroredAddresses = [...addresses, ...notReadyAddresses]
+      .slice(0, endpointsMax)
+      .map(({ ip, ...rest }, index) => ({
+        family: ipFamilyOf(ip),
+        endpoint: { addresses: [standardIp(ip)], conditions: { ready: index < addresses.length }, ...rest },
+      }));
     return [...new Set(mirroredAddresses.map(({ family }) => family))].map((addressType) => ({
       addressType,
       ports: ports.map((port) => ({ name: '', ...port })),
-      endpoints: mirroredAddresses.filter(({ family }) => family === addressType).map(({ endpoint }) => endpoint),
+      endpoints: mirroredAddresses
+        .filter(({ family }) => family === addressType)
+        .map(({ endpoint }) => endpoint),
     }));
   });
 }

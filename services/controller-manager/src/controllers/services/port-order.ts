@@ -14,7 +14,10 @@ const goFieldFormatters = {
  * Sorts the ports of Endpoints or an EndpointSlice by the same hash as Kubernetes. A client that wrongly
  * relies on the Service's port order then fails on kubelab as it would on Kubernetes.
  */
-export function sortPortsByHash<T extends Port>(kind: keyof typeof goFieldFormatters, ports: readonly T[]): T[] {
+export function sortPortsByHash<T extends Port>(
+  kind: keyof typeof goFieldFormatters,
+  ports: readonly T[],
+): T[] {
   if (ports.length < 2) return [...ports];
   const formatLikeGo = (port: T) =>
     `(v1.EndpointPort){${goFieldFormatters[kind](port)} AppProtocol:(*string)${port.appProtocol ?? '<nil>'}}`;

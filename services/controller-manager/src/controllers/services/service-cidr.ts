@@ -45,11 +45,16 @@ export const serviceCidrController: Controller = {
       if (remainingMs > 0) queue.addAfter(range.metadata.name, remainingMs);
       return remainingMs > 0;
     };
-    const reconcileFinalizer = protectWithFinalizer(context, queue, { kind: serviceCidrKind, finalizer, isInUse });
+    const reconcileFinalizer = protectWithFinalizer(context, queue, {
+      kind: serviceCidrKind,
+      finalizer,
+      isInUse,
+    });
     return async (name, callContext) => {
       await reconcileFinalizer(name, callContext);
       const range = ranges.get(name);
-      if (range !== undefined && isLive(range)) await setReadyCondition(context, range, readyState, callContext);
+      if (range !== undefined && isLive(range))
+        await setReadyCondition(context, range, readyState, callContext);
       return undefined;
     };
   },
@@ -91,5 +96,7 @@ async function setReadyCondition(
     status: { conditions },
   };
   const options = { fieldManager: 'service-cidr-controller', force: true, ...callContext };
-  await ignoringNotFound(client.for(serviceCidrKind).patch({ name, subresource: 'status' }, 'apply', applyPatch, options));
+  await ignoringNotFound(
+    client.for(serviceCidrKind).patch({ name, subresource: 'status' }, 'apply', applyPatch, options),
+  );
 }

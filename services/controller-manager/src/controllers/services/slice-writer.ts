@@ -57,7 +57,10 @@ export class SliceWriter {
    * The last write for each key. `trace` is the trace context of a postponed reconciliation, which resumes
    * when the informer reports the write.
    */
-  readonly #lastWrites = new Map<string, { version: number; untilMs: number; trace?: CallContext['trace'] }>();
+  readonly #lastWrites = new Map<
+    string,
+    { version: number; untilMs: number; trace?: CallContext['trace'] }
+  >();
   #cacheVersion = 0;
 
   constructor(context: ControllerContext, queue: WorkQueue, options: WriterOptions) {
@@ -75,7 +78,8 @@ export class SliceWriter {
     informer.addHandlers({
       changed: (slice, oldSlice) => {
         onSliceEvent(slice);
-        if (oldSlice !== undefined && !deepEqual(serviceKeysOf(oldSlice), serviceKeysOf(slice))) onSliceEvent(oldSlice);
+        if (oldSlice !== undefined && !deepEqual(serviceKeysOf(oldSlice), serviceKeysOf(slice)))
+          onSliceEvent(oldSlice);
       },
       deleted: onSliceEvent,
     });
@@ -102,11 +106,18 @@ export class SliceWriter {
     return true;
   }
 
-  async write({ owner, groups, triggerTime, ...desiredMetadata }: DesiredSlices, callContext: CallContext): Promise<void> {
+  async write(
+    { owner, groups, triggerTime, ...desiredMetadata }: DesiredSlices,
+    callContext: CallContext,
+  ): Promise<void> {
     const { manager, ownerKind, endpointsMax } = this.#options;
     const { namespace = '', name, deletionTimestamp } = owner.metadata;
     const key = keyOf(owner);
-    const labels = definedEntries({ ...desiredMetadata.labels, [serviceLabel]: name, [managedByLabel]: manager });
+    const labels = definedEntries({
+      ...desiredMetadata.labels,
+      [serviceLabel]: name,
+      [managedByLabel]: manager,
+    });
     const withTriggerTime = (baseAnnotations: MetadataMap | undefined, time?: string) =>
       definedEntries({ ...baseAnnotations, [triggerTimeAnnotation]: time });
     const staysEmpty = (slice: EndpointSlice) => isEmpty(slice) && groups.every(isEmpty);
@@ -135,9 +146,16 @@ export class SliceWriter {
       slice: EndpointSlice | undefined,
       { addressType, ports, endpoints }: EndpointGroup,
     ) => {
-      const annotations = withTriggerTime(desiredMetadata.annotations ?? slice?.metadata.annotations, triggerTime);
+      const annotations = withTriggerTime(
+        desiredMetadata.annotations ?? slice?.metadata.annotations,
+        triggerTime,
+      );
       const metadata = { ...(slice?.metadata ?? newMetadata), labels, annotations };
-      const content = { addressType, ports: sortPortsByHash('EndpointSlice', ports), endpoints: [...endpoints] };
+      const content = {
+        addressType,
+        ports: sortPortsByHash('EndpointSlice', ports),
+        endpoints: [...endpoints],
+      };
       await this.#saveSlice(
         key,
         slice,
@@ -149,7 +167,8 @@ export class SliceWriter {
     for (const { slice, group } of update) await saveGroup(slice, group);
     // Delete the slices that this owner does not own, unless the owner is terminating: an orphaning deletion
     // removes the owner reference from slices that must remain.
-    const unownedSlices = deletionTimestamp === undefined ? existingSlices.filter((slice) => !ownedSlices.includes(slice)) : [];
+    const unownedSlices =
+      deletionTimestamp === undefined ? existingSlices.filter((slice) => !ownedSlices.includes(slice)) : [];
     await this.remove(key, [...remove, ...unownedSlices], callContext);
   }
 
@@ -159,15 +178,24 @@ export class SliceWriter {
       const recordChanges = createChangeRecorder(this.#context, key, callContext, metadata);
       // The preconditions protect a slice that was orphaned after the informer saw it.
       const { uid, resourceVersion } = metadata;
-      await ignoringNotFound(client.delete(metadata, { preconditions: { uid, resourceVersion } }, callContext));
+      await ignoringNotFound(
+        client.delete(metadata, { preconditions: { uid, resourceVersion } }, callContext),
+      );
       recordChanges(endpoints ?? [], []);
     }
   }
 
-  async #saveSlice(key: string, oldSlice: EndpointSlice | undefined, slice: EndpointSlice, callContext: CallContext) {
+  async #saveSlice(
+    key: string,
+    oldSlice: EndpointSlice | undefined,
+    slice: EndpointSlice,
+    callContext: CallContext,
+  ) {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
     const recordChanges = createChangeRecorder(this.#context, key, callContext, slice.metadata);
-    const { metadata } = await (oldSlice === undefined ? client.create(slice, callContext) : client.update(slice, callContext));
+    const { metadata } = await (oldSlice === undefined
+      ? client.create(slice, callContext)
+      : client.update(slice, callContext));
     const untilMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
     this.#lastWrites.set(key, { version: Number(metadata.resourceVersion), untilMs });
     recordChanges(oldSlice?.endpoints ?? [], slice.endpoints ?? []);
@@ -194,7 +222,9 @@ function createChangeRecorder(
       before,
       after,
     )) {
-      const removalCauseKinds = isLeaving ? (['pod.evicted', 'pod.deleted'] as const) : (['pod.notReady'] as const);
+      const removalCauseKinds = isLeaving
+        ? (['pod.evicted', 'pod.deleted'] as const)
+        : (['pod.notReady'] as const);
       const cause = {
         subject: `pod/${namespace}/${pod}`,
         withinMs: podChangeAgeMaxMs,

@@ -57,19 +57,28 @@ export function planSlices(
           unplacedByKey.delete(endpointKey(endpoint));
           return desiredEndpoint === undefined ? [] : [desiredEndpoint];
         });
-        return { slice, endpoints, changed: !hasDesiredMetadata(slice) || !deepEqual(oldEndpoints, endpoints) };
+        return {
+          slice,
+          endpoints,
+          changed: !hasDesiredMetadata(slice) || !deepEqual(oldEndpoints, endpoints),
+        };
       });
     const unplacedEndpoints = [...unplacedByKey.values()];
     for (const draft of drafts.filter(({ changed }) => changed))
-      draft.endpoints.push(...unplacedEndpoints.splice(0, Math.max(0, endpointsMax - draft.endpoints.length)));
+      draft.endpoints.push(
+        ...unplacedEndpoints.splice(0, Math.max(0, endpointsMax - draft.endpoints.length)),
+      );
     const sliceWithRoom = drafts
-      .filter(({ endpoints, changed }) => !changed && endpoints.length + unplacedEndpoints.length <= endpointsMax)
+      .filter(
+        ({ endpoints, changed }) => !changed && endpoints.length + unplacedEndpoints.length <= endpointsMax,
+      )
       .sort((a, b) => b.endpoints.length - a.endpoints.length)[0];
     if (unplacedEndpoints.length > 0 && sliceWithRoom !== undefined) {
       sliceWithRoom.endpoints.push(...unplacedEndpoints.splice(0));
       sliceWithRoom.changed = true;
     }
-    while (unplacedEndpoints.length > 0) create.push({ ...group, endpoints: unplacedEndpoints.splice(0, endpointsMax) });
+    while (unplacedEndpoints.length > 0)
+      create.push({ ...group, endpoints: unplacedEndpoints.splice(0, endpointsMax) });
     const nonEmptyDrafts = drafts.filter(({ endpoints }) => endpoints.length > 0);
     // A Service without endpoints keeps one empty slice, from which clients learn that it has no endpoints.
     const retainedDrafts = group.endpoints.length === 0 ? drafts.slice(0, 1) : nonEmptyDrafts;

@@ -26,7 +26,8 @@ export function topologyOf(node: Node): string {
 
 function zoneAndCpuOf({ metadata, status }: Node): { zone: string; cpu: number } | undefined {
   const labels = metadata.labels ?? {};
-  const isEligible = isTrue(status?.conditions, 'Ready') && !controlPlaneLabels.some((name) => name in labels);
+  const isEligible =
+    isTrue(status?.conditions, 'Ready') && !controlPlaneLabels.some((name) => name in labels);
   return isEligible
     ? { zone: labels[zoneLabel] ?? '', cpu: quantityValue(status?.allocatable?.cpu ?? '0') }
     : undefined;
@@ -44,7 +45,11 @@ interface HintResult {
  * CPUs. It adds no hints if that would be unfair: with fewer endpoints than zones, with an endpoint or node
  * without a zone, or if a zone would get more than 20 % above its share.
  */
-export function withHints(service: Service, endpoints: readonly Endpoint[], nodes: readonly Node[]): HintResult {
+export function withHints(
+  service: Service,
+  endpoints: readonly Endpoint[],
+  nodes: readonly Node[],
+): HintResult {
   if (isTopologyAware(service)) return distributeByZone(endpoints, nodes);
   const { trafficDistribution } = service.spec ?? {};
   if (trafficDistribution === undefined) return { endpoints };
@@ -71,14 +76,16 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
     share,
     members: readyEndpoints.filter(({ zone }) => zone === name),
   }));
-  const surplusOf = (zone: (typeof zones)[number] | undefined) => (zone ? zone.members.length - zone.share : 0);
+  const surplusOf = (zone: (typeof zones)[number] | undefined) =>
+    zone ? zone.members.length - zone.share : 0;
   const reassignedZones = new Map<Endpoint, string>();
   for (;;) {
     zones.sort((a, b) => surplusOf(a) - surplusOf(b));
     const [receiver, donor] = [zones.at(0), zones.at(-1)];
     const imbalances = [surplusOf(donor), -surplusOf(receiver)];
     // A move must bring both zones nearer to their shares, and one of them by a whole endpoint.
-    const movedEndpoint = Math.min(...imbalances) >= 0.5 && Math.max(...imbalances) >= 1 ? donor?.members.pop() : undefined;
+    const movedEndpoint =
+      Math.min(...imbalances) >= 0.5 && Math.max(...imbalances) >= 1 ? donor?.members.pop() : undefined;
     if (movedEndpoint === undefined || receiver === undefined) break;
     receiver.members.push(movedEndpoint);
     reassignedZones.set(movedEndpoint, receiver.name);
@@ -134,7 +141,8 @@ export class HintEventRecorder {
   update(service: Service, addressType: string, obstacle: string | undefined): void {
     const key = `${keyOf(service)} ${addressType}`;
     const previousState = this.#reportedStates.get(key);
-    const stateIfNotAuto = previousState === enabledMessage ? 'Topology Aware Hints has been disabled' : previousState;
+    const stateIfNotAuto =
+      previousState === enabledMessage ? 'Topology Aware Hints has been disabled' : previousState;
     const state = isTopologyAware(service) ? (obstacle ?? enabledMessage) : stateIfNotAuto;
     if (state === undefined || state === previousState) return;
     this.#reportedStates.set(key, state);
@@ -145,6 +153,7 @@ export class HintEventRecorder {
   }
 
   forget(service: Service): void {
-    for (const addressType of ['IPv4', 'IPv6']) this.#reportedStates.delete(`${keyOf(service)} ${addressType}`);
+    for (const addressType of ['IPv4', 'IPv6'])
+      this.#reportedStates.delete(`${keyOf(service)} ${addressType}`);
   }
 }

@@ -67,7 +67,9 @@ export function mayDetach(attachment: string, node: Node | undefined, unneededFo
  * namespaces are counted, but not named.
  */
 export function formatMultiAttachError(volume: string, pod: Pod, podsUsingVolume: readonly Pod[]): string {
-  const sameNamespacePods = podsUsingVolume.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
+  const sameNamespacePods = podsUsingVolume.filter(
+    ({ metadata }) => metadata.namespace === pod.metadata.namespace,
+  );
   const otherCount = podsUsingVolume.length - sameNamespacePods.length;
   const parts = [
     ...(sameNamespacePods.length === 0

@@ -24,12 +24,12 @@ import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js'
 import {
   allowsSeveralNodes,
   attachmentNameOf,
+  type DesiredVolume,
+  formatMultiAttachError,
   isManaged,
   mayDetach,
-  formatMultiAttachError,
   needsVolumes,
   unmountWaitMs,
-  type DesiredVolume,
 } from './attach-detach-state.js';
 
 /** An attachment that is not done after this time is reported, as in Kubernetes. */
@@ -84,7 +84,9 @@ class AttachDetach {
     const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind);
     this.#podsByNode = pods.index((pod) => (claimNamesOf(pod).length > 0 ? [pod.spec?.nodeName ?? ''] : []));
     this.#podsByClaim = pods.index(claimKeysOf);
-    this.#attachmentsByNode = attachments.index((attachment) => (isManaged(attachment) ? [attachment.spec.nodeName] : []));
+    this.#attachmentsByNode = attachments.index((attachment) =>
+      isManaged(attachment) ? [attachment.spec.nodeName] : [],
+    );
     this.#attachmentsByVolume = attachments.index(({ spec }) => [spec.source.persistentVolumeName ?? '']);
   }
 
@@ -133,7 +135,9 @@ class AttachDetach {
     const attachments = this.#attachmentsByNode.get(nodeName);
     const liveAttachments = attachments.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const previousState = this.#nodeStates.get(nodeName);
-    const unneededNames = liveAttachments.map(({ metadata }) => metadata.name).filter((name) => !desiredVolumes.has(name));
+    const unneededNames = liveAttachments
+      .map(({ metadata }) => metadata.name)
+      .filter((name) => !desiredVolumes.has(name));
     const unwantedSinceMs = new Map(
       unneededNames.map((name) => [name, previousState?.unwantedSinceMs.get(name) ?? nowMs]),
     );
@@ -149,14 +153,18 @@ class AttachDetach {
       const sinceMs = unwantedSinceMs.get(name);
       return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
     });
-    const completedAttachments = liveAttachments.filter((attachment) => attachment.status?.attached === true && !toDetach.includes(attachment));
-    if (node !== undefined) await this.#reportAttached(node, completedAttachments, desiredVolumes, callContext);
+    const completedAttachments = liveAttachments.filter(
+      (attachment) => attachment.status?.attached === true && !toDetach.includes(attachment),
+    );
+    if (node !== undefined)
+      await this.#reportAttached(node, completedAttachments, desiredVolumes, callContext);
     for (const { metadata } of toDetach) {
       const options = { preconditions: { uid: metadata.uid } };
       await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, callContext));
     }
     const requeueDelaysMs = [...unwantedSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
-    if (usesControllerAttach(node)) requeueDelaysMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, callContext)));
+    if (usesControllerAttach(node))
+      requeueDelaysMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, callContext)));
     const requeueAfterMs = Math.min(...requeueDelaysMs.filter((ms) => ms > 0));
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
   }
@@ -198,14 +206,17 @@ class AttachDetach {
     const { name, resourceVersion } = node.metadata;
     const unreportedNames = new Set(completedAttachments.map(({ metadata }) => metadata.name));
     const reportedVolumes = node.status?.volumesAttached ?? [];
-    // Keeps non-CSI entries and those that are still attached. Afterwards, `unreportedNames` holds only the attachments
-    // that the Node does not list yet.
+    // Keeps non-CSI entries and those that are still attached. Afterwards, `unreportedNames` holds only the
+    // attachments that the Node does not list yet.
     const retainedVolumes = reportedVolumes.filter((volume) => {
       const attachment = attachmentNameOf(volume.name, name);
       return attachment === undefined || unreportedNames.delete(attachment);
     });
     const addedVolumes = [...unreportedNames].flatMap((attachment) => desiredVolumes.get(attachment) ?? []);
-    const updatedVolumes = [...retainedVolumes, ...addedVolumes.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
+    const updatedVolumes = [
+      ...retainedVolumes,
+      ...addedVolumes.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' })),
+    ];
     if (deepEqual(updatedVolumes, reportedVolumes)) return;
     const patch = {
       metadata: { resourceVersion },
@@ -215,7 +226,12 @@ class AttachDetach {
     for (const { volume, pods } of addedVolumes) {
       const message = `AttachVolume.Attach succeeded for volume "${volume.metadata.name}" `;
       for (const pod of pods)
-        events.record(pod, { type: 'Normal', reason: 'SuccessfulAttachVolume', message, trace: callContext.trace });
+        events.record(pod, {
+          type: 'Normal',
+          reason: 'SuccessfulAttachVolume',
+          message,
+          trace: callContext.trace,
+        });
     }
   }
 
@@ -233,7 +249,12 @@ class AttachDetach {
     const warnOnce = (pod: Pod, message: string) => {
       const key = `${pod.metadata.uid} ${message}`;
       if (!warnings.has(key))
-        events.record(pod, { type: 'Warning', reason: 'FailedAttachVolume', message, trace: callContext.trace });
+        events.record(pod, {
+          type: 'Warning',
+          reason: 'FailedAttachVolume',
+          message,
+          trace: callContext.trace,
+        });
       warnings.add(key);
       staleWarnings.delete(key);
     };
@@ -246,7 +267,8 @@ class AttachDetach {
           (otherPod) => needsVolumes(otherPod) && attachedNodes.includes(otherPod.spec?.nodeName ?? ''),
         );
         if (attachedNodes.length > 0)
-          for (const pod of pods) warnOnce(pod, formatMultiAttachError(volume.metadata.name, pod, blockingPods));
+          for (const pod of pods)
+            warnOnce(pod, formatMultiAttachError(volume.metadata.name, pod, blockingPods));
         continue;
       }
       if (attachment.status?.attached === true || attachment.metadata.deletionTimestamp !== undefined)
@@ -255,7 +277,8 @@ class AttachDetach {
         Date.parse(attachment.metadata.creationTimestamp ?? '') + attachTimeoutMs - world.clock.nowMs();
       timeoutsMs.push(remainingMs);
       const timeoutMessage = `timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volume.spec?.csi?.volumeHandle}`;
-      const failure = attachment.status?.attachError?.message ?? (remainingMs > 0 ? undefined : timeoutMessage);
+      const failure =
+        attachment.status?.attachError?.message ?? (remainingMs > 0 ? undefined : timeoutMessage);
       if (failure !== undefined)
         for (const pod of pods)
           warnOnce(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${failure}`);
@@ -281,7 +304,8 @@ class AttachDetach {
       const cachedNodes = attachedNodesIn(this.#attachmentsByVolume.get(persistentVolumeName));
       // If the informer has no attachment to another node, ask the apiserver: an attachment may just have
       // been created.
-      const attachedNodes = cachedNodes.length > 0 ? cachedNodes : attachedNodesIn((await client.list({}, callContext)).items);
+      const attachedNodes =
+        cachedNodes.length > 0 ? cachedNodes : attachedNodesIn((await client.list({}, callContext)).items);
       if (attachedNodes.length > 0) return attachedNodes;
     }
     const spec = { attacher: driver, nodeName, source: { persistentVolumeName } };

@@ -15,13 +15,13 @@ import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } fro
 import { isActive } from '../../pods.js';
 import { boundByControllerKey, setPhase } from './binder-volumes.js';
 import {
-  storageClassNameOf,
+  describeMismatch,
   findVolume,
   isDefaultClass,
   isReservedFor,
-  describeMismatch,
   provisionerAnnotation,
   selectedNodeAnnotation,
+  storageClassNameOf,
 } from './volume-match.js';
 import { isInTreeProvisioner, migratedDrivers } from './volume-plugins.js';
 import { provision } from './volume-provisioner.js';
@@ -32,13 +32,20 @@ const legacyProvisionerAnnotation = 'volume.beta.kubernetes.io/storage-provision
 type Claim = PersistentVolumeClaim;
 
 /** Binds a PVC to a volume, or checks its existing binding. */
-export function reconcileClaim(context: ControllerContext, claim: Claim, callContext: CallContext): Promise<void> {
+export function reconcileClaim(
+  context: ControllerContext,
+  claim: Claim,
+  callContext: CallContext,
+): Promise<void> {
   const binder = new ClaimBinder(context, claim, callContext);
   if (claim.metadata.annotations?.[bindCompletedAnnotation] !== undefined) return binder.checkBinding();
   return claim.spec?.volumeName ? binder.bindNamedVolume() : binder.bindAnyVolume();
 }
 
-function withAnnotations<T extends KubeObject>(object: T, newAnnotations: Readonly<Record<string, string>>): T {
+function withAnnotations<T extends KubeObject>(
+  object: T,
+  newAnnotations: Readonly<Record<string, string>>,
+): T {
   return {
     ...object,
     metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...newAnnotations } },
@@ -76,7 +83,8 @@ class ClaimBinder {
     if (waitsForConsumer && claim.metadata.annotations?.[selectedNodeAnnotation] === undefined)
       return this.#reportWaitForConsumer();
     if (storageClass !== undefined) return this.#provision(storageClass);
-    if (className) this.#recordWarning('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
+    if (className)
+      this.#recordWarning('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
     else
       this.#recordNormal(
         'FailedBinding',
@@ -122,10 +130,17 @@ class ClaimBinder {
    * can be completed later, because the PV's claimRef reserves it for this PVC.
    */
   async #bind(chosenVolume: PersistentVolume): Promise<void> {
-    const volume = await setPhase(this.#context, await this.#reserve(chosenVolume), { phase: 'Bound' }, this.#callContext);
+    const volume = await setPhase(
+      this.#context,
+      await this.#reserve(chosenVolume),
+      { phase: 'Bound' },
+      this.#callContext,
+    );
     const { metadata, spec } = this.#claim;
     if (metadata.annotations?.[bindCompletedAnnotation] === undefined) {
-      const claim = spec?.volumeName ? this.#claim : withAnnotations(this.#claim, { [boundByControllerKey]: 'yes' });
+      const claim = spec?.volumeName
+        ? this.#claim
+        : withAnnotations(this.#claim, { [boundByControllerKey]: 'yes' });
       await this.#updateClaim({
         ...withAnnotations(claim, { [bindCompletedAnnotation]: 'yes' }),
         spec: { ...spec, volumeName: volume.metadata.name },
@@ -152,7 +167,9 @@ class ClaimBinder {
       uid,
       resourceVersion,
     };
-    const annotatedVolume = volume.spec?.claimRef ? volume : withAnnotations(volume, { [boundByControllerKey]: 'yes' });
+    const annotatedVolume = volume.spec?.claimRef
+      ? volume
+      : withAnnotations(volume, { [boundByControllerKey]: 'yes' });
     return this.#context.client
       .for<PersistentVolume>(persistentVolumeKind)
       .update({ ...annotatedVolume, spec: { ...volume.spec, claimRef } }, this.#callContext);
@@ -224,7 +241,9 @@ class ClaimBinder {
   }
 
   async #updateClaim(claim: Claim): Promise<void> {
-    this.#claim = await this.#context.client.for<Claim>(persistentVolumeClaimKind).update(claim, this.#callContext);
+    this.#claim = await this.#context.client
+      .for<Claim>(persistentVolumeClaimKind)
+      .update(claim, this.#callContext);
   }
 
   async #setStatus(status: NonNullable<Claim['status']>): Promise<void> {

@@ -34,7 +34,9 @@ export async function reconcileVolume(
   const isProvisioned = volume.metadata.annotations?.[provisionedByAnnotation] !== undefined;
   if (isProvisioned && volume.spec.persistentVolumeReclaimPolicy === 'Delete')
     return reclaim(context, volume, callContext);
-  await context.client.for<PersistentVolume>(persistentVolumeKind).update(withoutBinding(volume), callContext);
+  await context.client
+    .for<PersistentVolume>(persistentVolumeKind)
+    .update(withoutBinding(volume), callContext);
 }
 
 function warnOnVolumeModeMismatch(
@@ -67,9 +69,15 @@ export async function setPhase(
     .updateStatus({ ...volume, status: { ...otherFields, ...desiredStatus } }, callContext);
 }
 
-async function findBoundClaim(context: ControllerContext, volume: PersistentVolume, callContext: CallContext) {
+async function findBoundClaim(
+  context: ControllerContext,
+  volume: PersistentVolume,
+  callContext: CallContext,
+) {
   const { namespace, name = '', uid } = volume.spec?.claimRef ?? {};
-  const cachedClaim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
+  const cachedClaim = context
+    .informer<PersistentVolumeClaim>(persistentVolumeClaimKind)
+    .get(claimKeyOf(volume));
   if (cachedClaim?.metadata.uid === uid) return cachedClaim;
   // Ask the apiserver before the volume is reclaimed, because the watch may be behind.
   const liveClaim = await ignoringNotFound(
@@ -92,9 +100,15 @@ function withoutBinding(volume: PersistentVolume): PersistentVolume {
   };
 }
 
-async function reclaim(context: ControllerContext, cachedVolume: PersistentVolume, callContext: CallContext): Promise<void> {
+async function reclaim(
+  context: ControllerContext,
+  cachedVolume: PersistentVolume,
+  callContext: CallContext,
+): Promise<void> {
   const volume =
-    cachedVolume.status?.phase === 'Failed' ? cachedVolume : await setPhase(context, cachedVolume, { phase: 'Released' }, callContext);
+    cachedVolume.status?.phase === 'Failed'
+      ? cachedVolume
+      : await setPhase(context, cachedVolume, { phase: 'Released' }, callContext);
   const markFailed = async (reason: string, message: string) => {
     const failedVolume = await setPhase(context, volume, { phase: 'Failed', message }, callContext);
     if (failedVolume !== volume) context.events.record(failedVolume, { type: 'Warning', reason, message });

@@ -4,7 +4,8 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind } from '../../kinds.js';
 import { controllerReference, isOwnedBy } from '../../owners.js';
 
-const ephemeralVolumesOf = ({ spec }: Pod) => (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral !== undefined);
+const ephemeralVolumesOf = ({ spec }: Pod) =>
+  (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral !== undefined);
 const claimKeyOf = (pod: Pod, volume: Volume) => `${keyOf(pod)}-${volume.name}`;
 
 /** Creates the PVCs for pods' generic ephemeral volumes. The PVCs are deleted together with their pod. */
@@ -41,7 +42,12 @@ async function ensureClaim(
 ): Promise<void> {
   const recordWarning = (problem: string) => {
     const message = `ephemeral volume ${volume.name}: ${problem}`;
-    context.events.record(pod, { type: 'Warning', reason: 'FailedBinding', message, trace: callContext.trace });
+    context.events.record(pod, {
+      type: 'Warning',
+      reason: 'FailedBinding',
+      message,
+      trace: callContext.trace,
+    });
   };
   const existingClaim = context.informer(persistentVolumeClaimKind).get(claimKeyOf(pod, volume));
   if (existingClaim !== undefined) {

@@ -11,7 +11,7 @@ import { type CallContext, keyOf } from '@kubelab/client';
 import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
-import { storageClassNameOf, provisionerAnnotation, selectedNodeAnnotation } from './volume-match.js';
+import { provisionerAnnotation, selectedNodeAnnotation, storageClassNameOf } from './volume-match.js';
 import { provision, removeVolumeData } from './volume-provisioner.js';
 
 /** A pending PVC is retried after this time, because a node may have become ready. */
@@ -63,7 +63,11 @@ async function provisionIfRequested(
   return true;
 }
 
-async function deleteIfReleased(context: ControllerContext, name: string, callContext: CallContext): Promise<void> {
+async function deleteIfReleased(
+  context: ControllerContext,
+  name: string,
+  callContext: CallContext,
+): Promise<void> {
   const volume = context.informer<PersistentVolume>(persistentVolumeKind).get(name);
   if (volume?.status?.phase !== 'Released' || !isLocallyProvisioned(volume)) return;
   const { uid, deletionTimestamp } = volume.metadata;

@@ -35,7 +35,10 @@ export const claimProtection: Controller = {
     };
     context
       .informer<Pod>(podKind)
-      .addHandlers({ changed: (pod) => isShutDown(pod) && enqueueReferenced(pod), deleted: enqueueReferenced });
+      .addHandlers({
+        changed: (pod) => isShutDown(pod) && enqueueReferenced(pod),
+        deleted: enqueueReferenced,
+      });
     return protectWithFinalizer<PersistentVolumeClaim>(context, queue, {
       kind: persistentVolumeClaimKind,
       finalizer: 'kubernetes.io/pvc-protection',
@@ -72,8 +75,14 @@ export const attributesClassProtection: Controller = {
     const enqueueReferenced = (claimOrVolume: PersistentVolumeClaim | PersistentVolume) => {
       for (const name of attributesClassesOf(claimOrVolume)) queue.add(name);
     };
-    claims.addHandlers({ changed: (_claim, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
-    volumes.addHandlers({ changed: (_volume, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
+    claims.addHandlers({
+      changed: (_claim, old) => old && enqueueReferenced(old),
+      deleted: enqueueReferenced,
+    });
+    volumes.addHandlers({
+      changed: (_volume, old) => old && enqueueReferenced(old),
+      deleted: enqueueReferenced,
+    });
     return protectWithFinalizer(context, queue, {
       kind: attributesClassKind,
       finalizer: 'kubernetes.io/vac-protection',

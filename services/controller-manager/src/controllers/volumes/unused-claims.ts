@@ -48,7 +48,10 @@ export const unusedClaimController: Controller = {
       if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
       const desiredCondition = podsByClaim.get(key).every(isFinished) ? unusedCondition : usedCondition;
       const conditions = claim.status?.conditions;
-      if (conditions?.find((condition) => condition.type === conditionType)?.status === desiredCondition.status) return undefined;
+      if (
+        conditions?.find((condition) => condition.type === conditionType)?.status === desiredCondition.status
+      )
+        return undefined;
       const status = {
         ...claim.status,
         conditions: withCondition(conditions, desiredCondition, context.world.clock.nowMs()),

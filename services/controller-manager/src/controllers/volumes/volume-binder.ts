@@ -11,7 +11,7 @@ import type { Controller } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { reconcileClaim } from './binder-claims.js';
 import { reconcileVolume } from './binder-volumes.js';
-import { claimKeyOf, storageClassNameOf, findVolume, isDefaultClass } from './volume-match.js';
+import { claimKeyOf, findVolume, isDefaultClass, storageClassNameOf } from './volume-match.js';
 
 /** How often pending PVCs are rechecked, as in Kubernetes. */
 const resyncMs = 15_000;

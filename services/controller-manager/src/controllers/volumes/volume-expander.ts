@@ -35,14 +35,18 @@ export const volumeExpander: Controller = {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
     claims.addHandlers({
-      changed: (claim, old, trace) => requestedBytesOf(claim) > requestedBytesOf(old) && queue.add(keyOf(claim), trace),
+      changed: (claim, old, trace) =>
+        requestedBytesOf(claim) > requestedBytesOf(old) && queue.add(keyOf(claim), trace),
     });
     return async (key, { trace }) => {
       const claim = claims.get(key);
       const volume = volumes.get(claim?.spec?.volumeName ?? '');
       if (claim?.status?.phase !== 'Bound' || volume === undefined) return undefined;
       if (requestedBytesOf(claim) <= quantityValue(claim.status.capacity?.storage)) return undefined;
-      context.events.record(claim, { trace, ...(isLocallyProvisioned(volume) ? unsupportedEvent : waitingEvent) });
+      context.events.record(claim, {
+        trace,
+        ...(isLocallyProvisioned(volume) ? unsupportedEvent : waitingEvent),
+      });
       return undefined;
     };
   },

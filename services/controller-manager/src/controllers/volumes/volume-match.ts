@@ -48,7 +48,8 @@ export function describeMismatch(
     return 'requested PV is too small';
   if (
     !anyClass &&
-    (metadata.annotations?.[legacyClassAnnotation] ?? spec?.storageClassName ?? '') !== (storageClassNameOf(claim) ?? '')
+    (metadata.annotations?.[legacyClassAnnotation] ?? spec?.storageClassName ?? '') !==
+      (storageClassNameOf(claim) ?? '')
   )
     return 'storageClassName does not match';
   if ((spec?.volumeAttributesClassName ?? '') !== (claimSpec.volumeAttributesClassName ?? ''))
@@ -68,7 +69,8 @@ export function findVolume(
   claim: PersistentVolumeClaim,
 ): PersistentVolume | undefined {
   const reservedVolume = volumes.find(
-    (volume) => isReservedFor(volume, claim) && describeMismatch(volume, claim, { anyClass: true }) === undefined,
+    (volume) =>
+      isReservedFor(volume, claim) && describeMismatch(volume, claim, { anyClass: true }) === undefined,
   );
   if (reservedVolume !== undefined) return reservedVolume;
   const matchingVolumes = volumes.filter(
@@ -80,6 +82,9 @@ export function findVolume(
   const accessModeCountOf = ({ spec }: PersistentVolume) => spec?.accessModes?.length ?? 0;
   const capacityOf = ({ spec }: PersistentVolume) => quantityValue(spec?.capacity?.storage);
   return matchingVolumes.sort(
-    (a, b) => accessModeCountOf(a) - accessModeCountOf(b) || capacityOf(a) - capacityOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
+    (a, b) =>
+      accessModeCountOf(a) - accessModeCountOf(b) ||
+      capacityOf(a) - capacityOf(b) ||
+      (a.metadata.name < b.metadata.name ? -1 : 1),
   )[0];
 }

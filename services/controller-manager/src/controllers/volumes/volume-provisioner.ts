@@ -34,7 +34,9 @@ function chooseNode(context: ControllerContext, selectedNode: string | undefined
   const readyNodes = nodes
     .list()
     .filter((node) => isTrue(node.status?.conditions, 'Ready') && node.spec?.unschedulable !== true);
-  return readyNodes.sort((a, b) => volumeCountOf(a) - volumeCountOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1))[0];
+  return readyNodes.sort(
+    (a, b) => volumeCountOf(a) - volumeCountOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
+  )[0];
 }
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;
@@ -64,7 +66,11 @@ export async function provision(
   const rejectionReason = explainUnsupported(claim);
   if (node === undefined || rejectionReason !== undefined) {
     const failureReason = rejectionReason ?? 'no node is ready to hold it';
-    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${volumeDescription}: ${failureReason}`);
+    recordEvent(
+      'Warning',
+      'ProvisioningFailed',
+      `failed to provision ${volumeDescription}: ${failureReason}`,
+    );
     return;
   }
   const name = `pvc-${claim.metadata.uid}`;
@@ -73,7 +79,9 @@ export async function provision(
   const folderAnnotations: Record<string, string> =
     path === undefined ? { [inDefaultFolderAnnotation]: 'true' } : {};
   const { namespace, uid } = claim.metadata;
-  const nodeSelectorTerm = { matchExpressions: [{ key: hostnameLabel, operator: 'In', values: [hostnameOf(node)] }] };
+  const nodeSelectorTerm = {
+    matchExpressions: [{ key: hostnameLabel, operator: 'In', values: [hostnameOf(node)] }],
+  };
   const volume: PersistentVolume = {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -100,7 +108,11 @@ export async function provision(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.reason === 'AlreadyExists') return;
-    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${volumeDescription}: ${error.message}`);
+    recordEvent(
+      'Warning',
+      'ProvisioningFailed',
+      `failed to provision ${volumeDescription}: ${error.message}`,
+    );
     throw error;
   }
   recordEvent('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);

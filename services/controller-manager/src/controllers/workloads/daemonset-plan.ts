@@ -118,7 +118,9 @@ export function buildDaemonSetState(
     const { shouldRun, mayStay } = nodeEligibility(template, node);
     if (shouldRun || pods.length > 0) nodes.push({ name, shouldRun, mayStay, pods });
   }
-  const podsForMissingNodes = [...podsByNode.values()].flat().filter((pod) => !pod.spec?.nodeName && !isTerminating(pod));
+  const podsForMissingNodes = [...podsByNode.values()]
+    .flat()
+    .filter((pod) => !pod.spec?.nodeName && !isTerminating(pod));
   return { set, nodes, podsForMissingNodes, isUpdated, isAvailable };
 }
 
@@ -136,7 +138,9 @@ function surgeMaxOf(set: DaemonSet, desiredCount: number): number {
   return resolvePercent(rollingUpdate?.maxSurge ?? 0, desiredCount, Math.ceil);
 }
 
-/** Plans one pod per eligible node. `finishedPods` are pods that must be deleted before they can be replaced. */
+/**
+ * Plans one pod per eligible node. `finishedPods` are pods that must be deleted before they can be replaced.
+ */
 export function planDaemons(state: DaemonSetState): DaemonPlan & { readonly finishedPods: readonly Pod[] } {
   const allowsSurge = surgeMaxOf(state.set, 1) > 0;
   const nodesNeedingPod: string[] = [];
@@ -186,7 +190,10 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
   if (surgeMax === 0) {
     const unavailableMax = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desiredCount, Math.ceil);
     const budget = Math.max(unavailableMax, Math.min(1, desiredCount)) - (nodeStates.length - availableCount);
-    return { nodesNeedingPod: [], podsToDelete: chooseNodes(outdatedNodes, budget).flatMap(({ pods }) => pods) };
+    return {
+      nodesNeedingPod: [],
+      podsToDelete: chooseNodes(outdatedNodes, budget).flatMap(({ pods }) => pods),
+    };
   }
   const surgingCount = nodeStates.filter(({ pods }) => pods.length > 1).length;
   const eligibleNodes = outdatedNodes.filter(({ shouldRun }) => shouldRun);
@@ -203,7 +210,8 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
  */
 export function countDaemons({ nodes, isUpdated, isAvailable }: DaemonSetState): DaemonSetStatus {
   const desiredNodes = nodes.filter(({ shouldRun }) => shouldRun);
-  const comparePods = (a: Pod, b: Pod) => Number(!a.spec?.nodeName) - Number(!b.spec?.nodeName) || byAge(a, b);
+  const comparePods = (a: Pod, b: Pod) =>
+    Number(!a.spec?.nodeName) - Number(!b.spec?.nodeName) || byAge(a, b);
   const oldestPods = desiredNodes.flatMap(({ pods }) => pods.toSorted(comparePods)[0] ?? []);
   const numberAvailable = oldestPods.filter(isAvailable).length;
   return {

@@ -11,18 +11,18 @@ import {
 import { type CallContext, type EventInput, keyOf, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
-import { watchOwned, type OwnerType } from '../../common/watch-owned.js';
-import { watchOwnedPods } from '../../common/watch-pods.js';
 import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import { hashOf, revisionHashLabel, syncRevisions, truncateHistory } from '../../common/revisions.js';
+import { type OwnerType, watchOwned } from '../../common/watch-owned.js';
+import { watchOwnedPods } from '../../common/watch-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerRevisionKind, daemonSetKind } from '../../kinds.js';
 import { availability } from '../../pods.js';
 import {
+  buildDaemonSetState,
   countDaemons,
   type DaemonPlan,
   type DaemonSetState,
-  buildDaemonSetState,
   generationLabel,
   pinToNode,
   planDaemons,
@@ -107,7 +107,9 @@ class DaemonManager {
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
     const state = buildDaemonSetState(set, template, { nodes, pods }, nowMs);
-    const failure = expectationsSatisfied ? await this.#syncPods(key, state, template, callContext) : undefined;
+    const failure = expectationsSatisfied
+      ? await this.#syncPods(key, state, template, callContext)
+      : undefined;
     const status = {
       ...set.status,
       ...countDaemons(state),
@@ -117,10 +119,14 @@ class DaemonManager {
     if (!sameStatus(daemonSetKind, status, set.status))
       await context.client.for<DaemonSet>(daemonSetKind).updateStatus({ ...set, status }, callContext);
     const usedHashes = new Set(pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]));
-    const unusedRevisions = all.filter((revision) => revision !== update && !usedHashes.has(hashOf(revision)));
+    const unusedRevisions = all.filter(
+      (revision) => revision !== update && !usedHashes.has(hashOf(revision)),
+    );
     await truncateHistory(context, set, { unusedRevisions, counted: all.length - 1 }, callContext);
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
-    const availableInMs = pods.flatMap((pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? []);
+    const availableInMs = pods.flatMap(
+      (pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? [],
+    );
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
     return undefined;
@@ -133,7 +139,8 @@ class DaemonManager {
     );
     for (const pod of finishedPodsToDelete)
       this.#context.events.record(state.set, { trace: callContext.trace, ...buildFinishedPodEvent(pod) });
-    if (nodesNeedingPod.length + podsToDelete.length + finishedPodsToDelete.length === 0) return planDaemonUpdate(state);
+    if (nodesNeedingPod.length + podsToDelete.length + finishedPodsToDelete.length === 0)
+      return planDaemonUpdate(state);
     return { nodesNeedingPod, podsToDelete: [...podsToDelete, ...finishedPodsToDelete] };
   }
 

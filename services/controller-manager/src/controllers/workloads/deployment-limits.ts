@@ -24,5 +24,8 @@ export function maxUnavailableOf(deployment: Deployment): number {
  */
 export function replicaAnnotationsOf(deployment: Deployment): Record<string, string> {
   const replicas = deployment.spec?.replicas ?? 1;
-  return { [desiredReplicasAnnotation]: String(replicas), [maxReplicasAnnotation]: String(replicas + maxSurgeOf(deployment)) };
+  return {
+    [desiredReplicasAnnotation]: String(replicas),
+    [maxReplicasAnnotation]: String(replicas + maxSurgeOf(deployment)),
+  };
 }

@@ -9,7 +9,11 @@ import {
 import { byAge } from '../../common/age.js';
 import { isSameTemplate } from '../../common/templates.js';
 import { controllerReference } from '../../owners.js';
-import { desiredReplicasAnnotation, maxReplicasAnnotation, replicaAnnotationsOf } from './deployment-limits.js';
+import {
+  desiredReplicasAnnotation,
+  maxReplicasAnnotation,
+  replicaAnnotationsOf,
+} from './deployment-limits.js';
 import { computeNextSize } from './deployment-rollout.js';
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision';
@@ -78,12 +82,16 @@ export function missingAnnotations(
   );
   const currentRevision = currentSet === undefined ? 0n : revisionOf(currentSet);
   const nextRevision = highestRevision(oldSets) + 1n;
-  if (currentRevision >= nextRevision || currentAnnotations[revisionAnnotation] === String(nextRevision)) return annotationsToAdd;
+  if (currentRevision >= nextRevision || currentAnnotations[revisionAnnotation] === String(nextRevision))
+    return annotationsToAdd;
   annotationsToAdd[revisionAnnotation] = String(nextRevision);
   if (currentRevision === 0n) return annotationsToAdd;
-  const history = currentAnnotations[historyAnnotation] ? `${currentAnnotations[historyAnnotation]},${currentRevision}` : String(currentRevision);
+  const history = currentAnnotations[historyAnnotation]
+    ? `${currentAnnotations[historyAnnotation]},${currentRevision}`
+    : String(currentRevision);
   const excessLength = history.length - historyLengthMax;
-  annotationsToAdd[historyAnnotation] = excessLength > 0 ? history.slice(history.indexOf(',', excessLength - 1) + 1) : history;
+  annotationsToAdd[historyAnnotation] =
+    excessLength > 0 ? history.slice(history.indexOf(',', excessLength - 1) + 1) : history;
   return annotationsToAdd;
 }
 
@@ -112,7 +120,10 @@ export function buildReplicaSet(deployment: Deployment, oldSets: readonly Replic
       name: `${metadata.name.slice(0, nameLengthMax - hash.length - 1)}-${hash}`,
       ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
       labels,
-      annotations: { ...missingAnnotations(deployment, undefined, oldSets), ...replicaAnnotationsOf(deployment) },
+      annotations: {
+        ...missingAnnotations(deployment, undefined, oldSets),
+        ...replicaAnnotationsOf(deployment),
+      },
       ownerReferences: [controllerReference(deploymentKind, deployment)],
     },
     spec: {

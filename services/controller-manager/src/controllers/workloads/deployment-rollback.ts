@@ -1,6 +1,6 @@
 import type { Deployment } from '@kubelab/api';
 import type { EventInput } from '@kubelab/client';
-import { byRevision, rollBackTo, revisionOf, rollbackAnnotation } from './deployment-revisions.js';
+import { byRevision, revisionOf, rollBackTo, rollbackAnnotation } from './deployment-revisions.js';
 import type { DeploymentReplicaSets } from './deployment-status.js';
 
 /**
@@ -36,5 +36,8 @@ export function planRollback(
       `The rollback revision contains the same template as current deployment "${metadata.name}"`,
     );
   const message = `Rolled back deployment "${metadata.name}" to revision ${revisionOf(targetSet)}`;
-  return { next: rollBackTo(next, targetSet), event: { type: 'Normal', reason: 'DeploymentRollback', message } };
+  return {
+    next: rollBackTo(next, targetSet),
+    event: { type: 'Normal', reason: 'DeploymentRollback', message },
+  };
 }

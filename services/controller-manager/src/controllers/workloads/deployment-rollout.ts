@@ -1,6 +1,11 @@
 import type { Deployment, ReplicaSet } from '@kubelab/api';
 import { byAge } from '../../common/age.js';
-import { desiredReplicasAnnotation, maxReplicasAnnotation, maxUnavailableOf, maxSurgeOf } from './deployment-limits.js';
+import {
+  desiredReplicasAnnotation,
+  maxReplicasAnnotation,
+  maxSurgeOf,
+  maxUnavailableOf,
+} from './deployment-limits.js';
 
 export interface ScaleStep {
   readonly set: ReplicaSet;
@@ -13,7 +18,8 @@ const totalSizeOf = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, s
  * A ReplicaSet's available pods, capped at `spec.replicas`, because the status of a ReplicaSet that has just
  * shrunk still counts the removed pods.
  */
-const availableCountOf = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
+const availableCountOf = (set: ReplicaSet): number =>
+  Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
 
 /** Returns the sizes that the ReplicaSets should have now, which are the next steps of a rollout. Pure. */
 export function planRollout(
@@ -27,20 +33,37 @@ export function planRollout(
     return activeSets.map((set) => ({ set, replicas: 0 }));
   if (currentSet === undefined) return [];
   const replicas = computeNextSize(deployment, sizeOf(currentSet), oldSets);
-  return replicas === sizeOf(currentSet) ? scaleDown(deployment, currentSet, activeSets) : [{ set: currentSet, replicas }];
+  return replicas === sizeOf(currentSet)
+    ? scaleDown(deployment, currentSet, activeSets)
+    : [{ set: currentSet, replicas }];
 }
 
 /** Returns the size to which the current set may grow. */
-export function computeNextSize(deployment: Deployment, size: number, oldSets: readonly ReplicaSet[]): number {
+export function computeNextSize(
+  deployment: Deployment,
+  size: number,
+  oldSets: readonly ReplicaSet[],
+): number {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
-  return Math.min(desiredReplicas, Math.max(size, desiredReplicas + maxSurgeOf(deployment) - totalSizeOf(oldSets)));
+  return Math.min(
+    desiredReplicas,
+    Math.max(size, desiredReplicas + maxSurgeOf(deployment) - totalSizeOf(oldSets)),
+  );
 }
 
 /** Shrinks old sets as far as availability allows, starting with pods that are not available anyway. */
-function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: readonly ReplicaSet[]): ScaleStep[] {
+function scaleDown(
+  deployment: Deployment,
+  currentSet: ReplicaSet,
+  oldSets: readonly ReplicaSet[],
+): ScaleStep[] {
   const minAvailable = (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
   const steps: ScaleStep[] = [];
-  const shrink = (sets: readonly ReplicaSet[], budget: number, removableCountOf: (set: ReplicaSet) => number) => {
+  const shrink = (
+    sets: readonly ReplicaSet[],
+    budget: number,
+    removableCountOf: (set: ReplicaSet) => number,
+  ) => {
     let remainingBudget = budget;
     return sets.map((set) => {
       const reduction = Math.min(removableCountOf(set), remainingBudget);
@@ -56,7 +79,11 @@ function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: read
     totalSizeOf(oldSets) + availableCountOf(currentSet) - minAvailable,
     (set) => sizeOf(set) - availableCountOf(set),
   );
-  shrink(trimmedSets, oldSets.reduce((sum, set) => sum + availableCountOf(set), availableCountOf(currentSet)) - minAvailable, sizeOf);
+  shrink(
+    trimmedSets,
+    oldSets.reduce((sum, set) => sum + availableCountOf(set), availableCountOf(currentSet)) - minAvailable,
+    sizeOf,
+  );
   return steps;
 }
 
@@ -64,7 +91,9 @@ function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: read
 export function isScaling(deployment: Deployment, sets: readonly ReplicaSet[]): boolean {
   const desiredText = String(deployment.spec?.replicas ?? 1);
   return sets.some(
-    (set) => sizeOf(set) > 0 && (set.metadata.annotations?.[desiredReplicasAnnotation] ?? desiredText) !== desiredText,
+    (set) =>
+      sizeOf(set) > 0 &&
+      (set.metadata.annotations?.[desiredReplicasAnnotation] ?? desiredText) !== desiredText,
   );
 }
 
@@ -82,7 +111,8 @@ export function scaleProportionally(
   const activeSets = sets.filter((set) => sizeOf(set) > 0);
   if (activeSets.length <= 1) {
     const set = activeSets[0] ?? currentSet ?? [...sets].sort(byAge).at(-1);
-    if (set === undefined || (sizeOf(set) === desiredReplicas && !isScaling(deployment, activeSets))) return [];
+    if (set === undefined || (sizeOf(set) === desiredReplicas && !isScaling(deployment, activeSets)))
+      return [];
     return [{ set, replicas: desiredReplicas }];
   }
   if (currentSet !== undefined && isSaturated(deployment, currentSet))
@@ -110,17 +140,29 @@ export function scaleProportionally(
 /** Returns whether the new set was last sized for the desired replicas, and has that many available pods. */
 function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
-  const annotatedReplicas = Number(currentSet.metadata.annotations?.[desiredReplicasAnnotation] ?? Number.NaN);
-  return sizeOf(currentSet) === desiredReplicas && annotatedReplicas === desiredReplicas && availableCountOf(currentSet) === desiredReplicas;
+  const annotatedReplicas = Number(
+    currentSet.metadata.annotations?.[desiredReplicasAnnotation] ?? Number.NaN,
+  );
+  return (
+    sizeOf(currentSet) === desiredReplicas &&
+    annotatedReplicas === desiredReplicas &&
+    availableCountOf(currentSet) === desiredReplicas
+  );
 }
 
 /**
  * Returns a set's share of the replicas to add (or to remove, if negative), in proportion to
  * its previous part of the total.
  */
-function computeShare(deployment: Deployment, set: ReplicaSet, totalDelta: number, assignedDelta: number): number {
+function computeShare(
+  deployment: Deployment,
+  set: ReplicaSet,
+  totalDelta: number,
+  assignedDelta: number,
+): number {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
-  const previousMax = Number(set.metadata.annotations?.[maxReplicasAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
+  const previousMax =
+    Number(set.metadata.annotations?.[maxReplicasAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
   const share =
     desiredReplicas === 0
       ? -sizeOf(set)

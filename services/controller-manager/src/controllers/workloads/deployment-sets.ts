@@ -13,7 +13,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { isOwnedBy } from '../../owners.js';
 import { replicaAnnotationsOf } from './deployment-limits.js';
-import { byRevision, currentSetOf, missingAnnotations, buildReplicaSet } from './deployment-revisions.js';
+import { buildReplicaSet, byRevision, currentSetOf, missingAnnotations } from './deployment-revisions.js';
 import type { ScaleStep } from './deployment-rollout.js';
 import { withProgress } from './deployment-status.js';
 
@@ -40,7 +40,8 @@ export async function createReplicaSet(
     if (error.reason === 'AlreadyExists') {
       const existingSet = await client.get(namespace, name, callContext);
       // Either the watch has not reported this set yet, or the name is taken and needs another hash.
-      if (isOwnedBy(existingSet, deployment) && currentSetOf(deployment, [existingSet]) === existingSet) return existingSet;
+      if (isOwnedBy(existingSet, deployment) && currentSetOf(deployment, [existingSet]) === existingSet)
+        return existingSet;
       const status = { ...deployment.status, collisionCount: (deployment.status?.collisionCount ?? 0) + 1 };
       await deployments.updateStatus({ ...deployment, status }, callContext);
     } else {
@@ -103,7 +104,9 @@ export async function scaleReplicaSet(
     }),
   ];
   try {
-    await context.client.for<ReplicaSet>(replicaSetKind).patch({ namespace, name }, 'json', patch, callContext);
+    await context.client
+      .for<ReplicaSet>(replicaSetKind)
+      .patch({ namespace, name }, 'json', patch, callContext);
   } catch (error) {
     // Report a failed `test` of the patch as a conflict. Such an error differs from a validation error by
     // having no `details.causes`.
@@ -111,13 +114,18 @@ export async function scaleReplicaSet(
       throw statusErrors.modified(replicaSetKind, name);
     throw error;
   }
-  if (oldReplicas !== replicas) recordScaling(context, deployment, { name, oldReplicas, replicas }, callContext);
+  if (oldReplicas !== replicas)
+    recordScaling(context, deployment, { name, oldReplicas, replicas }, callContext);
 }
 
 function recordScaling(
   context: ControllerContext,
   deployment: Deployment,
-  { name, oldReplicas, replicas }: { readonly name: string; readonly oldReplicas: number; readonly replicas: number },
+  {
+    name,
+    oldReplicas,
+    replicas,
+  }: { readonly name: string; readonly oldReplicas: number; readonly replicas: number },
   { trace }: CallContext,
 ): void {
   const message = `Scaled ${replicas > oldReplicas ? 'up' : 'down'} replica set ${name} from ${oldReplicas} to ${replicas}`;

@@ -53,11 +53,15 @@ function renewCondition(
 ): DeploymentStatus {
   const existingCondition = findCondition(status, newCondition.type);
   const lastUpdateTime = timestamp(nowMs);
-  const transitionTime = existingCondition?.status === newCondition.status ? existingCondition.lastTransitionTime : undefined;
+  const transitionTime =
+    existingCondition?.status === newCondition.status ? existingCondition.lastTransitionTime : undefined;
   const { conditions = [] } = withoutCondition(status, newCondition.type);
   return {
     ...status,
-    conditions: [...conditions, { lastUpdateTime, lastTransitionTime: transitionTime ?? lastUpdateTime, ...newCondition }],
+    conditions: [
+      ...conditions,
+      { lastUpdateTime, lastTransitionTime: transitionTime ?? lastUpdateTime, ...newCondition },
+    ],
   };
 }
 
@@ -101,7 +105,11 @@ export function withInitialProgress(
 }
 
 /** Computes the numbers of pods and the condition Available. */
-export function statusWithCounts(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
+export function statusWithCounts(
+  deployment: Deployment,
+  sets: DeploymentReplicaSets,
+  nowMs: number,
+): DeploymentStatus {
   const allSets = allSetsOf(sets);
   const sumOverSets = (count: (set: ReplicaSet) => number | undefined) =>
     allSets.reduce((total, set) => total + (count(set) ?? 0), 0);
@@ -114,10 +122,13 @@ export function statusWithCounts(deployment: Deployment, sets: DeploymentReplica
     updatedReplicas: sets.currentSet?.status?.replicas ?? 0,
     readyReplicas: sumOverSets(({ status }) => status?.readyReplicas),
     availableReplicas,
-    ...(countsTerminating && { terminatingReplicas: sumOverSets(({ status }) => status?.terminatingReplicas) }),
+    ...(countsTerminating && {
+      terminatingReplicas: sumOverSets(({ status }) => status?.terminatingReplicas),
+    }),
     unavailableReplicas: Math.max(0, sumOverSets(({ spec }) => spec?.replicas) - availableReplicas),
   };
-  const hasMinimumAvailability = availableReplicas >= (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
+  const hasMinimumAvailability =
+    availableReplicas >= (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
   return ensureCondition(counts, hasMinimumAvailability ? availableCondition : unavailableCondition, nowMs);
 }
 
@@ -125,8 +136,17 @@ export function statusWithCounts(deployment: Deployment, sets: DeploymentReplica
  * Like statusWithCounts(), but also computes ReplicaFailure, and Progressing, which `kubectl rollout status`
  * reads.
  */
-export function computeRolloutStatus(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
-  const status = updateProgressing(deployment, sets.currentSet, statusWithCounts(deployment, sets, nowMs), nowMs);
+export function computeRolloutStatus(
+  deployment: Deployment,
+  sets: DeploymentReplicaSets,
+  nowMs: number,
+): DeploymentStatus {
+  const status = updateProgressing(
+    deployment,
+    sets.currentSet,
+    statusWithCounts(deployment, sets, nowMs),
+    nowMs,
+  );
   const failure = allSetsOf(sets)
     .flatMap((set) => set.status?.conditions ?? [])
     .find(({ type }) => type === 'ReplicaFailure');
@@ -156,26 +176,37 @@ function updateProgressing(
     message: `${kind} "${metadata.name}" ${text}.`,
   });
   if (isComplete(deployment, newStatus))
-    return ensureCondition(newStatus, progressCondition('True', completedReason, 'has successfully progressed'), nowMs);
+    return ensureCondition(
+      newStatus,
+      progressCondition('True', completedReason, 'has successfully progressed'),
+      nowMs,
+    );
   if (hasProgressed(deployment.status ?? {}, newStatus))
     return renewCondition(newStatus, progressCondition('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
   if ((msUntilDeadline(deployment, nowMs) ?? 0) < 0)
-    return ensureCondition(newStatus, progressCondition('False', timedOutReason, 'has timed out progressing'), nowMs);
+    return ensureCondition(
+      newStatus,
+      progressCondition('False', timedOutReason, 'has timed out progressing'),
+      nowMs,
+    );
   return newStatus;
 }
 
 function hasProgressed(oldStatus: DeploymentStatus, newStatus: DeploymentStatus): boolean {
-  const outdatedCountOf = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) => replicas - updatedReplicas;
+  const outdatedCountOf = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) =>
+    replicas - updatedReplicas;
   const progressFields = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
   return (
-    outdatedCountOf(newStatus) < outdatedCountOf(oldStatus) || progressFields.some((field) => (newStatus[field] ?? 0) > (oldStatus[field] ?? 0))
+    outdatedCountOf(newStatus) < outdatedCountOf(oldStatus) ||
+    progressFields.some((field) => (newStatus[field] ?? 0) > (oldStatus[field] ?? 0))
   );
 }
 
 /** Returns the time until the rollout counts as stuck, or undefined if no deadline is running. */
 export function msUntilDeadline({ spec, status }: Deployment, nowMs: number): number | undefined {
   const { reason, lastUpdateTime } = findCondition(status, progressingType) ?? {};
-  if (lastUpdateTime === undefined || reason === completedReason || reason === timedOutReason) return undefined;
+  if (lastUpdateTime === undefined || reason === completedReason || reason === timedOutReason)
+    return undefined;
   return Date.parse(lastUpdateTime) + (spec?.progressDeadlineSeconds ?? 600) * 1000 - nowMs;
 }
 

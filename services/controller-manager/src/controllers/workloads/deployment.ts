@@ -16,13 +16,13 @@ import { isFinished } from '../../pods.js';
 import { currentSetOf, metadataWithRevision } from './deployment-revisions.js';
 import { planRollback } from './deployment-rollback.js';
 import { isScaling, planRollout, scaleProportionally } from './deployment-rollout.js';
-import { pruneOldReplicaSets, createReplicaSet, scaleReplicaSet, syncCurrentSet } from './deployment-sets.js';
+import { createReplicaSet, pruneOldReplicaSets, scaleReplicaSet, syncCurrentSet } from './deployment-sets.js';
 import {
-  statusWithCounts,
-  msUntilDeadline,
-  isComplete,
   computeRolloutStatus,
   type DeploymentReplicaSets,
+  isComplete,
+  msUntilDeadline,
+  statusWithCounts,
   withInitialProgress,
   withProgress,
 } from './deployment-status.js';
@@ -67,7 +67,8 @@ async function reconcile(
   const nowMs = context.world.clock.nowMs();
   const deployment = withInitialProgress(cachedDeployment, sets.currentSet, nowMs);
   const mayAdvanceRollout =
-    cachedDeployment.metadata.deletionTimestamp === undefined && (await syncReplicas(context, deployment, sets, callContext));
+    cachedDeployment.metadata.deletionTimestamp === undefined &&
+    (await syncReplicas(context, deployment, sets, callContext));
   const rollback = mayAdvanceRollout ? planRollback(cachedDeployment, sets) : undefined;
   if (rollback !== undefined) {
     await context.client.for<Deployment>(deploymentKind).update(rollback.next, callContext);
@@ -83,7 +84,10 @@ async function reconcile(
       };
   // The revision is written with the status, because changing the annotation through the status subresource
   // does not increase the generation.
-  if (next.metadata !== cachedDeployment.metadata || !sameStatus(deploymentKind, next.status, cachedDeployment.status))
+  if (
+    next.metadata !== cachedDeployment.metadata ||
+    !sameStatus(deploymentKind, next.status, cachedDeployment.status)
+  )
     await context.client.for<Deployment>(deploymentKind).updateStatus(next, callContext);
   const remainingMs = mayAdvanceRollout ? msUntilDeadline(next, nowMs) : undefined;
   return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
@@ -104,7 +108,11 @@ async function claimSets(
   const sets = await claimObjects(context, claim, callContext);
   const current = currentSetOf(deployment, sets);
   const oldSets = sets.filter((set) => set !== current);
-  return { oldSets, currentSet: current && (await syncCurrentSet(context, deployment, { current, old: oldSets }, callContext)) };
+  return {
+    oldSets,
+    currentSet:
+      current && (await syncCurrentSet(context, deployment, { current, old: oldSets }, callContext)),
+  };
 }
 
 /**
@@ -119,7 +127,8 @@ async function syncReplicas(
 ): Promise<boolean> {
   const all = currentSet === undefined ? oldSets : [...oldSets, currentSet];
   const isPaused = deployment.spec?.paused === true;
-  const steps = isPaused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
+  const steps =
+    isPaused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
   for (const step of steps) await scaleReplicaSet(context, deployment, step, callContext);
   if (isPaused) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
   return !isPaused && steps.length === 0;
@@ -136,7 +145,8 @@ async function advanceRollout(
   let { currentSet } = sets;
   let deployment = before;
   const nowMs = context.world.clock.nowMs();
-  const waitsForOldPods = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, oldSets);
+  const waitsForOldPods =
+    deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, oldSets);
   if (currentSet === undefined && !waitsForOldPods) {
     currentSet = await createReplicaSet(context, deployment, oldSets, callContext);
     const message = `Created new replica set "${currentSet.metadata.name}"`;
@@ -145,7 +155,8 @@ async function advanceRollout(
   for (const step of planRollout(deployment, currentSet, oldSets, waitsForOldPods))
     await scaleReplicaSet(context, deployment, step, callContext);
   // Delete old sets only after the rollout, because an undo may need the previous set.
-  if (isComplete(deployment, deployment.status)) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
+  if (isComplete(deployment, deployment.status))
+    await pruneOldReplicaSets(context, deployment, oldSets, callContext);
   const status = computeRolloutStatus(deployment, { currentSet, oldSets }, nowMs);
   return { ...deployment, metadata: metadataWithRevision(deployment, currentSet), status };
 }

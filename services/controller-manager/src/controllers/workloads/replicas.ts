@@ -17,8 +17,8 @@ import { claimObjects } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import { sortForDeletion } from '../../common/deletion-order.js';
 import { Expectations } from '../../common/expectations.js';
-import { watchOwnedPods } from '../../common/watch-pods.js';
 import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
+import { watchOwnedPods } from '../../common/watch-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
 import { availability, isActive, isFinished, isReady, isTerminating } from '../../pods.js';
@@ -42,7 +42,8 @@ interface ReplicaKind<T extends ReplicaSetLike> {
  */
 function createDeletionCosts(relatedPods: readonly Pod[]): (pod: Pod) => number[] {
   const podsPerNode = new Map<string | undefined, number>();
-  for (const { spec } of relatedPods) podsPerNode.set(spec?.nodeName, (podsPerNode.get(spec?.nodeName) ?? 0) + 1);
+  for (const { spec } of relatedPods)
+    podsPerNode.set(spec?.nodeName, (podsPerNode.get(spec?.nodeName) ?? 0) + 1);
   return ({ metadata, spec }) => [
     Number(metadata.annotations?.['controller.kubernetes.io/pod-deletion-cost'] ?? 0),
     -(podsPerNode.get(spec?.nodeName) ?? 0),
@@ -150,7 +151,9 @@ class ReplicaManager<T extends ReplicaSetLike> {
     );
     const uids = toDelete.map((pod) => pod.metadata.uid ?? '');
     expectations.expect(key, 0, uids, nowMs);
-    return await deletePods(context, set, toDelete, callContext, (uid) => expectations.deletionObserved(key, uid));
+    return await deletePods(context, set, toDelete, callContext, (uid) =>
+      expectations.deletionObserved(key, uid),
+    );
   }
 
   /**
@@ -172,7 +175,12 @@ class ReplicaManager<T extends ReplicaSetLike> {
 
   async #writeStatus(
     set: T,
-    observedState: { activePods: readonly Pod[]; available: number; failure: ApiError | undefined; mayScale: boolean },
+    observedState: {
+      activePods: readonly Pod[];
+      available: number;
+      failure: ApiError | undefined;
+      mayScale: boolean;
+    },
     callContext: CallContext,
   ): Promise<void> {
     const { activePods, available, failure, mayScale } = observedState;
@@ -210,11 +218,17 @@ class ReplicaManager<T extends ReplicaSetLike> {
   #computeConditions(set: T, count: number, failure: ApiError | undefined, mayScale: boolean) {
     const currentConditions = set.status?.conditions ?? [];
     if (failure === undefined || isNamespaceTerminating(failure))
-      return mayScale ? currentConditions.filter((condition) => condition.type !== 'ReplicaFailure') : currentConditions;
+      return mayScale
+        ? currentConditions.filter((condition) => condition.type !== 'ReplicaFailure')
+        : currentConditions;
     if (isTrue(currentConditions, 'ReplicaFailure')) return currentConditions;
     const reason = count < (set.spec?.replicas ?? 1) ? 'FailedCreate' : 'FailedDelete';
     const failureCondition = { type: 'ReplicaFailure', status: 'True', reason, message: failure.message };
     const nowMs = this.#context.world.clock.nowMs();
-    return withCondition(currentConditions, { ...failureCondition, lastTransitionTime: timestamp(nowMs) }, nowMs);
+    return withCondition(
+      currentConditions,
+      { ...failureCondition, lastTransitionTime: timestamp(nowMs) },
+      nowMs,
+    );
   }
 }

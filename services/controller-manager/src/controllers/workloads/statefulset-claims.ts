@@ -18,11 +18,7 @@ export function claimNameFor(set: StatefulSet, template: PersistentVolumeClaim, 
   return `${template.metadata.name}-${set.metadata.name}-${ordinal}`;
 }
 
-function findClaims(
-  context: ControllerContext,
-  set: StatefulSet,
-  ordinal: number,
-): PersistentVolumeClaim[] {
+function findClaims(context: ControllerContext, set: StatefulSet, ordinal: number): PersistentVolumeClaim[] {
   const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
   return (set.spec?.volumeClaimTemplates ?? []).flatMap(
     (template) => claims.get(`${set.metadata.namespace}/${claimNameFor(set, template, ordinal)}`) ?? [],
@@ -109,7 +105,8 @@ async function createClaim(
  */
 function retentionOwners(set: StatefulSet, pod: Pod | undefined, isScaledDown: boolean): OwnerReference[] {
   const { whenDeleted, whenScaled } = set.spec?.persistentVolumeClaimRetentionPolicy ?? {};
-  if (isScaledDown && whenScaled === 'Delete' && pod !== undefined) return [controllerReference(podKind, pod)];
+  if (isScaledDown && whenScaled === 'Delete' && pod !== undefined)
+    return [controllerReference(podKind, pod)];
   return whenDeleted === 'Delete' ? [controllerReference(statefulSetKind, set)] : [];
 }
 

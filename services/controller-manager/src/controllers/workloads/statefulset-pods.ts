@@ -41,7 +41,9 @@ export function buildStatefulPod(
       ...pod.spec,
       hostname: name,
       subdomain,
-      ...(claimVolumes.length + otherVolumes.length === 0 ? {} : { volumes: [...claimVolumes, ...otherVolumes] }),
+      ...(claimVolumes.length + otherVolumes.length === 0
+        ? {}
+        : { volumes: [...claimVolumes, ...otherVolumes] }),
     },
   };
 }

@@ -11,22 +11,27 @@ import {
 import { type CallContext, keyOf, type ReconcileResult, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
-import { watchOwnedPods } from '../../common/watch-pods.js';
 import { revisionHashLabel, syncRevisions, templateOf, truncateHistory } from '../../common/revisions.js';
+import { watchOwnedPods } from '../../common/watch-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
 import { availability, isReady, isTerminating } from '../../pods.js';
 import { ensureClaims, hasStaleClaim, syncClaimOwners } from './statefulset-claims.js';
 import {
-  isAvailable,
-  type SlotLayout,
   assignSlots,
+  isAvailable,
   needsCurrentRevision,
   ordinalOf,
   planStatefulSet,
+  type SlotLayout,
   type Step,
 } from './statefulset-plan.js';
-import { createStatefulPod, deleteStatefulPod, buildStatefulPod, repairStatefulPod } from './statefulset-pods.js';
+import {
+  buildStatefulPod,
+  createStatefulPod,
+  deleteStatefulPod,
+  repairStatefulPod,
+} from './statefulset-pods.js';
 
 /**
  * Manages pods that have stable names, ordinals and volumes. Pod names are deterministic, so the apiserver

@@ -60,9 +60,13 @@ function IncidentReport(props: {
   const { query } = route.value;
   const showAll = query.has('all');
   const selectedStep = Number(query.get('step'));
-  useEffect(() => document.getElementById(`step-${selectedStep}`)?.scrollIntoView({ block: 'nearest' }), [selectedStep]);
+  useEffect(
+    () => document.getElementById(`step-${selectedStep}`)?.scrollIntoView({ block: 'nearest' }),
+    [selectedStep],
+  );
   const collapsedRows = timelineRows(incident, { all: false });
-  const stepLink = (stepNumber: number) => `${link('/incidents', routeId)}?${showAll ? 'all=1&' : ''}step=${stepNumber}`;
+  const stepLink = (stepNumber: number) =>
+    `${link('/incidents', routeId)}?${showAll ? 'all=1&' : ''}step=${stepNumber}`;
   const rows = showAll ? timelineRows(incident, { all: showAll }) : collapsedRows;
   return (
     <article class="story incident">
@@ -84,7 +88,11 @@ function IncidentReport(props: {
           <a class="button" href={viewLink('/usage', paddedPeriod(incident))}>
             Usage
           </a>
-          <button type="button" class="button button-primary" onClick={() => downloadIncident(incident, showAll)}>
+          <button
+            type="button"
+            class="button button-primary"
+            onClick={() => downloadIncident(incident, showAll)}
+          >
             Save as HTML
           </button>
         </nav>
@@ -137,7 +145,9 @@ function renderMarkup(markup: Markup): ComponentChild {
 
 function downloadIncident(incident: Incident, showAll: boolean): void {
   const anchor = document.createElement('a');
-  anchor.href = URL.createObjectURL(new Blob([renderIncidentHtml(incident, { all: showAll })], { type: 'text/html' }));
+  anchor.href = URL.createObjectURL(
+    new Blob([renderIncidentHtml(incident, { all: showAll })], { type: 'text/html' }),
+  );
   anchor.download = `incident-${incident.id}.html`;
   anchor.click();
   URL.revokeObjectURL(anchor.href);

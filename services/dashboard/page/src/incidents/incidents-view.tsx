@@ -1,4 +1,4 @@
-import { route, pathSegments } from '../router.js';
+import { pathSegments, route } from '../router.js';
 import { session } from '../session.js';
 import { Notice } from '../ui/notice.js';
 import { IncidentDetail } from './incident-detail.js';

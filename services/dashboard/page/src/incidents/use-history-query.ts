@@ -14,8 +14,8 @@ export interface QueryState<Result> {
 }
 
 /**
- * Polls the history service (history-0) while the browser tab is visible. `pollDelayMs` computes the next delay
- * from each response.
+ * Polls the history service (history-0) while the browser tab is visible. `pollDelayMs` computes the next
+ * delay from each response.
  */
 export function useHistoryQuery<Result>(
   method: string,

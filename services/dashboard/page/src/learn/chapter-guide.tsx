@@ -1,12 +1,12 @@
 import { useEffect } from 'preact/hooks';
-import { navigate, link } from '../router.js';
+import { link, navigate } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { chapters, courseTexts } from './chapters.js';
+import { useIllustration } from './illustration.js';
 import { ChapterLookupContext, Markdown } from './markdown.js';
-import { guidePathSegments, goToGuidePage } from './open-guide.js';
+import { goToGuidePage, guidePathSegments } from './open-guide.js';
 import { markCompleted } from './progress.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
-import { useIllustration } from './illustration.js';
 
 /** Shows a course chapter, one section per page. For example, `/course/NAME/2` shows the second section. */
 export default function ChapterGuide() {
@@ -21,14 +21,21 @@ export default function ChapterGuide() {
   }, [name, isLastPage]);
   if (chapter === undefined || section === undefined) return <Notice title="The course has no such page" />;
   const chapterIndex = chapters.indexOf(chapter);
-  const [previousChapter, nextChapter] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
+  const [previousChapter, nextChapter] =
+    chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
   const navigateTo =
     (chapterName: string | undefined, pageNumber = 1) =>
     () =>
-      chapterName === undefined ? navigate('#/course') : goToGuidePage(link('/course', chapterName, String(pageNumber)));
+      chapterName === undefined
+        ? navigate('#/course')
+        : goToGuidePage(link('/course', chapterName, String(pageNumber)));
   const footer = (
     <Pager
-      onBack={page > 1 ? navigateTo(name, page - 1) : navigateTo(previousChapter?.name, previousChapter?.sections.length)}
+      onBack={
+        page > 1
+          ? navigateTo(name, page - 1)
+          : navigateTo(previousChapter?.name, previousChapter?.sections.length)
+      }
       onNext={isLastPage ? navigateTo(nextChapter?.name) : navigateTo(name, page + 1)}
       nextLabel={!isLastPage ? 'Next' : nextChapter === undefined ? 'All chapters' : 'Next chapter'}
     >

@@ -5,13 +5,13 @@ import { copyText } from '../ui/clipboard.js';
 import { guidePath } from './open-guide.js';
 import {
   clickedSteps,
+  guideTools,
   outputOf,
   runsOf,
   type Step,
   type StepState,
   shownSteps,
   stateOf,
-  guideTools,
 } from './steps.js';
 
 const actionLabels: Readonly<Record<StepState, string>> = {

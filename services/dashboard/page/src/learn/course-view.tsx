@@ -14,7 +14,11 @@ export default function CourseView() {
         <a href="#/course/README">How the course works</a> · <a href="#/course/glossary">Glossary</a> ·{' '}
         <a href="#/course/teachers">For teachers</a>
       </p>
-      <CatalogEntries entries={chapters.map(toCatalogEntry)} doneLabel="read" onReset={() => resetProgress('chapter')} />
+      <CatalogEntries
+        entries={chapters.map(toCatalogEntry)}
+        doneLabel="read"
+        onReset={() => resetProgress('chapter')}
+      />
     </Catalog>
   );
 }

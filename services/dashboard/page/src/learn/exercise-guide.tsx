@@ -13,22 +13,22 @@ import { link } from '../router.js';
 import { browserCluster } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
-import { Paragraphs, formatTopicAndLevel, TextWithCode } from './exercise-text.js';
+import { formatTopicAndLevel, Paragraphs, TextWithCode } from './exercise-text.js';
 import {
+  actionError,
+  activeExercise,
   activityLabel,
   checkingLabel,
   type ExerciseAction,
   easiestFirst,
-  actionError,
   followExercises,
-  activeExercise,
   runExerciseAction,
   whyUnavailable,
 } from './exercises.js';
+import { useIllustration } from './illustration.js';
 import { MaterialLoader } from './material.js';
 import { guidePathSegments } from './open-guide.js';
 import { Callout, Slide } from './slide.js';
-import { useIllustration } from './illustration.js';
 import { guideTools } from './steps.js';
 
 /**
@@ -43,7 +43,9 @@ export default function ExerciseGuide() {
       {(list: ExerciseList) => {
         const exercises = easiestFirst(list.exercises);
         const index = exercises.findIndex((exercise) => exercise.name === name);
-        const nextExercise = exercises.slice(index + 1).find((exercise) => whyUnavailable(exercise) === undefined);
+        const nextExercise = exercises
+          .slice(index + 1)
+          .find((exercise) => whyUnavailable(exercise) === undefined);
         if (activeExercise.value?.name === name)
           return <StartedExercise exercise={activeExercise.value} nextExercise={nextExercise} />;
         const exercise = exercises[index];
@@ -63,9 +65,18 @@ function ExerciseSlide(props: {
   readonly children: ComponentChildren;
 }) {
   const { exercise } = props;
-  useIllustration(exercise.topic === 'First steps' ? { show: ['pods', 'nodes', 'services'] } : {}, exercise.name);
+  useIllustration(
+    exercise.topic === 'First steps' ? { show: ['pods', 'nodes', 'services'] } : {},
+    exercise.name,
+  );
   return (
-    <Slide key={exercise.name} overline={formatTopicAndLevel(exercise)} title={exercise.title} page={0} footer={props.footer}>
+    <Slide
+      key={exercise.name}
+      overline={formatTopicAndLevel(exercise)}
+      title={exercise.title}
+      page={0}
+      footer={props.footer}
+    >
       <blockquote class="callout callout-plain" aria-label="A user reports">
         <Paragraphs text={exercise.symptom} />
       </blockquote>
@@ -113,7 +124,11 @@ function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
   const unavailableReason = whyUnavailable(exercise);
   const currentExercise = activeExercise.value;
   const footer = (
-    <ActionButton action="start" class="button-primary slide-place" disabled={unavailableReason !== undefined}>
+    <ActionButton
+      action="start"
+      class="button-primary slide-place"
+      disabled={unavailableReason !== undefined}
+    >
       Start the exercise
     </ActionButton>
   );
@@ -123,7 +138,9 @@ function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
         <p>
           Starting the exercise creates this problem in your cluster. Find the cause, fix it, and check your
           fix.
-          {currentExercise === undefined ? '' : ` The current exercise, “${currentExercise.title}”, is cleaned up first.`}
+          {currentExercise === undefined
+            ? ''
+            : ` The current exercise, “${currentExercise.title}”, is cleaned up first.`}
         </p>
       ) : (
         <>

@@ -4,7 +4,7 @@ import { link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { Catalog, CatalogEntries, type CatalogEntry } from './catalog.js';
 import { formatTopicAndLevel, TextWithCode } from './exercise-text.js';
-import { easiestFirst, followExercises, activeExercise, whyUnavailable } from './exercises.js';
+import { activeExercise, easiestFirst, followExercises, whyUnavailable } from './exercises.js';
 import { MaterialLoader } from './material.js';
 import { isCompleted, resetProgress } from './progress.js';
 

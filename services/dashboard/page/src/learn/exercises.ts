@@ -10,7 +10,7 @@ import {
 } from '@kubelab/chaos';
 import { signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
-import { onRewind, browserCluster } from '../tab/tab.js';
+import { browserCluster, onRewind } from '../tab/tab.js';
 import { markCompleted } from './progress.js';
 
 const chaosComponent = 'chaos-0';

@@ -1,10 +1,10 @@
 import markdown from '../../../../../docs/course/first-steps.md?raw';
-import { navigate, link } from '../router.js';
+import { link, navigate } from '../router.js';
+import { useIllustration } from './illustration.js';
 import { Markdown } from './markdown.js';
 import { parseChapter } from './model/chapter.js';
-import { guidePathSegments, goToGuidePage } from './open-guide.js';
+import { goToGuidePage, guidePathSegments } from './open-guide.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
-import { useIllustration } from './illustration.js';
 
 const { sections } = parseChapter('first-steps', markdown);
 

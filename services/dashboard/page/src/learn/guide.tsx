@@ -1,7 +1,7 @@
 import '../ui/prose.css';
 import './guide.css';
 import { type LazyModule, LazyView } from '../lazy.js';
-import { closeGuide, guidePathSegments, guidePath, isGuideRoute } from './open-guide.js';
+import { closeGuide, guidePath, guidePathSegments, isGuideRoute } from './open-guide.js';
 
 const guides = new Map<string, LazyModule>([
   ['start', { title: 'First steps', load: () => import('./first-steps.js') }],

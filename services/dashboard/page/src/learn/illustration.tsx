@@ -23,7 +23,8 @@ export function useIllustration({ show, highlight, view }: Illustration, pageKey
   useLayoutEffect(() => {
     // After a reload, the view that the reader has chosen stays open.
     const targetPath = view ?? (controlsDiagram ? undefined : guidePath.peek());
-    if (targetPath !== undefined && (controlsDiagram || isPastFirstRender.current)) navigate(`#${targetPath}`, { replace: true });
+    if (targetPath !== undefined && (controlsDiagram || isPastFirstRender.current))
+      navigate(`#${targetPath}`, { replace: true });
     isPastFirstRender.current = true;
   }, [pageKey]);
 }

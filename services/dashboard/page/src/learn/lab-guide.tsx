@@ -1,18 +1,18 @@
 import type { LabSummary } from '@kubelab/chaos';
 import { useState } from 'preact/hooks';
 import { clockSpeed } from '../cluster-clock.js';
-import { navigate, link } from '../router.js';
+import { link, navigate } from '../router.js';
 import { browserCluster } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
 import { TextWithCode } from './exercise-text.js';
-import { labSlideIndex, labRun, submitLabPrediction, runningLab, startLab, stopLab } from './lab-run.js';
+import { TextWithPartNames, useIllustration } from './illustration.js';
+import { labRun, labSlideIndex, runningLab, startLab, stopLab, submitLabPrediction } from './lab-run.js';
 import { LabSteps } from './lab-steps.js';
 import { MaterialLoader } from './material.js';
-import { type LabRun, type LabSlide, buildSlides } from './model/lab-slides.js';
+import { buildSlides, type LabRun, type LabSlide } from './model/lab-slides.js';
 import { guidePathSegments } from './open-guide.js';
 import { Callout, Pager, Slide } from './slide.js';
-import { TextWithPartNames, useIllustration } from './illustration.js';
 
 /**
  * The side panel of a lab, a guided failure scenario. Shows the introduction or, once the lab has started,
@@ -43,10 +43,16 @@ function LabNotFound({ name }: { readonly name: string }) {
 function LabIntro({ lab }: { readonly lab: LabSummary }) {
   useIllustration(lab, lab.name);
   const otherLab = runningLab.value;
-  const createStartHandler = (stepwise: boolean) => (otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined);
+  const createStartHandler = (stepwise: boolean) =>
+    otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined;
   const footer = (
     <Pager onBack={() => navigate('#/labs')} onNext={createStartHandler(true)} nextLabel="Step by step">
-      <button type="button" class="button button-quiet" disabled={otherLab !== undefined} onClick={createStartHandler(false)}>
+      <button
+        type="button"
+        class="button button-quiet"
+        disabled={otherLab !== undefined}
+        onClick={createStartHandler(false)}
+      >
         Run all steps
       </button>
     </Pager>
@@ -80,9 +86,14 @@ function RunningLab({ run }: { readonly run: LabRun }) {
     void submitLabPrediction(prediction.trim());
     setPrediction('');
   };
-  const turnPageBy = (offset: number) => (slides[page + offset] === undefined ? undefined : () => (labSlideIndex.value += offset));
+  const turnPageBy = (offset: number) =>
+    slides[page + offset] === undefined ? undefined : () => (labSlideIndex.value += offset);
   const footer = (
-    <Pager onBack={turnPageBy(-1)} onNext={awaitsPrediction ? submitPrediction : turnPageBy(1)} nextLabel={awaitsPrediction ? 'Continue' : 'Next'}>
+    <Pager
+      onBack={turnPageBy(-1)}
+      onNext={awaitsPrediction ? submitPrediction : turnPageBy(1)}
+      nextLabel={awaitsPrediction ? 'Continue' : 'Next'}
+    >
       <button type="button" class="button button-quiet" onClick={stopLab}>
         {run.result === undefined ? 'Stop the lab' : 'Start over'}
       </button>

@@ -1,11 +1,11 @@
 import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
-import { onRewind, browserCluster } from '../tab/tab.js';
+import { browserCluster, onRewind } from '../tab/tab.js';
 import { storedList } from '../ui/stored-list.js';
 import { announcedLab } from './lab-notice.js';
 import { requestErrorMessage } from './material.js';
-import { type LabRun, buildSlides, applyLabEvent } from './model/lab-slides.js';
+import { applyLabEvent, buildSlides, type LabRun } from './model/lab-slides.js';
 import { markCompleted } from './progress.js';
 
 /**
@@ -119,7 +119,8 @@ export async function rejoinLab(name: string, options: { readonly stepwise: bool
 }
 
 function restorePage(): void {
-  if (labRun.value !== undefined) labSlideIndex.value = Math.min(pageToRestore, buildSlides(labRun.value).length - 1);
+  if (labRun.value !== undefined)
+    labSlideIndex.value = Math.min(pageToRestore, buildSlides(labRun.value).length - 1);
   if (labSlideIndex.value === pageToRestore) pageToRestore = 0;
 }
 

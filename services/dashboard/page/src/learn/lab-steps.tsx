@@ -1,11 +1,17 @@
 import { useEffect, useRef } from 'preact/hooks';
-import { type LabRun, type StepRow, buildStepRows } from './model/lab-slides.js';
+import { buildStepRows, type LabRun, type StepRow } from './model/lab-slides.js';
 
 /**
  * Lists the lab steps with the given numbers, as one sentence each. Routine checks that have passed are
  * collapsed.
  */
-export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly number[]; readonly run: LabRun }) {
+export function LabSteps({
+  stepNumbers,
+  run,
+}: {
+  readonly stepNumbers: readonly number[];
+  readonly run: LabRun;
+}) {
   const listRef = useRef<HTMLOListElement>(null);
   useEffect(() => {
     listRef.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
@@ -20,7 +26,9 @@ export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly 
       </ol>
       {collapsedRows.length === 0 ? null : (
         <details class="lab-checks">
-          <summary>{collapsedRows.length === 1 ? '1 check passed' : `${collapsedRows.length} checks passed`}</summary>
+          <summary>
+            {collapsedRows.length === 1 ? '1 check passed' : `${collapsedRows.length} checks passed`}
+          </summary>
           <ol class="lab-steps">
             {collapsedRows.map((row) => (
               <StepItem key={row.number} row={row} />

@@ -14,7 +14,11 @@ export default function LabsView() {
     >
       <MaterialLoader method="lab.list">
         {({ labs }: { labs: readonly LabSummary[] }) => (
-          <CatalogEntries entries={labs.map(toCatalogEntry)} doneLabel="passed" onReset={() => resetProgress('lab')} />
+          <CatalogEntries
+            entries={labs.map(toCatalogEntry)}
+            doneLabel="passed"
+            onReset={() => resetProgress('lab')}
+          />
         )}
       </MaterialLoader>
     </Catalog>

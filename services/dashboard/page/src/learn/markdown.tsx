@@ -6,9 +6,16 @@ import { scene } from '../live/topology/scene.js';
 import { link } from '../router.js';
 import { browserCluster } from '../tab/tab.js';
 import { Command } from './command.js';
-import { type Chapter, findDefinition, parseDirectives, isToken, plainText, findSectionIndex } from './model/chapter.js';
-import { findDiagramPart } from './model/part-names.js';
 import { highlightHandlers, PartName, TextWithPartNames } from './illustration.js';
+import {
+  type Chapter,
+  findDefinition,
+  findSectionIndex,
+  isToken,
+  parseDirectives,
+  plainText,
+} from './model/chapter.js';
+import { findDiagramPart } from './model/part-names.js';
 import { guideTools } from './steps.js';
 
 /** Provides the function that looks up a linked chapter by name. An empty name means the current chapter. */
@@ -124,13 +131,16 @@ function Link({ href, children }: { readonly href: string; readonly children: st
       </>
     );
   if (target.to !== 'chapter') return <a href={link(`/${target.to}s`, target.name)}>{children}</a>;
-  if (target.name === 'first-steps' && browserCluster.value !== undefined) return <a href="#/start">{children}</a>;
+  if (target.name === 'first-steps' && browserCluster.value !== undefined)
+    return <a href="#/start">{children}</a>;
   const chapter = findChapter(target.name);
   if (chapter === undefined) return <>{children}</>;
   const definition = chapter.name === 'glossary' ? findDefinition(chapter, target.heading) : undefined;
   if (definition !== undefined) return <GlossaryTerm definition={definition}>{children}</GlossaryTerm>;
   return (
-    <a href={link('/course', chapter.name, String(findSectionIndex(chapter, target.heading) + 1))}>{children}</a>
+    <a href={link('/course', chapter.name, String(findSectionIndex(chapter, target.heading) + 1))}>
+      {children}
+    </a>
   );
 }
 

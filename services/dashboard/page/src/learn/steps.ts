@@ -40,7 +40,10 @@ function attemptKey({ page, text }: Step, { id, line }: CommandRun): string {
 }
 
 export function runsOf(step: Step): CommandRun[] {
-  return guideTools.value?.transcript.value.filter((run) => attemptKeys.value.includes(attemptKey(step, run))) ?? [];
+  return (
+    guideTools.value?.transcript.value.filter((run) => attemptKeys.value.includes(attemptKey(step, run))) ??
+    []
+  );
 }
 
 export function outputOf({ output }: CommandRun): string {

@@ -18,7 +18,9 @@ export function updateActivity(applyChange: (activityLog: ActivityLog) => void):
   activityEntries.value = activityLog.entries;
 }
 
-components.subscribe((states) => updateActivity((activityLog) => activityLog.recordComponents(states, clusterNowMs())));
+components.subscribe((states) =>
+  updateActivity((activityLog) => activityLog.recordComponents(states, clusterNowMs())),
+);
 onRaft(({ members, atMs }) => updateActivity((activityLog) => activityLog.recordRaft(members, atMs)));
 
 onRewind(() => {

@@ -28,7 +28,8 @@ export function ClusterBanner() {
   const { state, voterCount, quorumSize, missingVoters } = quorumAt(raftHistory, raftNowMs(), members);
   const outageDescriptions = members
     .filter(
-      (member) => missingVoters.includes(member.name) && (member.state === 'down' || member.state === 'silent'),
+      (member) =>
+        missingVoters.includes(member.name) && (member.state === 'down' || member.state === 'silent'),
     )
     .map((member) => `${member.name} is ${member.state === 'down' ? 'down' : 'not responding'}`);
   if (state === 'unknown' && outageDescriptions.length > 0 && outageDescriptions.length === voterCount)
@@ -39,7 +40,9 @@ export function ClusterBanner() {
     );
   if (state !== 'lost') return null;
   const reasons =
-    voterCount - outageDescriptions.length < quorumSize ? outageDescriptions : [...outageDescriptions, 'the running members cannot elect a leader'];
+    voterCount - outageDescriptions.length < quorumSize
+      ? outageDescriptions
+      : [...outageDescriptions, 'the running members cannot elect a leader'];
   return (
     <Banner tone="bad" title="Quorum lost.">
       etcd needs {quorumSize} of {voterCount} members to accept writes: {reasons.join(', ')}.

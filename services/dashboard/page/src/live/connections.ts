@@ -14,7 +14,9 @@ import { onRewind } from '../tab/tab.js';
 const liveWindowMs = 4_000;
 const publishIntervalMs = 300;
 
-/** The latest connections to Services, oldest first. The signal updates at most once per `publishIntervalMs`. */
+/**
+ * The latest connections to Services, oldest first. The signal updates at most once per `publishIntervalMs`.
+ */
 export const connections = signal<readonly Connection[]>([]);
 export const connectionFailures = computed(() => unresolvedFailures(connections.value));
 /** The connections that have just been reported. */
@@ -37,7 +39,8 @@ export function addConnections(reportedConnections: readonly Connection[]): void
   );
   // Count each new connection, plus those that the proxy did not report individually.
   for (const connection of liveConnections)
-    if (!connection.isUpdate) serviceRates.add('', connection.service, 1 + lastHop(connection).skipped, 0, nowMs);
+    if (!connection.isUpdate)
+      serviceRates.add('', connection.service, 1 + lastHop(connection).skipped, 0, nowMs);
   newConnections.value = liveConnections;
   if (isPublishScheduled) return;
   isPublishScheduled = true;

@@ -4,7 +4,7 @@ import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { signal } from '@preact/signals';
 import { clusterNowMs, setClusterClock } from '../cluster-clock.js';
 import { type Flow, FlowReader, type TrafficFrame } from '../model/flows.js';
-import { onRewind, browserCluster } from '../tab/tab.js';
+import { browserCluster, onRewind } from '../tab/tab.js';
 import { type Socket, transport } from '../transport.js';
 import { addConnections } from './connections.js';
 
@@ -63,7 +63,9 @@ const raftListeners = new Set<RaftListener>();
 let flowReader = new FlowReader();
 let wantsContents = false;
 let socket: Socket | undefined;
-let edgeSubscription: { readonly edge: readonly [string, string]; readonly listener: MessagesListener } | undefined;
+let edgeSubscription:
+  | { readonly edge: readonly [string, string]; readonly listener: MessagesListener }
+  | undefined;
 
 /** Whether the cluster is known to have no component of this kind. */
 export function lacksComponent(kind: string): boolean {

@@ -16,7 +16,9 @@ export function ServiceHealth() {
   const sliceFeed = useSlices();
   useEffect(() => {
     const hasEndpointsByService = computeServiceReadiness(sliceFeed?.items.items() ?? []);
-    emptyServices.value = [...hasEndpointsByService.keys()].filter((service) => !hasEndpointsByService.get(service));
+    emptyServices.value = [...hasEndpointsByService.keys()].filter(
+      (service) => !hasEndpointsByService.get(service),
+    );
     updateActivity((activity) => activity.recordServices(hasEndpointsByService, clusterNowMs()));
   }, [sliceFeed?.version.value]);
   const { length: downCount } = emptyServices.value;

@@ -6,7 +6,7 @@ import { components } from '../live/live.js';
 import { NamespaceField } from '../objects/parts.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
-import { toSearchPattern, kindOfSources, type LogViewState, fromSearchPattern } from './model/view-state.js';
+import { fromSearchPattern, kindOfSources, type LogViewState, toSearchPattern } from './model/view-state.js';
 import { formatLogTime } from './times.js';
 
 interface Props {
@@ -81,7 +81,12 @@ export function SourceFilters({ viewState, onChange }: Props) {
       {session.value?.operator === true ? (
         <fieldset class="segments" aria-label="Sources">
           {sourceOptions.map(([label, sourceKind]) => (
-            <button type="button" key={label} aria-pressed={kind === sourceKind} onClick={() => onChange({ of: sourceKind })}>
+            <button
+              type="button"
+              key={label}
+              aria-pressed={kind === sourceKind}
+              onClick={() => onChange({ of: sourceKind })}
+            >
               {label}
             </button>
           ))}
@@ -117,7 +122,9 @@ export function SourceFilters({ viewState, onChange }: Props) {
 function ComponentField({ viewState: { component = '' }, onChange }: Props) {
   const kinds = components.value.map(({ component: kind }) => kind);
   const instances = components.value.map(({ name }) => name);
-  const optionNames = [...new Set([...kinds, ...instances, 'supervisor', component])].filter((name) => name !== '');
+  const optionNames = [...new Set([...kinds, ...instances, 'supervisor', component])].filter(
+    (name) => name !== '',
+  );
   return (
     <label class="o-inline">
       <span>Component</span>

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { countText, durationText } from '../model/format.js';
-import { type LogHistogram, histogramEndMs, periodOf } from './model/counts.js';
+import { histogramEndMs, type LogHistogram, periodOf } from './model/counts.js';
 import { formatLogTime } from './times.js';
 
 const height = 100;
@@ -14,14 +14,22 @@ export function Histogram(props: {
   const { histogram, onSelect } = props;
   const { counts, fromMs, bucketMs } = histogram;
   /** `cursorBucket` is the bucket under the pointer, and `anchorBucket` is the bucket where a drag began. */
-  const [{ cursorBucket, anchorBucket }, setSelection] = useState<{ cursorBucket?: number; anchorBucket?: number | undefined }>({});
+  const [{ cursorBucket, anchorBucket }, setSelection] = useState<{
+    cursorBucket?: number;
+    anchorBucket?: number | undefined;
+  }>({});
   const clamp = (bucket: number) => Math.max(0, Math.min(counts.length - 1, bucket));
   const bucketOf = (event: { clientX: number; currentTarget: Element }) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
     return clamp(Math.floor(((event.clientX - left) / width) * counts.length));
   };
   const [firstBucket, lastBucket] =
-    cursorBucket === undefined ? [0, counts.length - 1] : [Math.min(cursorBucket, anchorBucket ?? cursorBucket), Math.max(cursorBucket, anchorBucket ?? cursorBucket)];
+    cursorBucket === undefined
+      ? [0, counts.length - 1]
+      : [
+          Math.min(cursorBucket, anchorBucket ?? cursorBucket),
+          Math.max(cursorBucket, anchorBucket ?? cursorBucket),
+        ];
   const period = periodOf(histogram, [firstBucket, lastBucket]);
   const lineCount = counts.slice(firstBucket, lastBucket + 1).reduce((total, count) => total + count, 0);
   const summary = `${countText(lineCount)} ${lineCount === 1 ? 'line' : 'lines'} from ${formatLogTime(period.sinceMs)} to ${formatLogTime(period.untilMs)}`;
@@ -46,7 +54,8 @@ export function Histogram(props: {
           setSelection((selection) => ({ ...selection, cursorBucket: bucket }));
         }}
         onPointerUp={(event) => {
-          if (event.button === 0) onSelect(periodOf(histogram, [anchorBucket ?? bucketOf(event), bucketOf(event)]));
+          if (event.button === 0)
+            onSelect(periodOf(histogram, [anchorBucket ?? bucketOf(event), bucketOf(event)]));
         }}
         onPointerLeave={() => setSelection({})}
         onBlur={() => setSelection({})}
@@ -54,7 +63,10 @@ export function Histogram(props: {
           const step = arrowSteps[key];
           if (key === 'Enter') onSelect(period);
           if (step === undefined) return;
-          setSelection({ cursorBucket: clamp((cursorBucket ?? counts.length) + step), anchorBucket: shiftKey ? (anchorBucket ?? cursorBucket) : undefined });
+          setSelection({
+            cursorBucket: clamp((cursorBucket ?? counts.length) + step),
+            anchorBucket: shiftKey ? (anchorBucket ?? cursorBucket) : undefined,
+          });
         }}
       >
         <svg viewBox={`0 0 ${counts.length} ${height}`} preserveAspectRatio="none" aria-hidden="true">

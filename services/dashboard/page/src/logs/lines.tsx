@@ -2,13 +2,13 @@ import { gapText } from '@kubelab/history/log-gaps';
 import type { LogLine } from '@kubelab/history/logs';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { clockText } from '../model/format.js';
-import { splitAtMatches } from '../objects/model/log-lines.js';
 import { podLink } from '../objects/links.js';
+import { splitAtMatches } from '../objects/model/log-lines.js';
 import { link } from '../router.js';
 import { session } from '../session.js';
 import { useSize } from '../ui/use-size.js';
-import { applyViewChanges, type LogViewState, logsLink, fromSearchPattern } from './model/view-state.js';
 import { formatLogLine, type LogRows } from './model/rows.js';
+import { applyViewChanges, fromSearchPattern, type LogViewState, logsLink } from './model/view-state.js';
 
 /** The height of `.o-log-line`. */
 const linePixels = 19;
@@ -25,7 +25,9 @@ const sourceNameOf = ({ component, namespace, pod }: LogLine) => component ?? `$
  * A virtualized list of log lines. The list stays scrolled to the newest line unless the user has scrolled
  * up.
  */
-export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly viewState: LogViewState }) {
+export function LogLineList(
+  props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly viewState: LogViewState },
+) {
   const { rows, firstNumber, viewState } = props;
   const listRef = useRef<HTMLDivElement>(null);
   const { height } = useSize(listRef);
@@ -40,12 +42,16 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
     const shiftPixels = rowsAddedAbove * linePixels - (rowsAddedAbove > 0 ? height / 2 : 0);
     const staysAtEnd = scrollState.current.isAtEnd && rowsAddedAbove <= 0 && openLine === undefined;
     if (staysAtEnd) element.scrollTop = element.scrollHeight;
-    else if (rowsAddedAbove !== 0) element.scrollTop = rowsAddedAbove > 0 ? shiftPixels : scrollState.current.top + shiftPixels;
+    else if (rowsAddedAbove !== 0)
+      element.scrollTop = rowsAddedAbove > 0 ? shiftPixels : scrollState.current.top + shiftPixels;
     scrollState.current = { firstNumber, top: element.scrollTop, isAtEnd: staysAtEnd };
     setScrollOffset(element.scrollTop);
   }, [rows, height]);
   const visibleRowCount = Math.ceil(height / linePixels);
-  const firstRendered = Math.max(0, Math.min(Math.floor(scrollOffset / linePixels), rows.length - visibleRowCount) - overscanRows);
+  const firstRendered = Math.max(
+    0,
+    Math.min(Math.floor(scrollOffset / linePixels), rows.length - visibleRowCount) - overscanRows,
+  );
   return (
     <>
       <div
@@ -64,21 +70,23 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
       >
         <div class="o-log-all" style={{ height: `${rows.length * linePixels}px` }}>
           <div style={{ transform: `translateY(${firstRendered * linePixels}px)` }}>
-            {rows.slice(firstRendered, firstRendered + visibleRowCount + 2 * overscanRows).map((row, index) =>
-              'gap' in row ? (
-                <div key={firstNumber + firstRendered + index} class="o-log-line l-gap">
-                  <span class="l-time">{clockText(row.gap.timeMs)}</span> {gapText(row.gap)}
-                </div>
-              ) : (
-                <Row
-                  key={firstNumber + firstRendered + index}
-                  line={row.line}
-                  viewState={viewState}
-                  isOpen={row.line === openLine}
-                  onOpen={setOpenLine}
-                />
-              ),
-            )}
+            {rows
+              .slice(firstRendered, firstRendered + visibleRowCount + 2 * overscanRows)
+              .map((row, index) =>
+                'gap' in row ? (
+                  <div key={firstNumber + firstRendered + index} class="o-log-line l-gap">
+                    <span class="l-time">{clockText(row.gap.timeMs)}</span> {gapText(row.gap)}
+                  </div>
+                ) : (
+                  <Row
+                    key={firstNumber + firstRendered + index}
+                    line={row.line}
+                    viewState={viewState}
+                    isOpen={row.line === openLine}
+                    onOpen={setOpenLine}
+                  />
+                ),
+              )}
           </div>
         </div>
       </div>
@@ -151,7 +159,9 @@ function LineDetails({ line, onClose }: { readonly line: LogLine; readonly onClo
       </header>
       <pre>{text}</pre>
       <footer>
-        <a href={logsLink({ ...sourceFilterOf(line), ...contextPeriod })}>Surrounding lines from this source</a>
+        <a href={logsLink({ ...sourceFilterOf(line), ...contextPeriod })}>
+          Surrounding lines from this source
+        </a>
         <a href={logsLink(contextPeriod)}>Surrounding lines from all sources</a>
         {traceId === undefined ? null : <a href={logsLink({ traceId })}>All lines of the trace</a>}
         {namespace === undefined || pod === undefined ? null : (

@@ -10,7 +10,13 @@ import { Notice } from '../ui/notice.js';
 import { PeriodButtons, SearchField, SourceFilters } from './filters.js';
 import { Histogram } from './histogram.js';
 import { LogLineList } from './lines.js';
-import { applyViewChanges, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/view-state.js';
+import {
+  applyViewChanges,
+  kindOfSources,
+  type LogViewState,
+  logsLink,
+  parseLogViewState,
+} from './model/view-state.js';
 import { useLog } from './use-log.js';
 
 const isFollowing = ({ paused, untilMs }: LogViewState) => paused === undefined && untilMs === undefined;
@@ -20,7 +26,9 @@ const isFollowing = ({ paused, untilMs }: LogViewState) => paused === undefined 
  * location.hash instead of the route, because two changes may happen before the view is redrawn.
  */
 function updateViewState(changes: LogViewState): void {
-  navigate(logsLink(applyViewChanges(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)));
+  navigate(
+    logsLink(applyViewChanges(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)),
+  );
 }
 
 /** Serves `#/logs`: the pod and component logs that the history service has stored. */
@@ -57,7 +65,11 @@ function Results({ viewState }: { readonly viewState: LogViewState }) {
   const { log, histogram, error, readOlder } = useLog(filter, isFollowing(viewState));
   const [isLoadingOlder, setLoadingOlder] = useState(false);
   if (log === undefined)
-    return error === undefined ? <Spinner subject="the logs" /> : <ErrorNotice error={error} subject="The logs" />;
+    return error === undefined ? (
+      <Spinner subject="the logs" />
+    ) : (
+      <ErrorNotice error={error} subject="The logs" />
+    );
   const showOlder = async () => {
     // The row limit has been reached, so switch to the time range before the first line instead of adding
     // rows.

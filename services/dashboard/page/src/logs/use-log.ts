@@ -2,15 +2,15 @@ import type { LogFilter, LogResponse } from '@kubelab/history/logs';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ApiError } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
-import { poll } from '../objects/clock.js';
 import { queryHistory } from '../history-client.js';
+import { poll } from '../objects/clock.js';
 import { LogReader } from './model/log-reader.js';
 
 const pollMs = 1_000;
 
 /**
- * Loads the log lines that match `filter`, which must not change between renders. If `shouldFollow` is true, also
- * polls for new lines. Retries after temporary errors.
+ * Loads the log lines that match `filter`, which must not change between renders. If `shouldFollow` is true,
+ * also polls for new lines. Retries after temporary errors.
  */
 export function useLog(filter: LogFilter, shouldFollow: boolean) {
   const abortController = useMemo(() => new AbortController(), []);

@@ -1,8 +1,8 @@
 import type { Change } from '@kubelab/history/changes';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import type { PodCell } from '../objects/model/pods.js';
-import { durationText } from './format.js';
 import type { ActivityEntry } from './activity-entry.js';
+import { durationText } from './format.js';
 import { OverloadDetector } from './overload.js';
 
 const entriesMax = 100;
@@ -50,10 +50,7 @@ export class ActivityLog {
   readonly #preVotingSinceMs = new Map<string, number>();
   readonly #partitionedMembers = new Set<string>();
   /** The latest line about replaced pods, by the node that lost them. */
-  readonly #replacements = new Map<
-    string,
-    { entry: ActivityEntry; count: number; targets: Set<string> }
-  >();
+  readonly #replacements = new Map<string, { entry: ActivityEntry; count: number; targets: Set<string> }>();
   #serviceReadiness: ReadonlyMap<string, boolean> = new Map();
   /** When Services lost their last endpoint. */
   readonly #emptiedAtMs = new Map<string, number>();
@@ -85,7 +82,13 @@ export class ActivityLog {
       const previousActive = this.#activeByKind.get(kindOf(name)) ?? name;
       this.#activeByKind.set(kindOf(name), name);
       if (previousActive !== name)
-        this.add({ atMs, name, text: `takes over from ${previousActive}`, tone: 'accent', step: 'lease.acquired' });
+        this.add({
+          atMs,
+          name,
+          text: `takes over from ${previousActive}`,
+          tone: 'accent',
+          step: 'lease.acquired',
+        });
     }
   }
 
@@ -128,7 +131,10 @@ export class ActivityLog {
   /**
    * Adds only one entry per workload with failing pods, even though a crashing pod keeps changing its status.
    */
-  recordPods(pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[], atMs: number): void {
+  recordPods(
+    pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[],
+    atMs: number,
+  ): void {
     const failedPods = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPods.has(uid));
     const reportedOwners = new Set(
       failedPods.filter(({ uid }) => this.#failedPods.has(uid)).map(({ owner, uid }) => owner || uid),
@@ -148,11 +154,15 @@ export class ActivityLog {
   }
 
   /**
-   * Counts the replacement of a pod. Replacements from the same node within `replacementWindowMs` share one entry.
+   * Counts the replacement of a pod. Replacements from the same node within `replacementWindowMs` share one
+   * entry.
    */
   recordReplacement(nodes: { readonly from: string; readonly to: string }, atMs: number): void {
     const lastReplacement = this.#replacements.get(nodes.from);
-    const mergeTarget = lastReplacement !== undefined && atMs - lastReplacement.entry.atMs < replacementWindowMs ? lastReplacement : undefined;
+    const mergeTarget =
+      lastReplacement !== undefined && atMs - lastReplacement.entry.atMs < replacementWindowMs
+        ? lastReplacement
+        : undefined;
     const count = (mergeTarget?.count ?? 0) + 1;
     const targets = new Set([...(mergeTarget?.targets ?? []), nodes.to]);
     const destination = targets.size === 1 ? nodes.to : `${targets.size} nodes`;
@@ -188,9 +198,13 @@ export class ActivityLog {
   /** A member is cut off if it keeps asking for votes although a leader has a majority. */
   #detectPartitions(atMs: number): void {
     const respondingMembers = [...this.#members.values()].filter(({ name }) => !this.#outages.has(name));
-    const leader = respondingMembers.find(({ role, term }) => role === 'leader' && term === this.#leaderTerm)?.name;
+    const leader = respondingMembers.find(
+      ({ role, term }) => role === 'leader' && term === this.#leaderTerm,
+    )?.name;
     const voters = this.#members.get(leader ?? '')?.voters ?? [...this.#members.keys()];
-    const followers = respondingMembers.filter((member) => member.leader === leader && voters.includes(member.name));
+    const followers = respondingMembers.filter(
+      (member) => member.leader === leader && voters.includes(member.name),
+    );
     const hasMajority = 2 * followers.length > voters.length;
     for (const { name, role, leader: knownLeader } of respondingMembers) {
       const preVotingSinceMs = this.#preVotingSinceMs.get(name) ?? atMs;
@@ -201,7 +215,8 @@ export class ActivityLog {
         this.add({ atMs: preVotingSinceMs, name, text: 'is cut off from the leader', tone: 'warn' });
       } else if (knownLeader !== '') {
         this.#preVotingSinceMs.delete(name);
-        if (this.#partitionedMembers.delete(name)) this.add({ atMs, name, text: 'has a leader again', tone: 'good' });
+        if (this.#partitionedMembers.delete(name))
+          this.add({ atMs, name, text: 'has a leader again', tone: 'good' });
       }
     }
   }
@@ -216,7 +231,12 @@ export class ActivityLog {
       // The component's stop was part of its removal, not a failure.
       if (outage !== undefined && atMs - outage.atMs < removalWindowMs)
         this.#entries = this.#entries.filter((other) => other !== outage);
-      for (const collection of [this.#outages, this.#members, this.#preVotingSinceMs, this.#partitionedMembers])
+      for (const collection of [
+        this.#outages,
+        this.#members,
+        this.#preVotingSinceMs,
+        this.#partitionedMembers,
+      ])
         collection.delete(name);
       this.add({ atMs, name, text: 'was removed from the cluster', tone: 'accent' });
     }
@@ -302,5 +322,9 @@ export function findRelatedIncident(
     subjects.some((text) => /^(component|fault|node|lease)\//.test(text));
   const kind = `component/${name.replace(/\d+$/, '')}`;
   const isAboutSameKind = ({ subjects }: IncidentSummary) => subjects.some((text) => text.startsWith(kind));
-  return overlappingIncidents.findLast(isAboutComponent) ?? overlappingIncidents.findLast(isAboutSameKind) ?? overlappingIncidents.findLast(isAboutInfrastructure);
+  return (
+    overlappingIncidents.findLast(isAboutComponent) ??
+    overlappingIncidents.findLast(isAboutSameKind) ??
+    overlappingIncidents.findLast(isAboutInfrastructure)
+  );
 }

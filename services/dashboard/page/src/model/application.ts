@@ -72,7 +72,8 @@ export function toSliceCard({ metadata: { namespace, name, labels }, endpoints }
 }
 
 export function toIngressCard({ metadata: { namespace, name }, spec, status }: Ingress): IngressCard {
-  const formatRule = (match: string, { service }: IngressBackend) => `${match} → ${service?.name ?? 'no Service'}`;
+  const formatRule = (match: string, { service }: IngressBackend) =>
+    `${match} → ${service?.name ?? 'no Service'}`;
   const rules = (spec?.rules ?? []).flatMap(({ host = '', http }) =>
     (http?.paths ?? []).map(({ path = '/', backend }) => formatRule(host + path, backend)),
   );
@@ -142,7 +143,9 @@ function selectedPods(
   { namespace, selector }: ServiceCard,
   podsByLabelValue: ReadonlyMap<string, readonly PodCell[]>,
 ): PodCell[] | undefined {
-  const [candidates] = selector.map(([, value]) => podsByLabelValue.get(value) ?? []).sort((a, b) => a.length - b.length);
+  const [candidates] = selector
+    .map(([, value]) => podsByLabelValue.get(value) ?? [])
+    .sort((a, b) => a.length - b.length);
   return candidates?.filter(
     (pod) => pod.namespace === namespace && selector.every(([name, value]) => pod.labels[name] === value),
   );
@@ -180,11 +183,15 @@ function rowsWithoutService(pods: readonly PodCell[]): Row[] {
 }
 
 /**
- * Returns the rows with a name that contains `filter`, truncated to `drawLimits`. `isTruncated` reports whether
- * anything was dropped.
+ * Returns the rows with a name that contains `filter`, truncated to `drawLimits`. `isTruncated` reports
+ * whether anything was dropped.
  */
-export function filterAndLimitRows(allRows: readonly Row[], filter: string): { rows: Row[]; isTruncated: boolean } {
-  const matchesFilter = ({ key }: { readonly key: string }) => shortKey(key).includes(filter.trim().toLowerCase());
+export function filterAndLimitRows(
+  allRows: readonly Row[],
+  filter: string,
+): { rows: Row[]; isTruncated: boolean } {
+  const matchesFilter = ({ key }: { readonly key: string }) =>
+    shortKey(key).includes(filter.trim().toLowerCase());
   const readinessRank = ({ tone }: PodCell) => Number(tone === 'ready');
   const rows: Row[] = [];
   let [podBudget, isTruncated] = [drawLimits.pods, false];
@@ -196,7 +203,9 @@ export function filterAndLimitRows(allRows: readonly Row[], filter: string): { r
     const fitsEntirely = podCount === pods.length;
     rows.push({
       headers,
-      pods: fitsEntirely ? pods : pods.toSorted((a, b) => readinessRank(a) - readinessRank(b)).slice(0, podCount),
+      pods: fitsEntirely
+        ? pods
+        : pods.toSorted((a, b) => readinessRank(a) - readinessRank(b)).slice(0, podCount),
     });
     isTruncated ||= !fitsEntirely;
     podBudget -= podCount;

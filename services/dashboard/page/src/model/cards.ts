@@ -52,7 +52,13 @@ export function buildCard(
   members: readonly MemberSnapshot[],
 ): Card {
   if (name === clientName)
-    return { title: 'clients', statusText: 'kubectl and others', variant: 'client', isLeader: false, restarts: 0 };
+    return {
+      title: 'clients',
+      statusText: 'kubectl and others',
+      variant: 'client',
+      isLeader: false,
+      restarts: 0,
+    };
   const { statusText, variant, isLeader = false } = cardStatusOf(name, report, members);
   // A kubelet is named after its node. The box around the card already shows that name.
   const title = parseInstanceName(name)?.description.kind === 'kubelet' ? 'kubelet' : name;

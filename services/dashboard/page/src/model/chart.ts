@@ -50,7 +50,9 @@ export function buildChart(
   const heads = layout.bands.flatMap((band) => {
     const row = rows[band.row] ?? { headers: [], pods: [] };
     for (const machine of band.machines)
-      for (const [index, pod] of row.pods.filter((candidate) => machineOf(candidate) === machine.name).entries())
+      for (const [index, pod] of row.pods
+        .filter((candidate) => machineOf(candidate) === machine.name)
+        .entries())
         pods.set(pod.key, { pod, band, machine, ...podBox(band, machine, index) });
     const height = band.height / row.headers.length;
     return row.headers.map((head, index) => ({
@@ -62,5 +64,10 @@ export function buildChart(
       height,
     }));
   });
-  return { layout, pods, heads, downMachines: layout.machines.filter(({ name }) => downMachineNames.includes(name)) };
+  return {
+    layout,
+    pods,
+    heads,
+    downMachines: layout.machines.filter(({ name }) => downMachineNames.includes(name)),
+  };
 }

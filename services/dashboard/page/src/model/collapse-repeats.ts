@@ -14,7 +14,10 @@ export function collapseRepeats(entries: readonly ActivityEntry[]): ActivityEntr
   for (const entry of entries) {
     const key = `${entry.name} ${entry.text}`;
     const laterEntry = collapsedEntries.get(key);
-    collapsedEntries.set(key, laterEntry ? { ...laterEntry, count: (laterEntry.count ?? 1) + (entry.count ?? 1) } : entry);
+    collapsedEntries.set(
+      key,
+      laterEntry ? { ...laterEntry, count: (laterEntry.count ?? 1) + (entry.count ?? 1) } : entry,
+    );
   }
   return [...collapsedEntries.values()];
 }
@@ -37,7 +40,8 @@ export function mergeActivity(
   const lines = [...collapsedEntries, ...changes].sort((a, b) => b.atMs - a.atMs);
   if (failure === undefined) return lines;
   const isPinned = (line: ActivityEntry) =>
-    line.atMs >= failure.atMs && (collapsedEntries.includes(line) || (line === changes[0] && line.count === undefined));
+    line.atMs >= failure.atMs &&
+    (collapsedEntries.includes(line) || (line === changes[0] && line.count === undefined));
   return [...lines.filter(isPinned), ...lines.filter((line) => !isPinned(line))];
 }
 

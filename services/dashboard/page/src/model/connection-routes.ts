@@ -58,7 +58,12 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
     const arrowheads = legs.map(arrowheadOf).join('');
     const lastStop = visibleStops.at(-1);
     if (lastStop && corners.length > 1)
-      routes.push({ route: roundCorners(corners), arrowheads, isFailed, failureMark: placeFailureMark(lastStop) });
+      routes.push({
+        route: roundCorners(corners),
+        arrowheads,
+        isFailed,
+        failureMark: placeFailureMark(lastStop),
+      });
   };
   for (const hop of hops) {
     const hopStop =
@@ -72,7 +77,8 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
       // If the pod is no longer drawn, a failed attempt ends at the Service's card, and a successful attempt
       // gets no line.
       if (isFailed) addRoute(end ?? (stops.includes(head) ? undefined : head), true);
-      else if (isLastAttempt && (end !== undefined || (head && attempt.node === undefined))) addRoute(end ?? head, false);
+      else if (isLastAttempt && (end !== undefined || (head && attempt.node === undefined)))
+        addRoute(end ?? head, false);
     }
     if (hop.attempts.length === 0 && hasFailed(hop)) addRoute(stops.includes(head) ? undefined : head, true);
   }
@@ -178,7 +184,11 @@ function exitCorners(stop: Stop, gutterX: number): Point[] {
  * Returns the corners to a stop. The first corner is reached horizontally from the vertical line through
  * `at`.
  */
-function entryCorners(stop: Stop, origin: Point, { from, gutterX }: { from: Stop; gutterX: number }): Point[] {
+function entryCorners(
+  stop: Stop,
+  origin: Point,
+  { from, gutterX }: { from: Stop; gutterX: number },
+): Point[] {
   const { box } = stop;
   const middle = middleOf(box);
   const leftEdge = { x: box.x, y: middle.y };
@@ -192,10 +202,16 @@ function entryCorners(stop: Stop, origin: Point, { from, gutterX }: { from: Stop
       return [middle];
     case 'proxy':
       if (isAdjacent(stop.machine)) return [leftEdge];
-      return [...verticalSegment(stop.machine.x - gap / 2, laneAboveMachine(stop.machine), middle.y), leftEdge];
+      return [
+        ...verticalSegment(stop.machine.x - gap / 2, laneAboveMachine(stop.machine), middle.y),
+        leftEdge,
+      ];
     case 'head': {
       const y = from.kind === 'pod' ? middle.y + 8 : middle.y;
-      return [...verticalSegment(gutterX + 4, stop.box.band.y + laneHeight / 2, y), { x: box.x + box.width, y }];
+      return [
+        ...verticalSegment(gutterX + 4, stop.box.band.y + laneHeight / 2, y),
+        { x: box.x + box.width, y },
+      ];
     }
     case 'pod': {
       const { band, machine } = stop.box;

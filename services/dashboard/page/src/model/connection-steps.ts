@@ -1,6 +1,6 @@
 import {
-  describeAttempt,
   type Connection,
+  describeAttempt,
   type Hop,
   hasNextHop,
   serviceOf,
@@ -22,7 +22,10 @@ export function buildConnectionSteps({ questions: dnsQueries, hops }: Connection
   const steps: ConnectionStep[] = dnsQueries.map(({ timeMs, server, type, name, answer: responseCode }) => ({
     afterMs: timeMs,
     actor: server,
-    text: responseCode === 'NOERROR' ? `resolves ${name} (${type})` : `returns ${responseCode} for ${name} (${type})`,
+    text:
+      responseCode === 'NOERROR'
+        ? `resolves ${name} (${type})`
+        : `returns ${responseCode} for ${name} (${type})`,
   }));
   const actor = firstHop.clientPod === undefined ? 'A client' : `Pod ${shortKey(firstHop.clientPod)}`;
   steps.push({
@@ -47,7 +50,9 @@ export function buildConnectionSteps({ questions: dnsQueries, hops }: Connection
         });
       if (result === 'denied' && policy !== undefined) continue;
       const text = describeAttempt(attempt);
-      const [subject, description] = text.startsWith(name) ? [name, text.slice(name.length + 1)] : ['Fault:', text];
+      const [subject, description] = text.startsWith(name)
+        ? [name, text.slice(name.length + 1)]
+        : ['Fault:', text];
       steps.push({ afterMs, actor: subject, text: description, isFailed: result !== 'connected' });
     }
   }

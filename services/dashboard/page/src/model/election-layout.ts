@@ -38,7 +38,8 @@ export function electionLayout(memberCount: number, frame: Size): ElectionLayout
     const isEven = memberCount % 2 === 0;
     const horizontalOffset = Math.sin((2 * Math.PI * (index + (isEven ? 0.5 : 0))) / memberCount);
     const row = Math.min(index, memberCount - index - (isEven ? 1 : 0));
-    const offsetMin = memberCount <= 4 ? 1 : Math.min(1, (size.width + spacing.between * fontSize) / ellipseSize.x);
+    const offsetMin =
+      memberCount <= 4 ? 1 : Math.min(1, (size.width + spacing.between * fontSize) / ellipseSize.x);
     const column = Math.sign(horizontalOffset) * Math.max(offsetMin, Math.abs(horizontalOffset));
     const y = rowCount === 1 ? 0 : row / (rowCount - 1) - 0.5;
     return {

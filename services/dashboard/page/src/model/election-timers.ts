@@ -32,8 +32,11 @@ export class ElectionTimers {
     const [previousReport, nextReport] = [this.#reports[index], this.#reports[index + 1]];
     if (previousReport?.timer === undefined || atMs - previousReport.atMs > reportAgeMsMax) return undefined;
     const isReset =
-      nextReport?.timer !== undefined && nextReport.atMs - (nextReport.timer.timeoutMs - nextReport.timer.leftMs) <= atMs;
-    const [reportedAtMs, { timeoutMs, leftMs }] = isReset ? [nextReport.atMs, nextReport.timer] : [previousReport.atMs, previousReport.timer];
+      nextReport?.timer !== undefined &&
+      nextReport.atMs - (nextReport.timer.timeoutMs - nextReport.timer.leftMs) <= atMs;
+    const [reportedAtMs, { timeoutMs, leftMs }] = isReset
+      ? [nextReport.atMs, nextReport.timer]
+      : [previousReport.atMs, previousReport.timer];
     return { timeoutMs, leftMs: Math.max(0, leftMs - (atMs - reportedAtMs)) };
   }
 }

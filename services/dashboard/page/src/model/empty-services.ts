@@ -22,6 +22,7 @@ export function toSliceState({ metadata, endpoints, ports }: EndpointSlice): Sli
 /** Returns for each Service whether it has a ready endpoint. */
 export function computeServiceReadiness(slices: readonly SliceState[]): Map<string, boolean> {
   const readinessByService = new Map<string, boolean>();
-  for (const { service, serves } of slices) readinessByService.set(service, serves || readinessByService.get(service) === true);
+  for (const { service, serves } of slices)
+    readinessByService.set(service, serves || readinessByService.get(service) === true);
   return readinessByService;
 }

@@ -1,11 +1,11 @@
-import { type Appearance, parseInstanceName, machineOf } from '@kubelab/topology';
+import { type Appearance, machineOf, parseInstanceName } from '@kubelab/topology';
 import { bottomOf, cardHeight, gap, margin, type PlacedCard, type Size, sideWidth } from './boxes.js';
 import {
   channelHeight,
   isGuest,
+  layOutMachines,
   type MachineContents,
   type MachineLayout,
-  layOutMachines,
   machinesWidth,
   noMachine,
   type RowSize,
@@ -115,7 +115,9 @@ export function fitLayout(contents: Contents, frame: Size): { layout: Layout; sc
   // If the rows have to be scrolled anyway, shrinking gains nothing.
   if (!normalFit.fits) return fitToFrame(parts, frame, Math.min(firstRowsFit.scale, 1));
   const largePodsFit = fitToFrame({ ...parts, hasLargePods: true }, frame, minScale);
-  return largePodsFit.fits && largePodsFit.scale >= Math.min(1, largeScaleRatioMin * normalFit.scale) ? largePodsFit : normalFit;
+  return largePodsFit.fits && largePodsFit.scale >= Math.min(1, largeScaleRatioMin * normalFit.scale)
+    ? largePodsFit
+    : normalFit;
 }
 
 /**
@@ -132,7 +134,9 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
     }
   };
   const maxScale =
-    parts.hasControlPlane || !parts.cardsByMachine.has(noMachine) ? scaleMax.withComponents : scaleMax.onlyPods;
+    parts.hasControlPlane || !parts.cardsByMachine.has(noMachine)
+      ? scaleMax.withComponents
+      : scaleMax.onlyPods;
   // On a phone the machines are stacked, because side by side their text would be too small to read.
   const machinesPerTier = frame.width < phoneWidthMax && !parts.isCompact ? 1 : 2;
   const singleTierScale = frame.width / machinesWidth(parts, 3);
@@ -144,15 +148,19 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
     ),
   );
   const wideScale = frame.width / (wideWidthMin(parts) + 1);
-  const prefersWide = wideScale < bestFit.scale && wideScale > Math.max(scaleMin, wideScaleRatioMin * bestFit.scale);
+  const prefersWide =
+    wideScale < bestFit.scale && wideScale > Math.max(scaleMin, wideScaleRatioMin * bestFit.scale);
   return prefersWide ? shrinkToFit(wideScale) : bestFit;
 }
 
-/** Machines fill the available space. The layout is taller than `availableSpace` if the contents do not fit. */
+/**
+ * Machines fill the available space. The layout is taller than `availableSpace` if the contents do not fit.
+ */
 function computeLayout(parts: Parts, availableSpace: Size): Layout {
   const { width } = availableSpace;
   const isWide = parts.sideCardCount === 0 || width >= wideWidthMin(parts);
-  const centreWidth = width - 2 * (isWide && parts.sideCardCount > 0 ? margin + sideWidth + linkChannelWidth : margin);
+  const centreWidth =
+    width - 2 * (isWide && parts.sideCardCount > 0 ? margin + sideWidth + linkChannelWidth : margin);
   const etcdCards = placeEtcdMembers(parts.namesInZone('store'), width / 2, centreWidth);
   const etcdBottom = etcdCards.length === 0 ? -margin : bottomOf(etcdCards);
   const sideLayout = placeSideColumns(parts, width, margin - 4, isWide);
@@ -160,7 +168,11 @@ function computeLayout(parts: Parts, availableSpace: Size): Layout {
   const busHeight = Math.min(busHeightMax, laneCount * busLaneHeight);
   const lowestApiY = bottomOf(sideLayout.places) - cardHeight - margin - busHeight;
   const apiY = Math.max(etcdBottom + 40, isWide ? Math.min(etcdBottom + 96, lowestApiY) : 0);
-  const apiserverCards = placeApiservers(parts.namesInZone('api'), { middle: width / 2, y: apiY }, centreWidth);
+  const apiserverCards = placeApiservers(
+    parts.namesInZone('api'),
+    { middle: width / 2, y: apiY },
+    centreWidth,
+  );
   const bus = { y: bottomOf([...etcdCards, ...apiserverCards]) + margin, height: busHeight };
   const sides = isWide ? sideLayout : placeSideColumns(parts, width, bus.y + bus.height, isWide);
   const top = parts.hasControlPlane
@@ -247,8 +259,8 @@ function machineNameOf(name: string, names: readonly string[]): string | undefin
 }
 
 /**
- * Returns the width of a row in card slots. More than `cardsPerRowMax` cards are staggered in two rows, so each
- * takes half a slot.
+ * Returns the width of a row in card slots. More than `cardsPerRowMax` cards are staggered in two rows, so
+ * each takes half a slot.
  */
 function slotCount(cards: number): number {
   return cards > cardsPerRowMax ? (cards + 1) / 2 : cards;
@@ -257,7 +269,12 @@ function slotCount(cards: number): number {
 function centreWidthMin({ namesInZone }: Parts): number {
   const etcdWidth = slotCount(namesInZone('store').length) * (memberWidth.min + gap);
   const apiserverCount = namesInZone('api').length;
-  return Math.max(etcdWidth, slotCount(apiserverCount) * ((apiserverCount > cardsPerRowMax ? apiWidthMin : apiWidth) + gap)) - gap;
+  return (
+    Math.max(
+      etcdWidth,
+      slotCount(apiserverCount) * ((apiserverCount > cardsPerRowMax ? apiWidthMin : apiWidth) + gap),
+    ) - gap
+  );
 }
 
 function wideWidthMin(parts: Parts): number {
@@ -303,7 +320,9 @@ function placeApiservers(
 }
 
 function staggerInTwoRows(row: readonly PlacedCard[], distance: number): PlacedCard[] {
-  return row.map((place, index) => (index % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance }));
+  return row.map((place, index) =>
+    index % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance },
+  );
 }
 
 function placeSideColumns({ namesInZone }: Parts, width: number, top: number, isWide: boolean) {

@@ -1,5 +1,14 @@
 import { parseInstanceName } from '@kubelab/topology';
-import { type Box, bottomOf, cardHeight, gap, margin, type PlacedCard, type Size, sideWidth } from './boxes.js';
+import {
+  type Box,
+  bottomOf,
+  cardHeight,
+  gap,
+  margin,
+  type PlacedCard,
+  type Size,
+  sideWidth,
+} from './boxes.js';
 
 /**
  * Computes the lower part of the diagram, which is a table. Its columns are the machines, and its rows are
@@ -118,7 +127,10 @@ export function layOutMachines(contents: MachineContents, top: number, available
   const allMachines = [...cardsByMachine].map(([name, cards]) => ({ name, cards: placeCards(cards, width) }));
   const tierCount = Math.ceil(allMachines.length / perTier);
   const areNodesHidden = cardsByMachine.has(noMachine);
-  const spareHeight = rows === undefined || areNodesHidden ? 0 : (availableSize.height - margin - top) / tierCount - channelHeight;
+  const spareHeight =
+    rows === undefined || areNodesHidden
+      ? 0
+      : (availableSize.height - margin - top) / tierCount - channelHeight;
   const entranceBox = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
   const visitors = hasExternalClients
     ? { ...entranceBox, y: entranceBox.y + (balancer ? cardHeight + gap : 0) }
@@ -133,10 +145,18 @@ export function layOutMachines(contents: MachineContents, top: number, available
     const cardsHeight = bottomOf(tierNodes.flatMap(({ cards }) => cards)) + 4;
     const belowClientsY = visitors === undefined ? 0 : bottomOf([visitors]) + (areNodesHidden ? 24 : 6);
     const bandsY = Math.max(areNodesHidden ? y : y + cardsHeight + titleHeight, belowClientsY);
-    const bandLayouts = layOutBands(contents, { names: tierNodes.map(({ name }) => name), width, y: bandsY, tier });
+    const bandLayouts = layOutBands(contents, {
+      names: tierNodes.map(({ name }) => name),
+      width,
+      y: bandsY,
+      tier,
+    });
     const bandBottoms = bandLayouts.map((shape) => shape.y + shape.height + (areNodesHidden ? 0 : padding));
     const height =
-      Math.max(bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tierCount === 1 ? spareHeight : 0)) - y;
+      Math.max(
+        bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0),
+        y + (tierCount === 1 ? spareHeight : 0),
+      ) - y;
     const boxes = tierNodes.map(({ name, cards }, index): Machine => {
       const x = left + gutterWidthOf(contents) + index * (width + gap);
       for (const card of cards) places.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
@@ -195,7 +215,8 @@ function choosePodStyle(
   cell: { pods: number; width: number; isLarge: boolean },
 ) {
   const largeVariants: PodVariant[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
-  const fits = (candidate: PodVariant) => cell.pods <= linesMax * podsPerLine(podSizes[candidate], cell.width);
+  const fits = (candidate: PodVariant) =>
+    cell.pods <= linesMax * podsPerLine(podSizes[candidate], cell.width);
   const widthPerPod = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;
   const stretchedStyle = stretchedStyles.find(({ widthMin }) => widthPerPod >= widthMin);
   if (stretchedStyle !== undefined && !largeVariants.some(fits)) {
@@ -257,7 +278,9 @@ function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
       const y = padding + cardHeight + laneHeight;
       return { ...card, x: padding + gap, y, width: innerWidth - gap, railX: boxWidth / 2 + extraProxyWidth };
     }
-    const width = isGuest(name) ? sideWidth : componentWidth + (name === nodeComponents[0] ? extraProxyWidth : -extraProxyWidth);
+    const width = isGuest(name)
+      ? sideWidth
+      : componentWidth + (name === nodeComponents[0] ? extraProxyWidth : -extraProxyWidth);
     const placedCard = { ...card, x, y: padding, width, railX: x + width / 2 };
     x += width + gap;
     return placedCard;

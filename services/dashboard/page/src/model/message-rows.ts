@@ -33,13 +33,15 @@ export function filterMessages(messages: readonly ListedMessage[], filter: strin
     .filter((message) => {
       const { from, to, kind, key, answerTo } = message;
       if (answerTo !== undefined && / (ok|2\d\d)$/.test(kind)) return false;
-      const text = `${from} ${to} ${kind} ${key} ${Object.values(formatRow(message)).join(' ')}`.toLowerCase();
+      const text =
+        `${from} ${to} ${kind} ${key} ${Object.values(formatRow(message)).join(' ')}`.toLowerCase();
       return words.every((word) => text.includes(word));
     })
     .slice(0, rowsMax);
 }
 
-const apiPathPattern = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/ ]+)(?:\/([^/ ]+)(\/\w+)?)?/;
+const apiPathPattern =
+  /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/ ]+)(?:\/([^/ ]+)(\/\w+)?)?/;
 
 /** Shortens a request for a narrow row: `POST pods/binding` and `default/web`. */
 export function formatRow(message: ListedMessage): { readonly title: string; readonly subject: string } {

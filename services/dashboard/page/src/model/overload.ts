@@ -1,5 +1,5 @@
-import { durationText } from './format.js';
 import type { ActivityEntry } from './activity-entry.js';
+import { durationText } from './format.js';
 
 /** A component that is unresponsive for longer than this has an outage, whose entries are never merged. */
 const delayMsMax = 20_000;
@@ -24,7 +24,8 @@ export class OverloadDetector {
   #notice: ActivityEntry | undefined;
 
   /**
-   * Records a delay and returns the updated feed. `entries` already contains the delay's start and end entries.
+   * Records a delay and returns the updated feed. `entries` already contains the delay's start and end
+   * entries.
    */
   merge(delay: Delay, entries: readonly ActivityEntry[]): readonly ActivityEntry[] {
     if (durationOf(delay) > delayMsMax) return entries;
@@ -35,7 +36,10 @@ export class OverloadDetector {
     this.#delays = [...this.#delays, delay].slice(-delaysMax);
     const delayedComponents = [...new Set(this.#delays.map(({ start }) => start.name))];
     if (new Set(delayedComponents.map(sourceOf)).size < sourcesMin) return entries;
-    const replacedEntries = new Set([this.#notice, ...this.#delays.flatMap(({ start, end }) => [start, end])]);
+    const replacedEntries = new Set([
+      this.#notice,
+      ...this.#delays.flatMap(({ start, end }) => [start, end]),
+    ]);
     const longestDelay = durationText(Math.max(...this.#delays.map(durationOf)));
     this.#notice = {
       atMs: this.#notice?.atMs ?? delay.end.atMs,

@@ -55,7 +55,10 @@ export class Playback {
       if ('raft' in entry) for (const member of entry.raft) this.raft.add(atMs, member.name, member);
       if ('status' in entry)
         for (const { name, state } of entry.status)
-          if (!responsiveStates.has(state) && (this.raft.memberNames.includes(name) || name.startsWith('etcd-raft-')))
+          if (
+            !responsiveStates.has(state) &&
+            (this.raft.memberNames.includes(name) || name.startsWith('etcd-raft-'))
+          )
             this.raft.add(atMs, name, undefined);
     }
     this.lengthMs = Math.max(1, entries.at(-1)?.t ?? 1);
@@ -79,7 +82,8 @@ export class Playback {
   /** Returns the faults with their states at this moment. Later faults are left out. */
   faultsAt(t: number): readonly RecordedFault[] {
     const byId = new Map<string, RecordedFault>();
-    for (const { value } of this.#faults.slice(0, lastIndexAt(this.#faults, t) + 1)) byId.set(value.id, value);
+    for (const { value } of this.#faults.slice(0, lastIndexAt(this.#faults, t) + 1))
+      byId.set(value.id, value);
     return [...byId.values()];
   }
 

@@ -20,7 +20,8 @@ export interface DrawnCurve {
 }
 
 /**
- * Joins two boxes. If possible, the label avoids the boxes in `occupiedBoxes`. Appends the label's box to `occupiedBoxes`.
+ * Joins two boxes. If possible, the label avoids the boxes in `occupiedBoxes`. Appends the label's box to
+ * `occupiedBoxes`.
  */
 export function drawCurve(ends: { readonly from: Box; readonly to: Box }, occupiedBoxes: Box[]): DrawnCurve {
   const curve = curveBetween(ends.from, ends.to);
@@ -32,7 +33,10 @@ export function drawCurve(ends: { readonly from: Box; readonly to: Box }, occupi
   const [start, ...otherPoints] = curve.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`);
   const upperArrowhead = arrowheadOf([pointOn(curve, 0.15), curve[0]]);
   const lowerArrowhead = arrowheadOf([pointOn(curve, 0.85), curve[3]]);
-  const arrowheads = ends.from.y <= ends.to.y ? { from: upperArrowhead, to: lowerArrowhead } : { from: lowerArrowhead, to: upperArrowhead };
+  const arrowheads =
+    ends.from.y <= ends.to.y
+      ? { from: upperArrowhead, to: lowerArrowhead }
+      : { from: lowerArrowhead, to: upperArrowhead };
   return { path: `M${start}C${otherPoints.join(' ')}`, arrowheads, label };
 }
 
@@ -48,7 +52,10 @@ function curveBetween(a: Box, b: Box): Curve {
   }
   const isSameRow = lower.y < upper.y + upper.height;
   const start = { x: upper.x + upper.width * (0.5 + direction / 4), y: upper.y + upper.height };
-  const end = { x: lower.x + lower.width * (0.5 - direction / 4), y: lower.y + (isSameRow ? lower.height : 0) };
+  const end = {
+    x: lower.x + lower.width * (0.5 - direction / 4),
+    y: lower.y + (isSameRow ? lower.height : 0),
+  };
   const sag = isSameRow ? Math.min(26, 6 + Math.abs(end.x - start.x) / 16) : 0;
   const y = (start.y + end.y) / 2 + sag;
   return [start, { x: start.x, y }, { x: end.x, y }, end];

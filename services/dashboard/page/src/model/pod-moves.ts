@@ -37,14 +37,18 @@ export class PodMoveTracker {
     const missingCountByOwner = new Map(owners.map(({ uid, desired }) => [uid, desired]));
     for (const pod of pods) {
       const count = missingCountByOwner.get(pod.owner);
-      if (count !== undefined && previousPods.has(pod.uid) && !isLost(pod)) missingCountByOwner.set(pod.owner, count - 1);
+      if (count !== undefined && previousPods.has(pod.uid) && !isLost(pod))
+        missingCountByOwner.set(pod.owner, count - 1);
     }
     // If the owner still has all its desired pods, the pod was scaled down and gets no replacement.
     for (const [uid, { pod }] of this.#lostPods)
       if ((missingCountByOwner.get(pod.owner) ?? 1) <= 0) this.#lostPods.delete(uid);
-    for (const uid of this.#unscheduledReplacements.keys()) if (!currentPods.has(uid)) this.#unscheduledReplacements.delete(uid);
+    for (const uid of this.#unscheduledReplacements.keys())
+      if (!currentPods.has(uid)) this.#unscheduledReplacements.delete(uid);
     return pods.flatMap((to) => {
-      const from = previousPods.has(to.uid) ? this.#unscheduledReplacements.get(to.uid) : this.#takePredecessor(to);
+      const from = previousPods.has(to.uid)
+        ? this.#unscheduledReplacements.get(to.uid)
+        : this.#takePredecessor(to);
       if (from === undefined) return [];
       if (to.node === '') {
         this.#unscheduledReplacements.set(to.uid, from);
@@ -55,20 +59,31 @@ export class PodMoveTracker {
     });
   }
 
-  #updateLostPods(previousPods: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
+  #updateLostPods(
+    previousPods: ReadonlyMap<string, PodCell>,
+    currentPods: ReadonlyMap<string, PodCell>,
+    nowMs: number,
+  ): void {
     for (const [uid, entry] of this.#lostPods) {
       if (previousPods.has(uid)) entry.seenAtMs = nowMs;
       else if (nowMs - entry.seenAtMs > replacementWindowMs) this.#lostPods.delete(uid);
     }
     for (const pod of previousPods.values()) {
       const currentPod = currentPods.get(pod.uid);
-      if (pod.owner !== '' && pod.node !== '' && !isLost(pod) && (currentPod === undefined || isLost(currentPod)))
+      if (
+        pod.owner !== '' &&
+        pod.node !== '' &&
+        !isLost(pod) &&
+        (currentPod === undefined || isLost(currentPod))
+      )
         this.#lostPods.set(pod.uid, { pod, seenAtMs: nowMs });
     }
   }
 
   #takePredecessor({ owner, name }: PodCell): PodCell | undefined {
-    const candidates = [...this.#lostPods.values()].map(({ pod }) => pod).filter((pod) => pod.owner === owner);
+    const candidates = [...this.#lostPods.values()]
+      .map(({ pod }) => pod)
+      .filter((pod) => pod.owner === owner);
     // Prefer the lost pod of the same name, because a StatefulSet reuses names.
     const predecessor = candidates.find((pod) => pod.name === name) ?? candidates[0];
     if (predecessor !== undefined) this.#lostPods.delete(predecessor.uid);

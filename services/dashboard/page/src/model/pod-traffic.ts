@@ -41,8 +41,8 @@ function findBlockingFault(flow: PodFlow, cuts: readonly PodCut[]): PodCut | und
 }
 
 /**
- * Marks the targets of faults, and pods that have stalled flows and no working ones. `unresponsivePods` are the
- * pods that do not respond to a kube-proxy.
+ * Marks the targets of faults, and pods that have stalled flows and no working ones. `unresponsivePods` are
+ * the pods that do not respond to a kube-proxy.
  */
 export function findPodProblems(
   flows: readonly PodFlow[],
@@ -65,7 +65,11 @@ export function findPodProblems(
   return problems;
 }
 
-export function buildPodLinks(allFlows: readonly PodFlow[], cuts: readonly PodCut[], chart: Chart): PodLink[] {
+export function buildPodLinks(
+  allFlows: readonly PodFlow[],
+  cuts: readonly PodCut[],
+  chart: Chart,
+): PodLink[] {
   const boxOf = ({ kind, key }: FlowEndpoint) =>
     kind === 'pod'
       ? chart.pods.get(key)
@@ -84,7 +88,9 @@ export function buildPodLinks(allFlows: readonly PodFlow[], cuts: readonly PodCu
     pairs.set(key, { from, to, flows: [...(pairs.get(key)?.flows ?? []), flow] });
   }
   const links = [...pairs].map(([key, { from, to, flows }]) => {
-    const cut = flows.map((flow) => findBlockingFault(flow, cuts)).find((candidate) => candidate !== undefined);
+    const cut = flows
+      .map((flow) => findBlockingFault(flow, cuts))
+      .find((candidate) => candidate !== undefined);
     const bytesPerSecond = flows.reduce((sum, flow) => sum + rateOf(flow), 0);
     return {
       key,

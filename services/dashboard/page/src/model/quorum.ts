@@ -18,8 +18,13 @@ export interface Quorum {
 }
 
 /** Adds the members that have never reported: those that are configured, or that others list as voters. */
-export function addUnreportedMembers(snapshots: readonly RaftMemberSnapshot[], configuredMembers: readonly MemberState[]): RaftMemberSnapshot[] {
-  const names = new Set([...snapshots, ...configuredMembers].map(({ name }) => name).concat(votersOf(snapshots)));
+export function addUnreportedMembers(
+  snapshots: readonly RaftMemberSnapshot[],
+  configuredMembers: readonly MemberState[],
+): RaftMemberSnapshot[] {
+  const names = new Set(
+    [...snapshots, ...configuredMembers].map(({ name }) => name).concat(votersOf(snapshots)),
+  );
   return [...names]
     .sort()
     .map((name) => snapshots.find((snapshot) => snapshot.name === name) ?? { name, status: undefined });
@@ -39,10 +44,14 @@ function votersOf(snapshots: readonly RaftMemberSnapshot[]): readonly string[] {
 
 /**
  * Decides whether etcd has a quorum. Missing reports alone do not mean that quorum is lost. That requires a
- * majority known to be down, or responding members that report no leader. `configuredMembers` is empty when `atMs`
- * is in the past.
+ * majority known to be down, or responding members that report no leader. `configuredMembers` is empty when
+ * `atMs` is in the past.
  */
-export function quorumAt(history: RaftHistory, atMs: number, configuredMembers: readonly MemberState[]): Quorum {
+export function quorumAt(
+  history: RaftHistory,
+  atMs: number,
+  configuredMembers: readonly MemberState[],
+): Quorum {
   const members = addUnreportedMembers(history.membersAt(atMs), configuredMembers);
   const statuses = members.flatMap(({ status }) => status ?? []);
   const voters = votersOf(members);
@@ -51,9 +60,12 @@ export function quorumAt(history: RaftHistory, atMs: number, configuredMembers: 
   const downVoters = configuredMembers.filter(({ name, state }) => state === 'down' && voters.includes(name));
   const learnerCount = statuses.filter(({ role }) => role === 'learner').length;
   const counts = { voterCount: voters.length, quorumSize, learnerCount, missingVoters };
-  if (downVoters.length > 0 && voters.length - downVoters.length < quorumSize) return { state: 'lost', ...counts };
+  if (downVoters.length > 0 && voters.length - downVoters.length < quorumSize)
+    return { state: 'lost', ...counts };
   const hasMajority = voters.length - missingVoters.length >= quorumSize;
-  const isReportPending = configuredMembers.some(({ name, state }) => state === 'running' && missingVoters.includes(name));
+  const isReportPending = configuredMembers.some(
+    ({ name, state }) => state === 'running' && missingVoters.includes(name),
+  );
   if (statuses.length === 0 || (isReportPending && !hasMajority)) return { state: 'unknown', ...counts };
   if (statuses.some(({ leader }) => leader !== ''))
     return { state: hasMajority ? 'held' : 'unknown', ...counts };

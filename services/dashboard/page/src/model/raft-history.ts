@@ -56,13 +56,15 @@ export class RaftHistory {
     const timers = this.#timers.get(name) ?? new ElectionTimers();
     this.#timers.set(name, timers);
     timers.add(atMs, status?.electionTimer);
-    if (previousSample !== undefined && comparisonKey(previousSample.status) === comparisonKey(status)) return;
+    if (previousSample !== undefined && comparisonKey(previousSample.status) === comparisonKey(status))
+      return;
     samples.push({ atMs, status });
     if (samples.length > samplesMax) samples.shift();
     this.#samplesByMember.set(name, samples);
     const hasJoined = previousSample === undefined ? status?.role === 'learner' : previousSample.isRemoved;
     if (hasJoined) this.#addEvent({ atMs, member: name, text: `joins as ${status?.role}`, tone: 'plain' });
-    else if (previousSample !== undefined) this.#addEvent(describeTransition(atMs, name, previousSample.status, status));
+    else if (previousSample !== undefined)
+      this.#addEvent(describeTransition(atMs, name, previousSample.status, status));
   }
 
   /**

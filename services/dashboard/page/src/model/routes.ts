@@ -1,6 +1,6 @@
 import { parseInstanceName } from '@kubelab/topology';
 import type { PlacedCard } from './boxes.js';
-import { clientName, type Layout, columnGap, linkChannelWidth } from './layout.js';
+import { clientName, columnGap, type Layout, linkChannelWidth } from './layout.js';
 import { channelHeight } from './machine-layout.js';
 import { linkKey } from './rates.js';
 
@@ -34,7 +34,8 @@ export function plannedLinks(names: readonly string[]): Set<string> {
   for (const name of [clientName, ...names]) {
     const calls = parseInstanceName(name)?.description.calledKinds ?? [];
     // A component that declares no calls still uses the API, so it gets links to the apiservers.
-    const calledKinds = calls.length > 0 ? calls : ['apiserver', ...(name === clientName ? ['endpoint'] : [])];
+    const calledKinds =
+      calls.length > 0 ? calls : ['apiserver', ...(name === clientName ? ['endpoint'] : [])];
     for (const other of names)
       if (other !== name && calledKinds.includes(parseInstanceName(other)?.description.kind ?? ''))
         keys.add(linkKey(name, other));
@@ -59,7 +60,11 @@ export function routeOf(a: PlacedCard, b: PlacedCard, layout: Layout): Route {
   const routeFromA = routeToBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
   const routeFromB = routeToBus(b, lane, layout);
   // Drop the segments that both routes share, so that the link does not detour to the bus and back.
-  while (routeFromA.length > 2 && routeFromB.length > 2 && isSamePoint(routeFromA.at(-1), routeFromB.at(-1))) {
+  while (
+    routeFromA.length > 2 &&
+    routeFromB.length > 2 &&
+    isSamePoint(routeFromA.at(-1), routeFromB.at(-1))
+  ) {
     routeFromA.pop();
     routeFromB.pop();
   }
@@ -182,12 +187,16 @@ function routeBetweenMembers(a: PlacedCard, b: PlacedCard, layout: Layout): Rout
   if (upperY !== lowerY) {
     // The many links of two rows share a line between the rows.
     const y = (upperY + a.height + lowerY) / 2;
-    const attachmentPoint = (card: PlacedCard) => ({ x: card.railX, y: card.y === upperY ? card.y + card.height : card.y });
+    const attachmentPoint = (card: PlacedCard) => ({
+      x: card.railX,
+      y: card.y === upperY ? card.y + card.height : card.y,
+    });
     return roundCorners([attachmentPoint(a), { x: a.railX, y }, { x: b.railX, y }, attachmentPoint(b)]);
   }
   const distance = Math.abs(members.indexOf(a) - members.indexOf(b));
   if (distance === 1) {
-    const facingEdgeX = (card: PlacedCard, other: PlacedCard) => (other.x > card.x ? card.x + card.width : card.x);
+    const facingEdgeX = (card: PlacedCard, other: PlacedCard) =>
+      other.x > card.x ? card.x + card.width : card.x;
     return [
       { x: facingEdgeX(a, b), y: a.y + a.height / 2 },
       { x: facingEdgeX(b, a), y: b.y + b.height / 2 },
@@ -218,7 +227,13 @@ export function roundCorners(corners: Route): Route {
 }
 
 /** Returns the points of a cubic Bézier curve. */
-function sampleBezier(start: Point, firstControl: Point, secondControl: Point, end: Point, steps = curveSegments): Route {
+function sampleBezier(
+  start: Point,
+  firstControl: Point,
+  secondControl: Point,
+  end: Point,
+  steps = curveSegments,
+): Route {
   return Array.from({ length: steps + 1 }, (_, index) => {
     const t = index / steps;
     const [a, b, c, d] = [(1 - t) ** 3, 3 * (1 - t) ** 2 * t, 3 * (1 - t) * t ** 2, t ** 3];

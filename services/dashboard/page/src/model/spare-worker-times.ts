@@ -20,7 +20,10 @@ export function spareWorkerTimes(inputs: readonly InputMark[], nowMs: number): n
   const actionTimesMs = inputs.filter(({ isFollowUp }) => !isFollowUp).map(({ atMs }) => atMs);
   const [lastActionAtMs, previousActionAtMs] = new Set(actionTimesMs.toReversed());
   const roundedNowMs = nowMs - (nowMs % catchUpStepMs);
-  return [lastActionAtMs, roundedNowMs - (lastActionAtMs ?? 0) >= catchUpStepMs ? roundedNowMs : previousActionAtMs]
+  return [
+    lastActionAtMs,
+    roundedNowMs - (lastActionAtMs ?? 0) >= catchUpStepMs ? roundedNowMs : previousActionAtMs,
+  ]
     .filter((timeMs) => timeMs !== undefined)
     .slice(0, startAgesMs.filter((ageMs) => nowMs >= ageMs).length);
 }

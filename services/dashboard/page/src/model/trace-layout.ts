@@ -59,7 +59,8 @@ export function flattenTree(nodes: readonly TraceNode[], collapsedIds: ReadonlyS
     siblings.forEach(({ span, children }, index) => {
       const isLast = index === siblings.length - 1;
       rows.push({ span, depth, hasChildren: children.length > 0, indentGuides, isLast });
-      if (!collapsedIds.has(span.spanId)) visit(children, depth + 1, depth === 0 ? [] : [...indentGuides, !isLast]);
+      if (!collapsedIds.has(span.spanId))
+        visit(children, depth + 1, depth === 0 ? [] : [...indentGuides, !isLast]);
     });
   };
   visit(nodes, 0, []);

@@ -31,9 +31,9 @@ export function buildTrack(route: Route): Track {
 }
 
 /**
- * Writes the position after `distance` into `result`, shifted by `sideOffset` to the right of the direction of
- * travel. It does not allocate memory, because it is called thousands of times per frame. A reversed position
- * is measured from the end of the track.
+ * Writes the position after `distance` into `result`, shifted by `sideOffset` to the right of the direction
+ * of travel. It does not allocate memory, because it is called thousands of times per frame. A reversed
+ * position is measured from the end of the track.
  */
 export function moveAlong(
   { points, length }: Track,

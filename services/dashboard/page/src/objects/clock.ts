@@ -54,5 +54,9 @@ export function scheduleRender(work: () => void): void {
     for (const callback of callbacks) callback();
   };
   if (document.hidden) runLater(runCallbacks, tickMs);
-  else runLater(() => requestAnimationFrame(runCallbacks), Math.max(0, lastRenderAtMs + renderIntervalMs - performance.now()));
+  else
+    runLater(
+      () => requestAnimationFrame(runCallbacks),
+      Math.max(0, lastRenderAtMs + renderIntervalMs - performance.now()),
+    );
 }

@@ -132,7 +132,10 @@ export function useNodeMetrics(): NodeUsage {
       try {
         const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, abortController.signal);
         const byNode = new Map(items.map(({ metadata, usage }) => [metadata.name, parseUsage(usage)]));
-        setNodeUsage({ byNode, unavailableReason: byNode.size === 0 ? 'No kubelet reports node usage.' : '' });
+        setNodeUsage({
+          byNode,
+          unavailableReason: byNode.size === 0 ? 'No kubelet reports node usage.' : '',
+        });
       } catch (error) {
         if (abortController.signal.aborted) return;
         if (!(error instanceof Error)) throw error;

@@ -20,7 +20,11 @@ export function ConditionList({ object }: { readonly object: JsonObject }) {
           (part) => typeof part === 'string' && part !== '',
         );
         return (
-          <li key={type} class={`badge ${badgeClassOf(type, String(condition.status))}`} title={details.join(': ')}>
+          <li
+            key={type}
+            class={`badge ${badgeClassOf(type, String(condition.status))}`}
+            title={details.join(': ')}
+          >
             {type} {String(condition.status)}
             {Number.isNaN(transitionAtMs) ? null : (
               <span class="o-faint">

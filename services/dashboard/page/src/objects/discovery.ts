@@ -21,9 +21,13 @@ export function useKinds(): void {
 
 async function readKinds(signal: AbortSignal): Promise<readonly Kind[]> {
   if (apiState.peek() === 'unreachable')
-    return kinds.peek() ?? (await requestJson<{ kinds: Kind[] }>('/dashboard/last-known/kinds', { signal })).kinds;
+    return (
+      kinds.peek() ?? (await requestJson<{ kinds: Kind[] }>('/dashboard/last-known/kinds', { signal })).kinds
+    );
   const documents = await Promise.all(
-    ['/api', '/apis'].map((path) => requestJson<unknown>(path, { accept: aggregatedDiscoveryMediaType, signal })),
+    ['/api', '/apis'].map((path) =>
+      requestJson<unknown>(path, { accept: aggregatedDiscoveryMediaType, signal }),
+    ),
   );
   return documents.flatMap(parseDiscovery);
 }

@@ -4,7 +4,7 @@ import { ApiError, requestJson } from '../api.js';
 import type { LastKnownFacts } from '../model/api-health.js';
 import { type Socket, transport } from '../transport.js';
 import { apiState, isRejection, markLastKnown } from './api-health.js';
-import { scheduleRender, runLater, poll } from './clock.js';
+import { poll, runLater, scheduleRender } from './clock.js';
 import { Collection } from './model/collection.js';
 import { RequestSlots } from './model/request-slots.js';
 import { type Column, parseTable, type RawRow, type Table } from './model/table.js';
@@ -220,7 +220,9 @@ export class Feed<Item extends { readonly key: string }> {
       allowWatchBookmarks: 'true',
       resourceVersion: this.#revision,
     };
-    const parameters = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
+    const parameters = Object.entries(query).filter(
+      (entry): entry is [string, string] => entry[1] !== undefined,
+    );
     const searchParams = new URLSearchParams([...parameters, ['kubelab.accept', tableMediaType]]);
     const socket = transport.openSocket(`${this.#options.path}?${searchParams}`);
     let hasOpened = false;
@@ -237,7 +239,8 @@ export class Feed<Item extends { readonly key: string }> {
     });
     socket.addEventListener('close', () => {
       if (signal.aborted) return;
-      if (hasOpened && !needsRelist && apiState.peek() !== 'unreachable') this.#retryLater(() => this.#watch());
+      if (hasOpened && !needsRelist && apiState.peek() !== 'unreachable')
+        this.#retryLater(() => this.#watch());
       else this.#retryLater(() => void this.#listAndWatch());
     });
   }

@@ -8,18 +8,18 @@ import { apiState } from './api-health.js';
 import { kinds, kindsError } from './discovery.js';
 import type { Feed } from './feed.js';
 import { KindPicker } from './kind-picker.js';
+import { listLink, objectLink } from './links.js';
 import { commonKinds, type Kind, kindKey, pathOf } from './model/kinds.js';
 import {
   compareRows,
   matchesWords,
-  type SortOrder,
-  type Row,
   parseRow,
+  type Row,
+  type SortOrder,
   selectColumns,
   splitWords,
 } from './model/table.js';
 import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from './parts.js';
-import { listLink, objectLink } from './links.js';
 import { useFeed } from './use-feed.js';
 import { VirtualTable } from './virtual-table.js';
 
@@ -140,20 +140,25 @@ function Rows(props: {
   const version = feed.version.value;
   const allColumns = feed.columns.value;
   const layout = { isWide: props.isWide, isPhone: isPhone.value, showNamespace };
-  const visibleColumns = useMemo(() => selectColumns(allColumns, layout), [allColumns, ...Object.values(layout)]);
+  const visibleColumns = useMemo(
+    () => selectColumns(allColumns, layout),
+    [allColumns, ...Object.values(layout)],
+  );
   const columns = useMemo(() => visibleColumns.map(({ column }) => column), [visibleColumns]);
   const rows = useMemo(() => {
     const words = splitWords(props.searchText);
     const projectedRows = feed.items.items().map((row) => {
       return { ...row, cells: visibleColumns.map(({ cellOf }) => cellOf(row)) };
     });
-    const matchingRows = words.length === 0 ? projectedRows : projectedRows.filter((row) => matchesWords(row, words));
+    const matchingRows =
+      words.length === 0 ? projectedRows : projectedRows.filter((row) => matchesWords(row, words));
     return order.column === -1 ? matchingRows : matchingRows.sort(compareRows(columns, order));
   }, [version, columns, props.searchText, order]);
   const state = feed.state.value;
   const total = feed.items.size;
   if (state.kind === 'loading') return <Spinner subject={kind.resource} />;
-  if (state.kind === 'broken' && total === 0) return <ErrorNotice error={state.error} subject={kind.resource} />;
+  if (state.kind === 'broken' && total === 0)
+    return <ErrorNotice error={state.error} subject={kind.resource} />;
   return (
     <>
       <FeedBanner state={state} />

@@ -1,25 +1,25 @@
 import './objects.css';
 import { messageOf } from '@kubelab/world/helpers';
 import { useMemo, useState } from 'preact/hooks';
-import { requestJson, createSampledTrace } from '../api.js';
+import { createSampledTrace, requestJson } from '../api.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { useNodeMetrics, useNodes, usePods } from './cluster-feeds.js';
 import type { Feed } from './feed.js';
+import { objectLink } from './links.js';
 import {
+  computeNodeLoads,
   isUnhealthyCondition,
   missingFeatureNotes,
   type NodeCard,
   type NodeLoad,
-  computeNodeLoads,
-  usageFractions,
   taintText,
+  usageFractions,
   zoneOf,
 } from './model/nodes.js';
 import { bytesText, cpuText, type PodCell } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
 import { Age, ErrorNotice, FeedBanner, PodCells, Spinner, ToneLegend } from './parts.js';
-import { objectLink } from './links.js';
 
 /** Sorts `node-2` before `node-10`. */
 const nameCollator = new Intl.Collator('en', { numeric: true });
@@ -206,7 +206,9 @@ function NodeBadges({ node }: { readonly node: NodeCard }) {
       ))}
       {healthyTypes.length === 0 ? null : (
         <li class="o-faint" title={healthyTypes.join(', ')}>
-          {unhealthyConditions.length === 0 ? 'No pressure' : `${healthyTypes.length} other conditions are fine`}
+          {unhealthyConditions.length === 0
+            ? 'No pressure'
+            : `${healthyTypes.length} other conditions are fine`}
         </li>
       )}
     </ul>

@@ -2,12 +2,12 @@ import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, requestJson } from '../api.js';
 import { ObjectFaults } from '../live/chaos/fault-buttons.js';
-import { navigate, link, route, setQuery } from '../router.js';
+import { link, navigate, route, setQuery } from '../router.js';
 import { ConditionList } from './conditions.js';
+import { listLink } from './links.js';
 import { apiVersionOf, kindKey, pathOf } from './model/kinds.js';
 import type { ObjectRef } from './model/object-ref.js';
 import { Age, Dialog, ErrorNotice, Spinner, Tabs } from './parts.js';
-import { listLink } from './links.js';
 import { EndpointsTab } from './tabs/endpoints-tab.js';
 import { EventsTab } from './tabs/events-tab.js';
 import { LogsTab } from './tabs/logs-tab.js';
@@ -139,11 +139,13 @@ function DeleteDialog(props: {
   const deleteObject = async () => {
     const preconditions = typeof props.uid === 'string' ? { uid: props.uid } : {};
     const body = { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: cascade, preconditions };
-    await requestJson(pathOf(kind, { namespace, name }), { method: 'DELETE', body }).catch((failure: unknown) => {
-      if (failure instanceof ApiError && failure.code === 404) return;
-      setError(failure instanceof Error ? failure : new Error(String(failure)));
-      throw failure;
-    });
+    await requestJson(pathOf(kind, { namespace, name }), { method: 'DELETE', body }).catch(
+      (failure: unknown) => {
+        if (failure instanceof ApiError && failure.code === 404) return;
+        setError(failure instanceof Error ? failure : new Error(String(failure)));
+        throw failure;
+      },
+    );
     if (kind.resource !== 'pods') navigate(listLink(kind, { ns: kind.namespaced ? namespace : '' }));
   };
   return (

@@ -1,10 +1,10 @@
 import './objects.css';
-import { route, pathSegments } from '../router.js';
+import { pathSegments, route } from '../router.js';
 import { kinds, useKinds } from './discovery.js';
+import { parseNamespaceSegment } from './links.js';
 import { ListView, UnknownKind } from './list-view.js';
 import { findKind, kindKey } from './model/kinds.js';
 import { ObjectView } from './object-view.js';
-import { parseNamespaceSegment } from './links.js';
 
 /**
  * Routes `/objects/KIND` to a list and `/objects/KIND/NAMESPACE/NAME` to one object. Cluster-scoped objects

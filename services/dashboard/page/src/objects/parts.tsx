@@ -11,8 +11,8 @@ import { Notice } from '../ui/notice.js';
 import { apiState } from './api-health.js';
 import { nowMs } from './clock.js';
 import type { FeedState } from './feed.js';
-import { type PodCell, type PodTone, toneLabels, podTones } from './model/pods.js';
 import { podLink } from './links.js';
+import { type PodCell, type PodTone, podTones, toneLabels } from './model/pods.js';
 
 /** Shows an error and advice about it. */
 export function ErrorNotice({ error, subject }: { readonly error: Error; readonly subject: string }) {

@@ -49,7 +49,10 @@ export function DiffText(props: {
   readonly contextLines?: number;
 }) {
   const { before, after, contextLines = 3 } = props;
-  const lines = useMemo(() => foldUnchanged(diffLines(before, after), contextLines), [before, after, contextLines]);
+  const lines = useMemo(
+    () => foldUnchanged(diffLines(before, after), contextLines),
+    [before, after, contextLines],
+  );
   const addedCount = lines.filter(({ kind }) => kind === 'added').length;
   const removedCount = lines.filter(({ kind }) => kind === 'removed').length;
   if (addedCount + removedCount === 0) return <p class="o-note">There is no difference.</p>;

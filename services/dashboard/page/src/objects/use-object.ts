@@ -2,7 +2,7 @@ import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
 import type { FeedOptions } from './feed.js';
 import { type Kind, pathOf } from './model/kinds.js';
-import { type RawRow, parseRow } from './model/table.js';
+import { parseRow, type RawRow } from './model/table.js';
 import { useFeed } from './use-feed.js';
 
 export interface ObjectState {

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { nowMs } from './clock.js';
-import { type Column, cellText, type SortOrder, type Row } from './model/table.js';
+import { type Column, cellText, type Row, type SortOrder } from './model/table.js';
 
 /** All rows have the same height, so the position of a row can be computed from its index. */
 const rowPixels = 32;
@@ -38,7 +38,10 @@ export function VirtualTable({ label, columns, rows, order, onSort, linkOf }: Vi
     return () => observer.disconnect();
   }, []);
   const firstIndex = Math.max(0, Math.floor(viewport.top / rowPixels) - overscanRows);
-  const endIndex = Math.min(rows.length, Math.ceil((viewport.top + viewport.height) / rowPixels) + overscanRows);
+  const endIndex = Math.min(
+    rows.length,
+    Math.ceil((viewport.top + viewport.height) / rowPixels) + overscanRows,
+  );
   const now = nowMs.value;
   const template = useGridTemplate(columns, rows, now);
   const activeIndex = rows.findIndex(({ key }) => key === activeKey);
@@ -65,7 +68,9 @@ export function VirtualTable({ label, columns, rows, order, onSort, linkOf }: Vi
       aria-label={label}
       aria-rowcount={rows.length + 1}
       aria-colcount={columns.length}
-      aria-activedescendant={activeIndex >= firstIndex && activeIndex < endIndex ? `row-${activeKey}` : undefined}
+      aria-activedescendant={
+        activeIndex >= firstIndex && activeIndex < endIndex ? `row-${activeKey}` : undefined
+      }
       tabIndex={0}
       onKeyDown={onKeyDown}
     >
@@ -167,7 +172,12 @@ function HeadCell(props: {
   );
 }
 
-function rowIndexAfterKey(key: string, index: number, count: number, rowsPerPage: number): number | undefined {
+function rowIndexAfterKey(
+  key: string,
+  index: number,
+  count: number,
+  rowsPerPage: number,
+): number | undefined {
   const indexByKey: Readonly<Record<string, number>> = {
     ArrowDown: index + 1,
     ArrowUp: index - 1,
@@ -180,7 +190,8 @@ function rowIndexAfterKey(key: string, index: number, count: number, rowsPerPage
   return nextIndex === undefined || count === 0 ? undefined : Math.max(0, Math.min(count - 1, nextIndex));
 }
 
-const healthyStatus = /^(Running|Ready|Active|Bound|Completed|Complete|Available|True|Established|Succeeded)$/;
+const healthyStatus =
+  /^(Running|Ready|Active|Bound|Completed|Complete|Available|True|Established|Succeeded)$/;
 const failedStatus = /BackOff|Err|Fail|Error|NotReady|Evicted|OOM|Lost|Unknown/;
 const waitingStatus =
   /^(Pending|ContainerCreating|PodInitializing|Terminating|Init:.*|.*SchedulingDisabled.*|Released)$/;

@@ -2,14 +2,14 @@ import './objects.css';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, callComponent, list } from '../api.js';
+import { queryHistory } from '../history-client.js';
 import { components } from '../live/live.js';
 import { clockText } from '../model/format.js';
-import { queryHistory } from '../history-client.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
-import { type Decision, isDecision, type MatrixCell, buildDecisionMatrix } from './model/decision-matrix.js';
-import { NamespaceField, Spinner } from './parts.js';
 import { podLink } from './links.js';
+import { buildDecisionMatrix, type Decision, isDecision, type MatrixCell } from './model/decision-matrix.js';
+import { NamespaceField, Spinner } from './parts.js';
 
 /**
  * Explains why a pod was scheduled to its node, or why it is unschedulable, with the results of each
@@ -145,7 +145,9 @@ function Decisions({ pod }: { readonly pod: string }) {
 
 /** Returns the running schedulers or, while these are unknown, the usual names. */
 function schedulerNames(): string[] {
-  const schedulers = components.value.filter(({ component }) => component === 'scheduler').map(({ name }) => name);
+  const schedulers = components.value
+    .filter(({ component }) => component === 'scheduler')
+    .map(({ name }) => name);
   return components.value.length === 0 ? ['scheduler-0', 'scheduler-1'] : schedulers;
 }
 
@@ -191,8 +193,19 @@ function DecisionCard({
   /** Whether the decision is a dry run. */
   readonly isDryRun: boolean;
 }) {
-  const { node, outcome, nominatedNode, message, feasible, looked: evaluatedCount, nodes, attempt, profile, tookMs, timeMs } =
-    decision;
+  const {
+    node,
+    outcome,
+    nominatedNode,
+    message,
+    feasible,
+    looked: evaluatedCount,
+    nodes,
+    attempt,
+    profile,
+    tookMs,
+    timeMs,
+  } = decision;
   const title = placementText(outcome === 'scheduled' ? node : undefined, isDryRun);
   const timeLabel = isDryRun ? 'now' : `attempt ${attempt} at ${clockText(timeMs).slice(0, 8)}`;
   return (
@@ -200,8 +213,8 @@ function DecisionCard({
       <div class={`o-verdict o-verdict-${outcome === 'scheduled' ? 'good' : 'bad'}`} role="status">
         <strong>{title}</strong>
         <span>
-          {timeLabel}, {profile}, {tookMs.toFixed(2)} ms. {feasible} of {evaluatedCount} checked nodes were feasible; the
-          cluster has {nodes}.
+          {timeLabel}, {profile}, {tookMs.toFixed(2)} ms. {feasible} of {evaluatedCount} checked nodes were
+          feasible; the cluster has {nodes}.
         </span>
         {message === '' ? null : <p>{message}</p>}
         {nominatedNode === undefined ? null : <p>Pods on {nominatedNode} are preempted to make room.</p>}
@@ -259,7 +272,11 @@ function Matrix({ decision }: { readonly decision: Decision }) {
                   </th>
                   <td class="number o-total">{row.total ?? ''}</td>
                   {columns.map(({ plugin }, index) => (
-                    <Cell key={plugin} cell={row.cells[index] ?? { kind: 'none' }} highestScore={highestScore} />
+                    <Cell
+                      key={plugin}
+                      cell={row.cells[index] ?? { kind: 'none' }}
+                      highestScore={highestScore}
+                    />
                   ))}
                 </tr>
               ))}

@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { messageOf } from '@kubelab/world/helpers';
 import { useEffect, useState } from 'preact/hooks';
-import { requestJson, list, createSampledTrace } from '../api.js';
+import { createSampledTrace, list, requestJson } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { link } from '../router.js';
 import { type Patch, pausePatch, restartPatch, scalePatch, undoPatch } from './model/rollout-patches.js';
@@ -59,7 +59,9 @@ export function WorkloadActions(props: {
       {kind === 'Job' ? null : (
         <ActionButton text="Restart" workload={workload} onClick={() => setOpenDialog('restart')} />
       )}
-      {kind === 'Job' ? null : <ActionButton text="Undo" workload={workload} onClick={() => setOpenDialog('undo')} />}
+      {kind === 'Job' ? null : (
+        <ActionButton text="Undo" workload={workload} onClick={() => setOpenDialog('undo')} />
+      )}
       {(kind === 'Deployment' || kind === 'Job') && canPause(workload) ? (
         <ActionButton
           text={pauseLabel(kind, paused)}
@@ -94,7 +96,11 @@ function pauseLabel(kind: 'Deployment' | 'Job', paused: boolean): string {
   return paused ? 'Resume' : 'Pause';
 }
 
-function ActionButton(props: { readonly text: string; readonly workload: Workload; readonly onClick: () => void }) {
+function ActionButton(props: {
+  readonly text: string;
+  readonly workload: Workload;
+  readonly onClick: () => void;
+}) {
   return (
     <button
       type="button"

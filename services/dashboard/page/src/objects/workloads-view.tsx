@@ -5,17 +5,17 @@ import { CollapsibleFilters } from '../ui/collapsible-filters.js';
 import { Notice } from '../ui/notice.js';
 import { usePods, useReplicaSets, useWorkloads } from './cluster-feeds.js';
 import type { Feed } from './feed.js';
+import { objectLink } from './links.js';
 import type { PodCell } from './model/pods.js';
 import {
+  groupByRevision,
   type Progress,
   podsByOwner,
   progressOf,
   type ReplicaSetCard,
-  groupByRevision,
   type Workload,
 } from './model/workloads.js';
 import { Age, ErrorNotice, FeedBanner, NamespaceField, PodCells, Spinner, ToneLegend } from './parts.js';
-import { objectLink } from './links.js';
 import { WorkloadActions } from './workload-actions.js';
 
 const resources = ['deployments', 'statefulsets', 'daemonsets', 'jobs'] as const;
@@ -54,7 +54,13 @@ export default function WorkloadsView() {
         {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
       </header>
       {isReady ? (
-        <WorkloadList feeds={feeds} pods={pods} replicaSets={replicaSets} searchText={searchText} showsAllNamespaces={namespace === ''} />
+        <WorkloadList
+          feeds={feeds}
+          pods={pods}
+          replicaSets={replicaSets}
+          searchText={searchText}
+          showsAllNamespaces={namespace === ''}
+        />
       ) : (
         <Spinner subject="workloads" />
       )}

@@ -66,7 +66,9 @@ function readStored<Value>(key: string): Value | undefined {
 /** Returns a shareable URL that opens the current view at the given moment. */
 export function buildShareUrl(moment: string): string {
   const { path, query } = route.peek();
-  const otherParameters = new URLSearchParams([...query].filter(([name]) => name !== 'moment' && name !== 'seed'));
+  const otherParameters = new URLSearchParams(
+    [...query].filter(([name]) => name !== 'moment' && name !== 'seed'),
+  );
   const queryString = [otherParameters.toString(), `moment=${moment}`].filter(Boolean).join('&');
   return new URL(`#${path}?${queryString}`, location.href).href;
 }

@@ -5,7 +5,7 @@ import { route, setQuery } from '../router.js';
 import { replaceTransport } from '../transport.js';
 import { workersOutliveReloads } from './cluster-worker.js';
 import type { FromWorker, InitialState, InputMark, Phase, Site, TimeState } from './protocol.js';
-import { chooseInitialState, saveState, saveHandover, startOver, buildShareUrl } from './saved-moment.js';
+import { buildShareUrl, chooseInitialState, saveHandover, saveState, startOver } from './saved-moment.js';
 import { announceRewind, type BrowserCluster, browserCluster } from './tab.js';
 import { Transcript } from './transcript.js';
 import { WorkerTransport } from './worker-transport.js';
@@ -17,15 +17,16 @@ const inputs = signal<readonly InputMark[]>([]);
 let transcript = new Transcript();
 
 /**
- * Starts the in-browser cluster in a Web Worker, and resolves when the cluster is ready. `buildHash` is the hash
- * in the names of the site's asset files.
+ * Starts the in-browser cluster in a Web Worker, and resolves when the cluster is ready. `buildHash` is the
+ * hash in the names of the site's asset files.
  */
 export function startTab(buildHash: string): Promise<void> {
   const { initialState, handover } = chooseInitialState();
   const sitePromise = loadSite(buildHash).catch((error: unknown) =>
     markFailed(`The labs could not be loaded: ${String(error)}`),
   );
-  const withSite = (send: (loadedSite: Site) => void) => void sitePromise.then((loadedSite) => loadedSite && send(loadedSite));
+  const withSite = (send: (loadedSite: Site) => void) =>
+    void sitePromise.then((loadedSite) => loadedSite && send(loadedSite));
   const transport = new WorkerTransport((message) => withSite(() => workers.active.post(message)));
   const listener = (message: FromWorker) => {
     handleWorkerMessage(transport, message);
@@ -37,9 +38,12 @@ export function startTab(buildHash: string): Promise<void> {
   const workers: Workers = new Workers(`assets/worker-${buildHash}.js`, listener, handover);
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
   // both.
-  const reportVisibility = () => void Promise.allSettled([transport.remoteMethod('setHidden')(document.hidden)]);
+  const reportVisibility = () =>
+    void Promise.allSettled([transport.remoteMethod('setHidden')(document.hidden)]);
   const startCluster = (initialState: InitialState) =>
-    withSite((loadedSite) => workers.active.post({ type: 'begin', site: loadedSite, beginning: initialState }));
+    withSite((loadedSite) =>
+      workers.active.post({ type: 'begin', site: loadedSite, beginning: initialState }),
+    );
   const rewind = async (toMs: number) => {
     const moment = await transport.remoteMethod('moment')(toMs);
     workers.rewind(toMs);

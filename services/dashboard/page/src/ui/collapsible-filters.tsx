@@ -19,7 +19,8 @@ export function CollapsibleFilters(props: {
           aria-expanded={isOpen}
           onClick={() => setOpen(!isOpen)}
         >
-          Filters{activeCount === 0 ? '' : ` (${activeCount})`} <span aria-hidden="true">{isOpen ? '▾' : '▸'}</span>
+          Filters{activeCount === 0 ? '' : ` (${activeCount})`}{' '}
+          <span aria-hidden="true">{isOpen ? '▾' : '▸'}</span>
         </button>
       ) : null}
       <div class="filters" hidden={isPhone.value && !isOpen}>

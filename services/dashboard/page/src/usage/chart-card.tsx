@@ -5,9 +5,9 @@ import type uPlot from 'uplot';
 import { formatLogTime } from '../logs/times.js';
 import { effectiveTheme } from '../theme.js';
 import { useSize } from '../ui/use-size.js';
-import type { Period } from './model/view-state.js';
 import { type Chart, type Mark, valuesAt, valueText } from './model/charts.js';
-import { timeRangeOf, createPlot, toPlotData, swatchClassOf } from './plot.js';
+import type { Period } from './model/view-state.js';
+import { createPlot, swatchClassOf, timeRangeOf, toPlotData } from './plot.js';
 
 /** The cursor's tooltip shows this many of the highest values. */
 const tooltipValuesMax = 8;
@@ -123,7 +123,8 @@ function describeChart(chart: Chart, response: UsageResponse): string {
 
 /** The highest value at the cursor. */
 function HighestValue({ chart, response, cursor }: Props) {
-  const [highestEntry] = cursor.value === undefined ? [] : valuesAt(chart, pointIndexAt(response, cursor.value.timeMs));
+  const [highestEntry] =
+    cursor.value === undefined ? [] : valuesAt(chart, pointIndexAt(response, cursor.value.timeMs));
   if (highestEntry === undefined) return null;
   return (
     <span class="g-highest number" aria-hidden="true">
@@ -168,13 +169,16 @@ function CursorSlider({ chart, response, cursor, label }: Props & { readonly lab
   const { metric } = chart;
   const lastPoint = response.points - 1;
   const point = pointIndexAt(response, cursor.value?.timeMs ?? Number.POSITIVE_INFINITY);
-  const timeOf = (index: number) => response.startMs + Math.min(lastPoint, Math.max(0, index)) * response.stepMs;
+  const timeOf = (index: number) =>
+    response.startMs + Math.min(lastPoint, Math.max(0, index)) * response.stepMs;
   const values = valuesAt(chart, point).map(
     ({ line, value }) => `${line.label} ${valueText(usageMetrics[metric].unit, value)}`,
   );
   const onKeyDown = (event: KeyboardEvent) => {
     const step = event.shiftKey ? 10 : 1;
-    const nextPoint = { ArrowLeft: point - step, ArrowRight: point + step, Home: 0, End: lastPoint }[event.key];
+    const nextPoint = { ArrowLeft: point - step, ArrowRight: point + step, Home: 0, End: lastPoint }[
+      event.key
+    ];
     if (event.key === 'Escape') cursor.value = undefined;
     if (nextPoint === undefined || event.altKey) return;
     event.preventDefault();

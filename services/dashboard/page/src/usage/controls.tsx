@@ -6,13 +6,13 @@ import { navigate, route, setQuery } from '../router.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
 import {
-  usageLink,
   periodChanges,
   periodLengths,
   periodOf,
   type QueryChanges,
   shiftPeriod,
   type UsageViewState,
+  usageLink,
 } from './model/view-state.js';
 
 interface Props {
@@ -89,7 +89,9 @@ export function PeriodControls({ viewState }: Props) {
             aria-label={label}
             title={label}
             onClick={() =>
-              navigateWithChanges(periodChanges(shiftPeriod(periodOf(viewState, clusterNowMs()), shifts), clusterNowMs()))
+              navigateWithChanges(
+                periodChanges(shiftPeriod(periodOf(viewState, clusterNowMs()), shifts), clusterNowMs()),
+              )
             }
           >
             {symbol}

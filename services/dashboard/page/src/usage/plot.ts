@@ -1,8 +1,8 @@
 import { type Metric, type UsageResponse, usageMetrics } from '@kubelab/history/usage';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import type { Period } from './model/view-state.js';
 import { type Chart, isolatedPoints, valueText } from './model/charts.js';
+import type { Period } from './model/view-state.js';
 
 /** usage.css places the marks and the cursor with the same sizes. */
 const plotSize = { height: 150, left: 72, right: 26, top: 12, bottom: 24 };
@@ -49,7 +49,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
     grid: { stroke: readCssVariable('--line'), width: 1 },
     ticks: { show: false },
   };
-  const series = chart.lines.map(({ seriesIndex: seriesIndex, label }): uPlot.Series => {
+  const series = chart.lines.map(({ seriesIndex, label }): uPlot.Series => {
     const stroke = readCssVariable(`--g-colour-${seriesIndex % colourCount}`);
     const filter: uPlot.Series.Points.Filter = (plot, index) =>
       isolatedPoints(
@@ -115,5 +115,7 @@ function valueAxis({ unit }: Metric): uPlot.Axis {
 function tickText(timeMs: number, stepMs: number): string {
   const date = new Date(timeMs);
   const timeOfDay = date.toTimeString().slice(0, stepMs < 60_000 ? 8 : 5);
-  return timeOfDay === '00:00' ? date.toLocaleDateString('en', { month: 'short', day: 'numeric' }) : timeOfDay;
+  return timeOfDay === '00:00'
+    ? date.toLocaleDateString('en', { month: 'short', day: 'numeric' })
+    : timeOfDay;
 }

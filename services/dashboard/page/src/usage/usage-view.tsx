@@ -6,10 +6,10 @@ import { formatLogTime } from '../logs/times.js';
 import { route } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { ChartCard, type Cursor } from './chart-card.js';
-import { Filters, PeriodControls, ScopeButtons, navigateWithChanges } from './controls.js';
-import { drillDown, usageLink, parseUsageViewState, periodChanges } from './model/view-state.js';
+import { Filters, navigateWithChanges, PeriodControls, ScopeButtons } from './controls.js';
 import { buildCharts, labelsOf } from './model/charts.js';
-import { timeRangeOf, swatchClassOf } from './plot.js';
+import { drillDown, parseUsageViewState, periodChanges, usageLink } from './model/view-state.js';
+import { swatchClassOf, timeRangeOf } from './plot.js';
 import { type Usage, useUsage } from './use-usage.js';
 
 /** Charts the resource usage of nodes, pods or components over time. */
@@ -27,7 +27,10 @@ export default function UsageView() {
       </header>
       <Filters viewState={viewState} />
       {error === undefined ? null : (
-        <Notice tone="bad" title={isInvalidQuery ? 'This query is not valid' : 'Usage data could not be loaded'}>
+        <Notice
+          tone="bad"
+          title={isInvalidQuery ? 'This query is not valid' : 'Usage data could not be loaded'}
+        >
           {error.message}
         </Notice>
       )}
@@ -43,7 +46,8 @@ function Charts({ usage }: { readonly usage: Usage }) {
   const highlightedSeries = useSignal<number | undefined>(undefined);
   const charts = buildCharts(response, viewState);
   const { sinceMs, untilMs } = timeRangeOf(response);
-  const stepText = response.stepMs < 60_000 ? `${response.stepMs / 1_000} s` : `${response.stepMs / 60_000} min`;
+  const stepText =
+    response.stepMs < 60_000 ? `${response.stepMs / 1_000} s` : `${response.stepMs / 60_000} min`;
   const periodText = `${formatLogTime(sinceMs)} to ${formatLogTime(untilMs)}`;
   if (charts.length === 0)
     return (

@@ -5,11 +5,11 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
-import { poll } from '../objects/clock.js';
 import { queryHistory } from '../history-client.js';
+import { poll } from '../objects/clock.js';
 import { session } from '../session.js';
+import { buildMarks, type Mark } from './model/charts.js';
 import { periodLengths, periodOf, toUsageQuery, type UsageViewState } from './model/view-state.js';
-import { type Mark, buildMarks } from './model/charts.js';
 
 const slowRefreshMs = 60_000;
 

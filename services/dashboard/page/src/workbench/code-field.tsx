@@ -16,7 +16,8 @@ export function CodeField(props: {
     if ((ctrlKey || metaKey) && key === 's') props.onSave();
     else if (key === 'Escape') document.getElementById('main')?.focus();
     else if (key === 'Tab' && field.selectionStart === field.selectionEnd) insertAtCursor('  ');
-    else if (key === 'Enter') insertAtCursor(`\n${nextLineIndent(field.value.slice(0, field.selectionStart))}`);
+    else if (key === 'Enter')
+      insertAtCursor(`\n${nextLineIndent(field.value.slice(0, field.selectionStart))}`);
     else return;
     event.preventDefault();
   };

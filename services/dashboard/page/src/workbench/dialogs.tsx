@@ -6,7 +6,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { stopwatchText } from '../model/format.js';
 import { copyText } from '../ui/clipboard.js';
 import { SimulationNotice } from './simulation-notice.js';
-import { showErrorOnFailure, getCluster } from './state.js';
+import { getCluster, showErrorOnFailure } from './state.js';
 
 const dialogs = {
   rewind: { title: 'Rewind', Content: Rewind },
@@ -65,7 +65,11 @@ function Rewind() {
           </li>
         ))}
       </ol>
-      <button type="button" class="button button-primary" onClick={() => showErrorOnFailure(getCluster().rewind(toMs))}>
+      <button
+        type="button"
+        class="button button-primary"
+        onClick={() => showErrorOnFailure(getCluster().rewind(toMs))}
+      >
         Rewind to {stopwatchText(toMs)}
       </button>
     </>
@@ -112,7 +116,11 @@ function StartOver() {
         This replaces the cluster with a new one. Its objects and files are lost unless you copy a link first.
         Your progress in the course and exercises is kept.
       </p>
-      <button type="button" class="button button-primary button-danger" onClick={() => getCluster().startOver()}>
+      <button
+        type="button"
+        class="button button-primary button-danger"
+        onClick={() => getCluster().startOver()}
+      >
         Start a new cluster
       </button>
     </>

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { storedList } from '../ui/stored-list.js';
 import { CodeField } from './code-field.js';
 import { runCommand, runningCommand } from './shell.js';
-import { showErrorOnFailure, getCluster } from './state.js';
+import { getCluster, showErrorOnFailure } from './state.js';
 
 const exampleManifest = `apiVersion: apps/v1
 kind: Deployment
@@ -75,11 +75,13 @@ function CommandEditor(props: {
 function FileEditor() {
   const [name = 'hello.yaml', text = exampleManifest, savedText = exampleManifest] = draft.value;
   const [files, setFiles] = useState<ReadonlyMap<string, string>>(new Map());
-  const loadFiles = async () => setFiles(new Map((await getCluster().files()).map((file) => [file.name, file.text])));
+  const loadFiles = async () =>
+    setFiles(new Map((await getCluster().files()).map((file) => [file.name, file.text])));
   useEffect(() => showErrorOnFailure(loadFiles()), []);
   const isSaved = files.get(name) === text;
   const save = async () => {
-    if (!fileNamePattern.test(name)) throw new Error('A file name may contain only letters, digits and . / - _');
+    if (!fileNamePattern.test(name))
+      throw new Error('A file name may contain only letters, digits and . / - _');
     if (!isSaved) await getCluster().saveFile(name, text);
     draft.value = [name, text, text];
     await loadFiles();

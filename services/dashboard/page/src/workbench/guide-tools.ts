@@ -1,7 +1,7 @@
 import { guidePath } from '../learn/open-guide.js';
 import { activeDialog } from './dialogs.js';
 import { runCommand, transcript } from './shell.js';
-import { showErrorOnFailure, getCluster, isPaused, openPane, showPane } from './state.js';
+import { getCluster, isPaused, openPane, showErrorOnFailure, showPane } from './state.js';
 import { stepIntoElection } from './stepping.js';
 
 const narrowScreen = matchMedia('(max-width: 820px)');

@@ -6,8 +6,15 @@ import { nextMessage } from '../live/next-message.js';
 import { raftChangeCount, raftHistory } from '../live/raft/history.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { describeMessage } from './model/describe-message.js';
-import { showErrorOnFailure, getCluster, isPaused } from './state.js';
-import { dropNext, messageFilter, isStepping, steppedMessages, stepToNextMessage, stepIntoElection } from './stepping.js';
+import { getCluster, isPaused, showErrorOnFailure } from './state.js';
+import {
+  dropNext,
+  isStepping,
+  messageFilter,
+  stepIntoElection,
+  steppedMessages,
+  stepToNextMessage,
+} from './stepping.js';
 
 const filterOptions: readonly (readonly [MessageFilter, string])[] = [
   ['election', 'Elections'],
@@ -100,7 +107,9 @@ function OpenButton({ message }: { readonly message: PendingMessage }) {
       <button type="button" class="button button-small" onClick={open}>
         Open
       </button>
-      {messageRef.value && <MessageDialog messageRef={messageRef.value} close={() => (messageRef.value = undefined)} />}
+      {messageRef.value && (
+        <MessageDialog messageRef={messageRef.value} close={() => (messageRef.value = undefined)} />
+      )}
     </>
   );
 }
@@ -108,7 +117,9 @@ function OpenButton({ message }: { readonly message: PendingMessage }) {
 function NoMessage() {
   // Reading the signal re-renders this component whenever an etcd member reports its state.
   void raftChangeCount.value;
-  const leader = raftHistory.membersAt(Number.POSITIVE_INFINITY).find(({ status }) => status?.role === 'leader');
+  const leader = raftHistory
+    .membersAt(Number.POSITIVE_INFINITY)
+    .find(({ status }) => status?.role === 'leader');
   const showsElectionHints = messageFilter.value === 'election' && leader !== undefined;
   if (showsElectionHints && steppedMessages.value.some(({ message }) => message.kind.includes('Vote')))
     return (
@@ -119,7 +130,11 @@ function NoMessage() {
           </strong>
           <p>Rewind to try it again, and drop other messages.</p>
         </div>
-        <button type="button" class="button button-primary" onClick={() => showErrorOnFailure(getCluster().resume())}>
+        <button
+          type="button"
+          class="button button-primary"
+          onClick={() => showErrorOnFailure(getCluster().resume())}
+        >
           Let it run
         </button>
       </>

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { applyCompletion, isUnfinished } from './model/transcript.js';
 import { clearTranscript, commandHistory, endInput, enterLine, interrupt, runningCommand } from './shell.js';
-import { showErrorOnFailure, getCluster } from './state.js';
+import { getCluster, showErrorOnFailure } from './state.js';
 
 const fieldId = 'prompt';
 const rowsMax = 5;

@@ -2,14 +2,16 @@
 
 import { computed, signal } from '@preact/signals';
 import { storedList } from '../ui/stored-list.js';
-import { type CommandRun, isAtPrompt, runsUntilInterrupted, applyShellEvent } from './model/transcript.js';
-import { showErrorOnFailure, getCluster, showPane, workbenchError } from './state.js';
+import { applyShellEvent, type CommandRun, isAtPrompt, runsUntilInterrupted } from './model/transcript.js';
+import { getCluster, showErrorOnFailure, showPane, workbenchError } from './state.js';
 
 const historyMax = 200;
 const queueLengthMax = 20;
 
 export const transcript = signal<readonly CommandRun[]>([]);
-export const runningCommand = computed(() => transcript.value.findLast(({ exitCode }) => exitCode === undefined));
+export const runningCommand = computed(() =>
+  transcript.value.findLast(({ exitCode }) => exitCode === undefined),
+);
 /** Commands that wait for the running command to exit. */
 export const queuedCommands = signal<readonly string[]>([]);
 export const commandHistory = storedList(sessionStorage, 'kubelab-commands');
@@ -66,7 +68,8 @@ async function startNext(): Promise<void> {
   if (line === undefined || isStarting) return;
   if (runningCommand.value !== undefined) {
     if (isAtPrompt(runningCommand.value)) endInput();
-    else if (runsUntilInterrupted(runningCommand.value.line)) await getCluster().interrupt(runningCommand.value.id);
+    else if (runsUntilInterrupted(runningCommand.value.line))
+      await getCluster().interrupt(runningCommand.value.id);
     return;
   }
   queuedCommands.value = remainingCommands;

@@ -1,7 +1,7 @@
 import '../ui/prose.css';
 import './workbench.css';
 import { stopwatchText } from '../model/format.js';
-import { showErrorOnFailure, getCluster } from './state.js';
+import { getCluster, showErrorOnFailure } from './state.js';
 
 /**
  * Shown instead of the current view while the in-browser cluster is starting or replaying the user's actions,

@@ -6,15 +6,15 @@ import { injectFault } from '../live/chaos/chaos.js';
 import { nextMessage } from '../live/next-message.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { onRewind } from '../tab/tab.js';
-import { showErrorOnFailure, getCluster, isPaused, openPane, showPane } from './state.js';
+import { getCluster, isPaused, openPane, showErrorOnFailure, showPane } from './state.js';
 
 const steppedMessagesMax = 30;
 
 export const messageFilter = signal<MessageFilter>('election');
 /** The messages that were stepped through since the pause began, latest first. */
-export const steppedMessages = signal<readonly { readonly message: PendingMessage; readonly isDropped: boolean }[]>(
-  [],
-);
+export const steppedMessages = signal<
+  readonly { readonly message: PendingMessage; readonly isDropped: boolean }[]
+>([]);
 export const isStepping = signal(false);
 
 /** Keeps `nextMessage` up to date when the cluster is paused or resumed, or the filter changes. */

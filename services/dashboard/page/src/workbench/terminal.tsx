@@ -1,7 +1,7 @@
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { focusPrompt, Prompt } from './prompt.js';
 import { queuedCommands, runningCommand, transcript } from './shell.js';
-import { showErrorOnFailure, getCluster, isPaused } from './state.js';
+import { getCluster, isPaused, showErrorOnFailure } from './state.js';
 
 /** The terminal scrolls to new output only while the user is within this distance of the bottom. */
 const autoScrollPixels = 40;
@@ -29,7 +29,12 @@ export function Terminal() {
   const outputStartedAtMs = useMemo(() => performance.now(), [lastRun?.id, lastRun?.output.length === 0]);
   useLayoutEffect(() => {
     const container = transcriptRef.current;
-    if (container === null || lastRun?.exitCode === undefined || performance.now() - outputStartedAtMs > burstMs) return;
+    if (
+      container === null ||
+      lastRun?.exitCode === undefined ||
+      performance.now() - outputStartedAtMs > burstMs
+    )
+      return;
     const lastRunElement = container.querySelector('.transcript-run:last-of-type') ?? container;
     const top = lastRunElement.getBoundingClientRect().top - container.getBoundingClientRect().top;
     if (top >= 0) return;
@@ -73,7 +78,11 @@ export function Terminal() {
         {runningCommand.value !== undefined && isPaused.value ? (
           <p class="transcript-paused">
             The cluster is paused, so this command waits.{' '}
-            <button type="button" class="button button-small" onClick={() => showErrorOnFailure(getCluster().resume())}>
+            <button
+              type="button"
+              class="button button-small"
+              onClick={() => showErrorOnFailure(getCluster().resume())}
+            >
               Let it run
             </button>
           </p>

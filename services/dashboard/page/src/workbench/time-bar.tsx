@@ -3,7 +3,7 @@ import { stopwatchText } from '../model/format.js';
 import { Icon } from '../ui/icon.js';
 import { useKeys } from '../ui/use-keys.js';
 import { activeDialog } from './dialogs.js';
-import { showErrorOnFailure, getCluster, isPaused } from './state.js';
+import { getCluster, isPaused, showErrorOnFailure } from './state.js';
 import { dropNext, stepToNextMessage } from './stepping.js';
 
 const speedGroups = { 'Slow motion': [0.01, 0.1, 0.5], 'Real time': [1], 'Fast forward': [3, 10, 60] };
@@ -83,7 +83,12 @@ export function TimeBar() {
         shortcut="?"
         onClick={dialogOpener('about')}
       />
-      <ToolbarButton icon={icons.startOver} label="Start over" class="button-quiet" onClick={dialogOpener('startOver')} />
+      <ToolbarButton
+        icon={icons.startOver}
+        label="Start over"
+        class="button-quiet"
+        onClick={dialogOpener('startOver')}
+      />
       <ToolbarButton icon={icons.link} label="Copy a link" shortcut="L" onClick={dialogOpener('link')} />
     </section>
   );

@@ -3,11 +3,11 @@ import { onRewind } from '../tab/tab.js';
 import '../ui/prose.css';
 import './workbench.css';
 import { registerTools } from '../learn/steps.js';
-import { Dialog, activeDialog } from './dialogs.js';
+import { activeDialog, Dialog } from './dialogs.js';
 import { Dock } from './dock.js';
 import { guideTools } from './guide-tools.js';
 import { followShell, queuedCommands, transcript } from './shell.js';
-import { showErrorOnFailure, getCluster, workbenchError } from './state.js';
+import { getCluster, showErrorOnFailure, workbenchError } from './state.js';
 import { trackNextMessage } from './stepping.js';
 import { TimeBar } from './time-bar.js';
 

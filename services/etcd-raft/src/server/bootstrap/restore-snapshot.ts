@@ -5,7 +5,7 @@ import { loadState } from '../../bolt/load-state.js';
 import type { MvccStore } from '../../mvcc/mvcc-store.js';
 import { SnapshotStore } from '../../wal/snapshot-file.js';
 import { claimDataDirectory, readMemberRecord } from './data-directory.js';
-import { bootstrapOf, type NewClusterOptions, createMemberRecord } from './new-cluster.js';
+import { bootstrapOf, createMemberRecord, type NewClusterOptions } from './new-cluster.js';
 
 /** Start of a new cluster's log; see recovery.ts. */
 const firstIndex = 1;

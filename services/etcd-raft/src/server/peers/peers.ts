@@ -65,8 +65,8 @@ const peerMethods = {
 } as const;
 
 /**
- * Serves the `LeaderRpcs` on the member's RPC port. `leader` rejects them while this member does not lead. New
- * members may request the member list from any member.
+ * Serves the `LeaderRpcs` on the member's RPC port. `leader` rejects them while this member does not lead.
+ * New members may request the member list from any member.
  */
 export function peerService(leader: LeaderRpcs, getClusterView: () => Promise<ClusterView>): WireService {
   const withWireErrors =
@@ -87,7 +87,9 @@ export function peerService(leader: LeaderRpcs, getClusterView: () => Promise<Cl
       throw new WireError('permissionDenied', text);
     },
     unary: {
-      [peerMethods.enqueue]: withWireErrors(async ({ payload }) => encodeAppliedEntry(await leader.enqueue(payload))),
+      [peerMethods.enqueue]: withWireErrors(async ({ payload }) =>
+        encodeAppliedEntry(await leader.enqueue(payload)),
+      ),
       [peerMethods.leaseKeepAlive]: withWireErrors(async ({ payload }) =>
         encodeLeaseTtl(await leader.leaseKeepAlive(new ByteReader(payload).bigUint())),
       ),
@@ -149,9 +151,12 @@ export class PeerClients {
       payload: new ByteWriter(10).bigUint(id).finish(),
     });
     return {
-      enqueue: async (entry) => decodeAppliedEntry(await callPeer(peerMethods.enqueue, { head: null, payload: entry })),
-      leaseKeepAlive: async (id) => decodeLeaseTtl(await callPeer(peerMethods.leaseKeepAlive, leaseIdMessage(id))),
-      leaseTimeToLive: async (id) => decodeLeaseTtl(await callPeer(peerMethods.leaseTimeToLive, leaseIdMessage(id))),
+      enqueue: async (entry) =>
+        decodeAppliedEntry(await callPeer(peerMethods.enqueue, { head: null, payload: entry })),
+      leaseKeepAlive: async (id) =>
+        decodeLeaseTtl(await callPeer(peerMethods.leaseKeepAlive, leaseIdMessage(id))),
+      leaseTimeToLive: async (id) =>
+        decodeLeaseTtl(await callPeer(peerMethods.leaseTimeToLive, leaseIdMessage(id))),
       changeMembership: async (changes, context) => {
         const head = changes.map(({ type, id }) => ({ type, id }));
         return decodeAppliedEntry(await callPeer(peerMethods.changeMembership, { head, payload: context }));

@@ -12,7 +12,8 @@ const shownEntriesMax = 10;
 export function revealRaftMessage({ from: _from, to: _to, ...message }: RaftMessage): object {
   if (message.type !== 'appendEntries') return message;
   const { entries, ...fields } = message;
-  const truncationNote = entries.length > shownEntriesMax ? [`(${entries.length - shownEntriesMax} more)`] : [];
+  const truncationNote =
+    entries.length > shownEntriesMax ? [`(${entries.length - shownEntriesMax} more)`] : [];
   return {
     ...fields,
     lastIndex: fields.prevIndex + entries.length,

@@ -97,7 +97,8 @@ export function createRaftTransport(
       for (const [peer, connection] of connections) {
         const updatedPeer = peers.get(peer);
         const isSameAddress =
-          updatedPeer?.address.host === connection.address.host && updatedPeer.address.port === connection.address.port;
+          updatedPeer?.address.host === connection.address.host &&
+          updatedPeer.address.port === connection.address.port;
         if (!isSameAddress) void disconnect(peer);
       }
       for (const [peer, { name, address }] of peers) {

@@ -1,10 +1,10 @@
 import type { MemberId } from '@kubelab/store';
 import {
   failureCauseOf,
+  formatSeconds,
   type StepCause,
   type StepWait,
   type Subject,
-  formatSeconds,
   type Telemetry,
 } from '@kubelab/telemetry';
 import { membersOf } from '../../raft/configuration.js';
@@ -61,7 +61,8 @@ export class ElectionSteps {
     const subject =
       `${this.#ballotSubject(message.term, message.to)}/${this.#dependencies.nameOf(message.from)}` as const;
     const kind = isPreVote ? 'raft.preVote' : 'raft.vote';
-    if (!this.#grantedVotes.some((grant) => grant.subject === subject)) this.#grantedVotes.push({ kind, subject });
+    if (!this.#grantedVotes.some((grant) => grant.subject === subject))
+      this.#grantedVotes.push({ kind, subject });
   }
 
   /**
@@ -113,7 +114,8 @@ export class ElectionSteps {
   #recordStepDown(hasNewerTerm: boolean): void {
     const { tracer, instance } = this.#dependencies.telemetry;
     const { raft, nameOf, disk } = this.#dependencies;
-    const suspectMembers = hasNewerTerm || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
+    const suspectMembers =
+      hasNewerTerm || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
     // A candidate that was paused during its campaign can depose a healthy leader much later.
     const campaignCauses = (hasNewerTerm ? membersOf(raft.configuration) : []).map(
       (id): StepCause => ({
@@ -130,7 +132,10 @@ export class ElectionSteps {
       text: hasNewerTerm
         ? `learns of term ${this.#term}, and is no longer the leader`
         : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'a majority of members does not respond'}`,
-      causes: [...suspectMembers.map((name): StepCause => ({ ...failureCauseOf(name), inferred: true })), ...campaignCauses],
+      causes: [
+        ...suspectMembers.map((name): StepCause => ({ ...failureCauseOf(name), inferred: true })),
+        ...campaignCauses,
+      ],
       endsHere: hasNewerTerm ? true : undefined,
       wait: hasNewerTerm ? undefined : this.#electionTimeoutWait(),
     });
@@ -212,7 +217,12 @@ export class ElectionSteps {
     const subject = `${ballot}/${instance}` as const;
     if (message.type === 'requestVoteReply') {
       const text = `votes for ${name} in term ${message.term}`;
-      tracer.recordStep({ kind: 'raft.vote', subject, text, causes: [{ kind: 'raft.campaign', subject: ballot }] });
+      tracer.recordStep({
+        kind: 'raft.vote',
+        subject,
+        text,
+        causes: [{ kind: 'raft.campaign', subject: ballot }],
+      });
     } else if (subject !== this.#lastPreVote) {
       this.#lastPreVote = subject;
       const text = `would elect ${name} in term ${message.term}`;

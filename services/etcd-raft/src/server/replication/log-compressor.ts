@@ -41,7 +41,8 @@ export class LogCompressor {
     const atMs = this.#clock.monotonicMs();
     if (atMs - previousCheck.atMs < checkIntervalMs) return;
     this.#previousCheck = { atMs, bytes: log.bytes, applied: log.applied };
-    if (Math.abs(log.bytes - previousCheck.bytes) > busyThresholdBytes || log.bytes > compressibleBytesMax) return;
+    if (Math.abs(log.bytes - previousCheck.bytes) > busyThresholdBytes || log.bytes > compressibleBytesMax)
+      return;
     // Compress entries recovered from the WAL even in small blocks, because a single such entry keeps a whole
     // 16 MiB segment in memory.
     const bytesMin = log.compressedIndex < this.#recoveredIndex ? 0 : blockBytesMin;

@@ -20,7 +20,10 @@ export class PendingReads {
   readonly #raft: Raft;
   #queuedReads: Read[] = [];
   #context: number;
-  /** Requested barriers, by context. `#confirmedBarriers` has those whose index is known but not yet applied here. */
+  /**
+   * Requested barriers, by context. `#confirmedBarriers` has those whose index is known but not yet applied
+   * here.
+   */
   readonly #requestedBarriers = new Map<number, { readonly reads: Read[]; readonly requestedAtMs: number }>();
   #confirmedBarriers: { readonly index: number; readonly reads: Read[] }[] = [];
   #readCount = 0;
@@ -97,7 +100,8 @@ export class PendingReads {
 
   rejectAll(reason: RaftUnavailableError): void {
     this.#reject(this.#queuedReads, reason);
-    for (const { reads } of [...this.#requestedBarriers.values(), ...this.#confirmedBarriers]) this.#reject(reads, reason);
+    for (const { reads } of [...this.#requestedBarriers.values(), ...this.#confirmedBarriers])
+      this.#reject(reads, reason);
     this.#queuedReads = [];
     this.#requestedBarriers.clear();
     this.#confirmedBarriers = [];

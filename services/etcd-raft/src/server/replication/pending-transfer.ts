@@ -34,7 +34,8 @@ export class PendingTransfer {
 
   /** Call this whenever the leader may have changed. */
   resolveIfComplete(): void {
-    if (this.#transfer !== undefined && this.#transfer.to === this.#raft.leader) this.#takeTransfer()?.resolve();
+    if (this.#transfer !== undefined && this.#transfer.to === this.#raft.leader)
+      this.#takeTransfer()?.resolve();
   }
 
   fail(reason: RaftUnavailableError): void {

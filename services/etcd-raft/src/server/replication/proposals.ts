@@ -29,7 +29,10 @@ export class Proposals {
   #queuedProposals: Proposal[] = [];
   #queuedBytes = 0;
   /** Appended but not applied, by index. `term` shows whether the applied entry is the proposed one. */
-  readonly #appendedProposals = new Map<number, Waiter & { readonly term: number; readonly appendedAtMs: number }>();
+  readonly #appendedProposals = new Map<
+    number,
+    Waiter & { readonly term: number; readonly appendedAtMs: number }
+  >();
   /**
    * A change whose joint configuration has been applied. It is complete when the joint configuration is left.
    */
@@ -104,13 +107,19 @@ export class Proposals {
     this.#queuedBytes = 0;
     const outcome = this.#raft.append(proposals.map((proposal) => proposal.data));
     if (typeof outcome === 'string') {
-      const error = outcome === 'tooMuch' ? backlogFullError() : (this.checkCanPropose() ?? backlogFullError());
+      const error =
+        outcome === 'tooMuch' ? backlogFullError() : (this.checkCanPropose() ?? backlogFullError());
       for (const proposal of proposals) proposal.reject(error);
       return;
     }
     const appendedAtMs = this.#commitTimer.nowMs();
     proposals.forEach(({ resolve, reject }, offset) => {
-      this.#appendedProposals.set(outcome.first + offset, { resolve, reject, term: outcome.term, appendedAtMs });
+      this.#appendedProposals.set(outcome.first + offset, {
+        resolve,
+        reject,
+        term: outcome.term,
+        appendedAtMs,
+      });
     });
   }
 
@@ -148,7 +157,8 @@ export class Proposals {
   }
 
   rejectAll(reason: RaftUnavailableError): void {
-    for (const waiter of [...this.#queuedProposals, ...this.#appendedProposals.values()]) waiter.reject(reason);
+    for (const waiter of [...this.#queuedProposals, ...this.#appendedProposals.values()])
+      waiter.reject(reason);
     this.#pendingJointChange?.waiter.reject(reason);
     this.#pendingJointChange = undefined;
     this.#queuedProposals = [];

@@ -8,7 +8,10 @@ const fsyncBuckets = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.
  * Metrics of a member under etcd's names (https://etcd.io/docs/v3.5/metrics/). Those that
  * etcd lacks start with kubelab_.
  */
-export function registerRaftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'onStatusChange'>): void {
+export function registerRaftMetrics(
+  metrics: Metrics,
+  node: Pick<RaftNode, 'status' | 'onStatusChange'>,
+): void {
   const addGauge = (name: string, help: string) => metrics.gauge(name, help);
   const addCounter = (name: string, help: string) => metrics.counter(name, help);
   const hasLeader = addGauge('etcd_server_has_leader', '1 if this member knows a leader.');
@@ -17,7 +20,10 @@ export function registerRaftMetrics(metrics: Metrics, node: Pick<RaftNode, 'stat
     'etcd_server_leader_changes_seen_total',
     'Number of leader changes that this member has seen.',
   );
-  const commitIndex = addGauge('etcd_server_proposals_committed_total', 'The Raft commit index of this member.');
+  const commitIndex = addGauge(
+    'etcd_server_proposals_committed_total',
+    'The Raft commit index of this member.',
+  );
   const appliedIndex = addGauge('etcd_server_proposals_applied_total', 'Applied index.');
   const term = addGauge('kubelab_raft_term', 'Term.');
   const lastIndex = addGauge('kubelab_raft_last_index', 'Last index of its log.');

@@ -139,7 +139,11 @@ class RaftLoop implements RaftNode, RaftReceiver {
   constructor(
     world: World,
     options: RaftNodeOptions,
-    dependencies: { readonly recovered: RecoveredState; readonly wal: Wal; readonly snapshots: SnapshotStore },
+    dependencies: {
+      readonly recovered: RecoveredState;
+      readonly wal: Wal;
+      readonly snapshots: SnapshotStore;
+    },
   ) {
     const { recovered, wal, snapshots } = dependencies;
     const { log } = options.telemetry;
@@ -169,7 +173,9 @@ class RaftLoop implements RaftNode, RaftReceiver {
       nameOf,
       electionTimeoutMs,
     });
-    this.#followerBatcher = new SpareFollowers(world, options.transport, (member) => this.#raft.canCommitWithout(member));
+    this.#followerBatcher = new SpareFollowers(world, options.transport, (member) =>
+      this.#raft.canCommitWithout(member),
+    );
     this.#commitNotifier = new CommitNotifier(world, this.#followerBatcher);
     this.#recordFsync = createFsyncRecorder(options.telemetry.metrics);
     this.#snapshots = new Snapshots({
@@ -454,7 +460,11 @@ class RaftLoop implements RaftNode, RaftReceiver {
   }
 }
 
-function createRaft(world: World, options: RaftNodeOptions, { hardState, log, configuration }: RecoveredState): Raft {
+function createRaft(
+  world: World,
+  options: RaftNodeOptions,
+  { hardState, log, configuration }: RecoveredState,
+): Raft {
   const { id, leaseReads, learnerReadyEntries } = options;
   const { tickMs, electionTicks, heartbeatTicks } = toTicks(options);
   return new Raft(

@@ -41,7 +41,8 @@ export class RaftSpans {
           'raft.entries': entries.length,
         };
         this.#tracer.record('raft append+fsync', trace, startedAtMs, attributes);
-        if (this.#syncedAtMsByIndex.size < trackedEntriesMax) this.#syncedAtMsByIndex.set(index, this.#clock.monotonicMs());
+        if (this.#syncedAtMsByIndex.size < trackedEntriesMax)
+          this.#syncedAtMsByIndex.set(index, this.#clock.monotonicMs());
       }
     };
   }
@@ -59,7 +60,8 @@ export class RaftSpans {
     const nowMs = this.#clock.monotonicMs();
     for (const { trace, index, term } of sampledEntries) {
       const attributes = { 'raft.index': index, 'raft.term': term };
-      // Without a recorded time of the fsync, as after a restart or beyond `trackedEntriesMax`, the span is empty.
+      // Without a recorded time of the fsync, as after a restart or beyond `trackedEntriesMax`, the span is
+      // empty.
       this.#tracer.record('raft commit', trace, this.#syncedAtMsByIndex.get(index) ?? nowMs, attributes);
       this.#syncedAtMsByIndex.delete(index);
     }

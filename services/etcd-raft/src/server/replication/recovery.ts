@@ -55,7 +55,8 @@ export async function recover(dependencies: {
   const termByIndex = new Map(contents.entries.map(({ index, term }) => [index, term]));
   // Prefer the term recorded in a snapshot: the log may hold an entry at its index that was never committed.
   const term =
-    [newestSnapshot?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === baseState.index)?.term ??
+    [newestSnapshot?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === baseState.index)
+      ?.term ??
     termByIndex.get(baseState.index) ??
     (baseState.index === bootstrapIndex ? bootstrapTerm : undefined);
   if (term === undefined || logBaseIndex(contents) > baseState.index) throw missingSnapshotError;
@@ -101,7 +102,10 @@ async function loadNewestState(
     durable === undefined
       ? await snapshots.load((chunks) => stateMachine.restore(chunks))
       : await snapshots.findNewestIntact();
-  if (newestSnapshot === undefined || (durable !== undefined && durable.index >= newestSnapshot.metadata.index))
+  if (
+    newestSnapshot === undefined ||
+    (durable !== undefined && durable.index >= newestSnapshot.metadata.index)
+  )
     return { state: durable, newestSnapshot };
   if (durable !== undefined) await stateMachine.restore(snapshots.chunks(newestSnapshot));
   stateMachine.finishBatch(newestSnapshot.metadata.index);
@@ -123,7 +127,8 @@ function recoverWholeLog(
   { index, configuration }: SnapshotMetadata,
 ): RecoveredState {
   const [firstEntry, ...laterEntries] = entries;
-  const base = firstEntry === undefined ? { index: 0, term: 0 } : { index: firstEntry.index, term: firstEntry.term };
+  const base =
+    firstEntry === undefined ? { index: 0, term: 0 } : { index: firstEntry.index, term: firstEntry.term };
   return { hardState, log: new RaftLog(base, laterEntries, hardState.commit, index), configuration };
 }
 
@@ -133,7 +138,11 @@ function logAfterSnapshot({ hardState, entries }: WalContents, { index, term }: 
 }
 
 /** Restarts the log after a snapshot, and adopts the term of the snapshot's last entry if it is newer. */
-export async function resetLogToSnapshot(wal: Wal, previousState: HardState, metadata: SnapshotMetadata): Promise<RecoveredState> {
+export async function resetLogToSnapshot(
+  wal: Wal,
+  previousState: HardState,
+  metadata: SnapshotMetadata,
+): Promise<RecoveredState> {
   const { index, term, configuration } = metadata;
   const votedFor = term > previousState.term ? undefined : previousState.votedFor;
   const hardState = { term: Math.max(previousState.term, term), votedFor, commit: index };

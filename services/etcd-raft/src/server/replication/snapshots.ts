@@ -101,7 +101,10 @@ export class Snapshots {
     if (log.bytes > this.#logBytesMax) return true;
     if (log.applied - log.snapshot.index < options.snapshotEntries + options.snapshotKeepEntries)
       return false;
-    return this.#snapshotBytes < smallSnapshotBytes || log.bytesSinceCompaction >= this.#snapshotBytes * growthRatio;
+    return (
+      this.#snapshotBytes < smallSnapshotBytes ||
+      log.bytesSinceCompaction >= this.#snapshotBytes * growthRatio
+    );
   }
 
   /**
@@ -175,7 +178,8 @@ export class Snapshots {
     const { raft, store } = this.#dependencies;
     const freshSnapshot = await this.#pendingSnapshot;
     const newestSnapshot = freshSnapshot ?? (await store.findNewestIntact());
-    if (newestSnapshot !== undefined && newestSnapshot.metadata.index >= raft.log.snapshot.index) return newestSnapshot;
+    if (newestSnapshot !== undefined && newestSnapshot.metadata.index >= raft.log.snapshot.index)
+      return newestSnapshot;
     return this.#pendingSnapshot ?? this.#createSnapshot(async () => undefined);
   }
 

@@ -88,7 +88,11 @@ function canDelay(message: RaftMessage): message is HeldMessage {
  */
 function coalesce(heldMessages: HeldMessage[], message: HeldMessage): void {
   const lastMessage = heldMessages.at(-1);
-  if (lastMessage?.type === 'heartbeat' && message.type === 'heartbeat' && lastMessage.term === message.term) {
+  if (
+    lastMessage?.type === 'heartbeat' &&
+    message.type === 'heartbeat' &&
+    lastMessage.term === message.term
+  ) {
     heldMessages[heldMessages.length - 1] = message;
     return;
   }
@@ -103,5 +107,10 @@ function coalesce(heldMessages: HeldMessage[], message: HeldMessage): void {
     return;
   }
   const { prevIndex, prevTerm } = lastMessage;
-  heldMessages[heldMessages.length - 1] = { ...message, prevIndex, prevTerm, entries: [...lastMessage.entries, ...message.entries] };
+  heldMessages[heldMessages.length - 1] = {
+    ...message,
+    prevIndex,
+    prevTerm,
+    entries: [...lastMessage.entries, ...message.entries],
+  };
 }

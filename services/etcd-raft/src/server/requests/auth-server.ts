@@ -2,7 +2,13 @@ import { type ResponseHeader, storeError } from '@kubelab/store';
 import type { AuthServer, Caller } from '../../etcd-server.js';
 import type { AuthOperation } from '../../state/entry.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { authenticateCaller, readBarrier, type ServerDependencies, submitCommand, throwIfError } from './dependencies.js';
+import {
+  authenticateCaller,
+  readBarrier,
+  type ServerDependencies,
+  submitCommand,
+  throwIfError,
+} from './dependencies.js';
 
 const tokenKeyBytes = 32;
 const saltBytes = 16;

@@ -2,7 +2,13 @@ import { invalidArgument, type MemberId, storeError } from '@kubelab/store';
 import type { MembershipChange } from '../../contract.js';
 import type { Caller, EtcdServer, Member, MembersResponse } from '../../etcd-server.js';
 import { addedMemberId, encodeMemberInfo } from '../../state/members.js';
-import { authenticateCaller, readBarrier, type ServerDependencies, submitCommand, throwIfError } from './dependencies.js';
+import {
+  authenticateCaller,
+  readBarrier,
+  type ServerDependencies,
+  submitCommand,
+  throwIfError,
+} from './dependencies.js';
 
 /** Same limit as in etcd. Each learner costs the leader a snapshot and a copy of the log. */
 const learnersMax = 1;
@@ -57,7 +63,8 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
       const member = requireMember(dependencies, id);
       // The change in the number of started members. A member has no name until it first starts.
       const startedCount = member.name === '' ? 0 : -1;
-      if (!member.isLearner && startedCount < 0) checkEnoughVotersStarted(members.list, { voterCount: -1, startedCount });
+      if (!member.isLearner && startedCount < 0)
+        checkEnoughVotersStarted(members.list, { voterCount: -1, startedCount });
       return applyChanges([{ type: 'remove', id }]);
     },
     memberUpdate: async ({ id, peerUrls }, caller) => {

@@ -16,20 +16,20 @@ import { validateRange, validateTxn } from '../../mvcc/txn.js';
 import { encodeTxnEntry } from '../../state/entry.js';
 import { leaseLimits } from '../../state/lessor.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { checkLeaseKeys, checkTxnPermissions, isReadOnly, isSerializable } from '../../state/txn-checks.js';
 import { readTxn, type StoreState } from '../../state/state-machine.js';
 import { Tokens } from '../../state/tokens.js';
+import { checkLeaseKeys, checkTxnPermissions, isReadOnly, isSerializable } from '../../state/txn-checks.js';
 import type { AppliedEntry, LeaderRpcs, PeerClients } from '../peers/peers.js';
 import { createAuthServer } from './auth-server.js';
 import { type AutoCompaction, AutoCompactor } from './auto-compaction.js';
 import { createClusterServer } from './cluster-server.js';
 import {
-  forwardInternal,
   authenticateCaller,
+  forwardInternal,
   readBarrier,
   type ServerDependencies,
-  submitEntry,
   submitCommand,
+  submitEntry,
   throwIfError,
   valueOrThrow,
 } from './dependencies.js';
@@ -326,7 +326,8 @@ class MemberPublisher {
     if (storedMember === undefined || this.#isPublishing || node.status().leader === undefined) return;
     const urls = this.#clientUrls;
     const hasSameUrls =
-      storedMember.clientUrls.length === urls.length && storedMember.clientUrls.every((url, index) => url === urls[index]);
+      storedMember.clientUrls.length === urls.length &&
+      storedMember.clientUrls.every((url, index) => url === urls[index]);
     if (storedMember.name === name && hasSameUrls) {
       this.close();
       return;

@@ -49,8 +49,8 @@ export function readBarrier({ forwarder }: ServerDependencies): Promise<void> {
 }
 
 /**
- * The maximum number of times that `submitEntry` proposes an entry. It retries if the entry is rejected because
- * users or roles changed concurrently.
+ * The maximum number of times that `submitEntry` proposes an entry. It retries if the entry is rejected
+ * because users or roles changed concurrently.
  */
 const attemptsMax = 4;
 

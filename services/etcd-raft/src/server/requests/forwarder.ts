@@ -2,8 +2,8 @@ import { type LeaseId, type MemberId, StoreError, storeError } from '@kubelab/st
 import type { Timer, World } from '@kubelab/world';
 import type { MembershipChange, RaftNode, RaftStatus } from '../../contract.js';
 import type { ApplyResult, StoreState } from '../../state/state-machine.js';
-import type { AppliedEntry, LeaseTtl, LeaderRpcs, PeerClients } from '../peers/peers.js';
-import { isNotLeaderError, toStoreError, fromRaftError } from './raft-errors.js';
+import type { AppliedEntry, LeaderRpcs, LeaseTtl, PeerClients } from '../peers/peers.js';
+import { fromRaftError, isNotLeaderError, toStoreError } from './raft-errors.js';
 
 /**
  * The size limit of both wait queues. At the limit, a request that needs to wait for a leader is rejected,
@@ -121,9 +121,12 @@ export class Forwarder {
   }
 
   /** Runs the request on the leader, then waits until this member has applied its entry too. */
-  async #runAndWaitForApply(sendRequest: (leader: LeaderRpcs) => Promise<AppliedEntry>): Promise<AppliedEntry> {
+  async #runAndWaitForApply(
+    sendRequest: (leader: LeaderRpcs) => Promise<AppliedEntry>,
+  ): Promise<AppliedEntry> {
     const appliedEntry = await this.#runOnLeader(sendRequest);
-    if (appliedEntry.index > this.#options.state.appliedIndex) await this.#waitForLocalApply(appliedEntry.index);
+    if (appliedEntry.index > this.#options.state.appliedIndex)
+      await this.#waitForLocalApply(appliedEntry.index);
     return appliedEntry;
   }
 
@@ -137,7 +140,9 @@ export class Forwarder {
     for (;;) {
       const remoteLeader = this.#remoteLeader;
       const outcome =
-        remoteLeader === undefined ? await this.#runLocally(sendRequest) : await this.#runRemotely(remoteLeader, sendRequest);
+        remoteLeader === undefined
+          ? await this.#runLocally(sendRequest)
+          : await this.#runRemotely(remoteLeader, sendRequest);
       if (!(outcome instanceof Error)) return outcome.result;
       const nowMs = world.clock.monotonicMs();
       deadlineAtMs ??= nowMs + leaderWaitMs;
@@ -160,7 +165,9 @@ export class Forwarder {
   }
 
   /** Returns the error if a retry is allowed. */
-  async #runLocally<T>(sendRequest: (leader: LeaderRpcs) => Promise<T>): Promise<{ readonly result: T } | StoreError> {
+  async #runLocally<T>(
+    sendRequest: (leader: LeaderRpcs) => Promise<T>,
+  ): Promise<{ readonly result: T } | StoreError> {
     try {
       return { result: await sendRequest(this.#localHandlers) };
     } catch (error) {
@@ -175,7 +182,11 @@ export class Forwarder {
     sendRequest: (leader: LeaderRpcs) => Promise<T>,
   ): Promise<{ readonly result: T } | StoreError> {
     try {
-      return { result: await sendRequest(this.#options.peerClients.clientFor(leader, this.#options.requestTimeoutMs)) };
+      return {
+        result: await sendRequest(
+          this.#options.peerClients.clientFor(leader, this.#options.requestTimeoutMs),
+        ),
+      };
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       if (error.code === 'noLeader' || (error.code === 'unavailable' && error.retryable)) return error;

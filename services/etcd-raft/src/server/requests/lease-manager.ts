@@ -152,7 +152,8 @@ export class LeaseManager {
   #enqueue(command: Command): void {
     const { node, log } = this.#options;
     node.enqueue(encodeEntry(command, internalOrigin)).catch((error: unknown) => {
-      if (!isNotLeaderError(error)) log.warn({ error, command: command.type }, 'a lease could not be processed');
+      if (!isNotLeaderError(error))
+        log.warn({ error, command: command.type }, 'a lease could not be processed');
     });
   }
 

@@ -4,8 +4,8 @@ import type { AlarmRequest, AlarmResponse, Caller, EtcdServer } from '../../etcd
 import { noMember } from '../../state/members.js';
 import { mayPut } from '../../state/txn-checks.js';
 import {
-  forwardInternal,
   authenticateCaller,
+  forwardInternal,
   readBarrier,
   type ServerDependencies,
   submitCommand,
@@ -35,7 +35,8 @@ type MaintenanceApi = Pick<
 export function createMaintenanceApi(dependencies: ServerDependencies): MaintenanceApi {
   const { state, node } = dependencies;
   const { store } = state;
-  const authorize = (caller: Caller) => throwIfError(state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
+  const authorize = (caller: Caller) =>
+    throwIfError(state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
   return {
     status: async (caller) => {
       throwIfError(state.auth.checkUser(authenticateCaller(dependencies, caller)));
@@ -116,7 +117,11 @@ async function handleAlarm(
   return { header, alarms: action === 'deactivate' ? previousAlarms : alarms.list(memberId, type) };
 }
 
-async function takeSnapshot({ state, world, header }: ServerDependencies): ReturnType<EtcdServer['snapshot']> {
+async function takeSnapshot({
+  state,
+  world,
+  header,
+}: ServerDependencies): ReturnType<EtcdServer['snapshot']> {
   const yieldToEventLoop = () => new Promise<void>((resolve) => void world.timers.setImmediate(resolve));
   return { header: header(), ...(await saveState(state, yieldToEventLoop)) };
 }

@@ -62,24 +62,32 @@ export function checkMethodAccess(identity: Identity | undefined, method: string
   if (publicMethods.has(method)) return undefined;
   const { commonName, organizations } = identity ?? { commonName: 'nobody', organizations: [] };
   if (!organizations.some((group) => allowedGroups.includes(group)))
-    return permissionDenied(`${method} is for members of ${allowedGroups.join(' or ')}; this is ${commonName}`);
+    return permissionDenied(
+      `${method} is for members of ${allowedGroups.join(' or ')}; this is ${commonName}`,
+    );
   if (commonName === deniedUser) return permissionDenied(`${commonName} may not use the store`);
   if (readOnlyUsers.includes(commonName) && !readMethods.has(method))
     return permissionDenied(`${method} may write; ${commonName} may only read`);
-  if (commonName === chaosAccess.commonName && !chaosAccess.methods.some((allowedMethod) => allowedMethod === method))
+  if (
+    commonName === chaosAccess.commonName &&
+    !chaosAccess.methods.some((allowedMethod) => allowedMethod === method)
+  )
     return permissionDenied(`${commonName} may not use ${method}`);
   return undefined;
 }
 
 /**
- * Returns the reason to refuse access to these keys, or undefined. `getRanges` is called only for a client that
- * is limited to a key prefix.
+ * Returns the reason to refuse access to these keys, or undefined. `getRanges` is called only for a client
+ * that is limited to a key prefix.
  */
 export function checkKeyAccess(
   { commonName }: Identity,
   getRanges: () => readonly KeyRange[],
 ): StoreError | undefined {
-  if (commonName !== chaosAccess.commonName || getRanges().every((range) => coversRange(chaosKeyRanges, range)))
+  if (
+    commonName !== chaosAccess.commonName ||
+    getRanges().every((range) => coversRange(chaosKeyRanges, range))
+  )
     return undefined;
   return permissionDenied(`${commonName} may only use keys below ${chaosAccess.prefix}`);
 }

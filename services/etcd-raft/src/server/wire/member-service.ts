@@ -38,7 +38,9 @@ export function memberService(etcd: RunningEtcdServer): WireService {
       'store.memberPromote': wrapHandler((head, caller) =>
         server.memberPromote(requireString(head, 'id'), caller),
       ),
-      'store.memberRemove': wrapHandler((head, caller) => server.memberRemove(requireString(head, 'id'), caller)),
+      'store.memberRemove': wrapHandler((head, caller) =>
+        server.memberRemove(requireString(head, 'id'), caller),
+      ),
       'store.moveLeader': wrapHandler((head, caller) => server.moveLeader(requireString(head, 'id'), caller)),
     },
   };

@@ -20,7 +20,7 @@ import {
 import { type Message, noBytes, type RequestContext, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Caller, EtcdServer } from '../../etcd-server.js';
-import { rangesOf, checkMethodAccess, checkKeyAccess } from './access.js';
+import { checkKeyAccess, checkMethodAccess, rangesOf } from './access.js';
 import { serveWatch } from './watch-session.js';
 
 export interface StoreServiceOptions {

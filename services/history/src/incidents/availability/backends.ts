@@ -1,9 +1,17 @@
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { is, isExit } from '../model/events.js';
-import { type Disturbance, type Failure, downtimeOf } from '../model/failures.js';
+import { type Disturbance, downtimeOf, type Failure } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
-import { clipSpans, covers, forever, mergeSpans, type Span, intersectSpans, widenSpan } from '../model/spans.js';
+import {
+  clipSpans,
+  covers,
+  forever,
+  intersectSpans,
+  mergeSpans,
+  type Span,
+  widenSpan,
+} from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 
 /** A period in which a fault or failure acts on pods. */
@@ -21,7 +29,8 @@ export interface PodDisturbance extends Disturbance {
 export function isNodeContainerFailure({ component, onset }: Failure, model: ClusterModel): boolean {
   if (!model.evidence.isCompose || !isComponentKind(component, 'kubelet')) return false;
   const isTargeted = model.actions.some(
-    (action) => action.targets.includes(component) && covers(widenSpan(action, timingErrorMs, 0), onset.timeMs),
+    (action) =>
+      action.targets.includes(component) && covers(widenSpan(action, timingErrorMs, 0), onset.timeMs),
   );
   return !isTargeted && !is(onset, 'component.failed') && !model.briefPauses.has(onset);
 }
@@ -59,13 +68,19 @@ export function backendHealthOf(
   const allDisturbed: Span[] = [];
   const disturbed: PodDisturbance[] = [];
   for (const [index, { timeMs, pods, nodes }] of backends.entries()) {
-    const activeDisturbances = clipSpans(disturbances, { fromMs: timeMs, toMs: backends[index + 1]?.timeMs ?? forever });
-    const disturbancesAt = (nodeOrPod: string) => activeDisturbances.filter(({ places }) => places.includes(nodeOrPod));
+    const activeDisturbances = clipSpans(disturbances, {
+      fromMs: timeMs,
+      toMs: backends[index + 1]?.timeMs ?? forever,
+    });
+    const disturbancesAt = (nodeOrPod: string) =>
+      activeDisturbances.filter(({ places }) => places.includes(nodeOrPod));
     for (const places of [pods, nodes]) {
       disturbed.push(...places.flatMap(disturbancesAt));
       allDisturbed.push(...intersectSpans(places.map(disturbancesAt)));
       stopped.push(
-        ...intersectSpans(places.map((nodeOrPod) => disturbancesAt(nodeOrPod).filter(({ stopsPods }) => stopsPods))),
+        ...intersectSpans(
+          places.map((nodeOrPod) => disturbancesAt(nodeOrPod).filter(({ stopsPods }) => stopsPods)),
+        ),
       );
     }
   }

@@ -24,7 +24,9 @@ export function blindSpotsIn(model: ClusterModel): BlindSpot[] {
   }
   for (const { source, timeMs } of gaps) {
     if (!isComponentKind(source, 'apiserver')) continue;
-    const lastRetainedEvent = model.events.findLast((event) => event.instance === source && event.timeMs < timeMs);
+    const lastRetainedEvent = model.events.findLast(
+      (event) => event.instance === source && event.timeMs < timeMs,
+    );
     const period = { fromMs: lastRetainedEvent?.timeMs ?? 0, toMs: timeMs };
     spots.push({ ...period, hides: 'api', observer: source, reason: 'droppedRecords' });
   }

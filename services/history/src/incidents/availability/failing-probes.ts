@@ -1,7 +1,7 @@
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { type Event, is } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
-import { mergeSpans, type Span, intersectSpans } from '../model/spans.js';
+import { intersectSpans, mergeSpans, type Span } from '../model/spans.js';
 import { sampleGapMs } from '../model/tolerances.js';
 
 /*

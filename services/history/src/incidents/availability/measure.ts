@@ -4,7 +4,7 @@ import { is } from '../model/events.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { forever, type Span, intersectSpans, widenSpan, without } from '../model/spans.js';
+import { forever, intersectSpans, type Span, widenSpan, without } from '../model/spans.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
 import { failingProbesIn, unprobedPeriodsOf } from './failing-probes.js';
@@ -65,7 +65,11 @@ export function measureAvailability(model: ClusterModel): Measurements {
           // Clients of a headless Service need no kube-proxy.
           { state: 'down', method: 'components', spans: service.connections.length > 0 ? noProxySpans : [] },
           { state: 'down', method: 'components', spans: health.stopped },
-          ...sampleObservations(samplesByPort.list(port), { ...health, unobservedSpans: [...unobservedSpans, ...unprobed], nowMs }),
+          ...sampleObservations(samplesByPort.list(port), {
+            ...health,
+            unobservedSpans: [...unobservedSpans, ...unprobed],
+            nowMs,
+          }),
         ];
         return { target: `service/${service.service}`, port, spans: statesFrom(observations) };
       });
@@ -110,8 +114,16 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
   const noServerSpans = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
   const connectionOutages = [...api.refusedSpans, ...intersectSpans([api.writes, api.backlogs])];
   return [
-    { state: 'up', method: 'etcd-requests', spans: without(apiserverPeriods, [...unobservedSpans, ...api.writes]) },
-    { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServerSpans, ...connectionOutages]) },
+    {
+      state: 'up',
+      method: 'etcd-requests',
+      spans: without(apiserverPeriods, [...unobservedSpans, ...api.writes]),
+    },
+    {
+      state: 'down',
+      method: 'etcd-requests',
+      spans: without(api.writes, [...noServerSpans, ...connectionOutages]),
+    },
     { state: 'down', method: 'components', spans: intersectSpans([api.writes, noServerSpans]) },
     { state: 'down', method: 'connections', spans: connectionOutages },
   ];
@@ -142,7 +154,10 @@ function sampleObservations(
       {
         state: 'up',
         method,
-        spans: without(successSpans, method === 'client' ? totalOutages : [...totalOutages, ...uncertainSpans, ...unprovenSpans]),
+        spans: without(
+          successSpans,
+          method === 'client' ? totalOutages : [...totalOutages, ...uncertainSpans, ...unprovenSpans],
+        ),
       },
     ];
   });

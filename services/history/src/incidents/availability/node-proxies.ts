@@ -1,6 +1,6 @@
 import type { ClusterModel } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
-import { type Disturbance, type Failure, downtimeOf } from '../model/failures.js';
+import { type Disturbance, downtimeOf, type Failure } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
 import { covers, overlap, widenSpan, without } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';

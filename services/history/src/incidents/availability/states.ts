@@ -89,9 +89,13 @@ export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: num
     index < intervalsMax - 2 || index === reducedSpans.length - 1
       ? span
       : { ...span, state: 'down', isPartial: true };
-  const retainedSpans = reducedSpans.length > intervalsMax ? mergeAdjacent(reducedSpans.map(markOverflowAsDown)) : reducedSpans;
+  const retainedSpans =
+    reducedSpans.length > intervalsMax ? mergeAdjacent(reducedSpans.map(markOverflowAsDown)) : reducedSpans;
   return {
     ...target,
-    intervals: retainedSpans.map(({ fromMs, toMs, ...state }) => ({ ...intervalOf({ fromMs, toMs }), ...state })),
+    intervals: retainedSpans.map(({ fromMs, toMs, ...state }) => ({
+      ...intervalOf({ fromMs, toMs }),
+      ...state,
+    })),
   };
 }

@@ -33,7 +33,9 @@ function suspectsAmong(events: readonly Event[], { actions, failures }: ClusterM
       is(event, 'cluster.ended') ||
       (['action', 'failure'].includes(roleOf(event)) && componentsIn(event).some(servesApi)),
   );
-  const lastingOnsets = new Set(apiPathFailures.filter((event) => is(event, 'fault.injected', 'component.silent')));
+  const lastingOnsets = new Set(
+    apiPathFailures.filter((event) => is(event, 'fault.injected', 'component.silent')),
+  );
   return {
     failures: apiPathFailures,
     symptoms: events.filter(
@@ -84,7 +86,9 @@ export function findUnexplainedStalls(model: ClusterModel): Event[] {
     events.filter((event) => !isAbout(event, 'api') && !briefPauses.has(event)),
     model,
   );
-  const apiserverStarts = events.filter((event) => is(event, 'component.started') && isComponentKind(event.name, 'apiserver'));
+  const apiserverStarts = events.filter(
+    (event) => is(event, 'component.started') && isComponentKind(event.name, 'apiserver'),
+  );
   const stallFields = {
     kind: 'api.stalled',
     instance: 'the API',
@@ -97,7 +101,9 @@ export function findUnexplainedStalls(model: ClusterModel): Event[] {
         lengthOf([outage], evidence.nowMs) >= lateReportMs && triggerOf(outage, suspects) === undefined,
     )
     .filter((outage) => !shutdowns.some(({ timeMs }) => Math.abs(timeMs - outage.fromMs) < expiryMs))
-    .filter((outage) => !apiserverStarts.some(({ timeMs }) => covers(widenSpan(outage, lateReportMs), timeMs)))
+    .filter(
+      (outage) => !apiserverStarts.some(({ timeMs }) => covers(widenSpan(outage, lateReportMs), timeMs)),
+    )
     .map(({ fromMs }) => createEvent({ ...stallFields, timeMs: fromMs }));
 }
 
@@ -133,7 +139,9 @@ export function attributeApiOutages(
       events.filter((event) => matches(componentsIn(event))),
       model,
     );
-  const etcdSuspects = findSuspectsMatching((names) => !names.some((name) => isComponentKind(name, 'apiserver')));
+  const etcdSuspects = findSuspectsMatching(
+    (names) => !names.some((name) => isComponentKind(name, 'apiserver')),
+  );
   for (const server of new Set(api.byServer.map((outage) => outage.server))) {
     const serverSuspects = findSuspectsMatching((names) => names.includes(server));
     for (const outage of api.byServer.filter((candidate) => candidate.server === server)) {

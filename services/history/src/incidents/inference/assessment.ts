@@ -152,7 +152,9 @@ function outageEndMs(
   const outages = [...stalls, ...failedChecks, ...proxyOutages, ...services.flatMap(({ down }) => down)];
   if (outages.length === 0) return undefined;
   // Running pods serve no clients until the network path to them has also recovered.
-  const networkPathFailures = totalFailures.filter(({ componentKind }) => isOnServicePath(componentKind, model));
+  const networkPathFailures = totalFailures.filter(({ componentKind }) =>
+    isOnServicePath(componentKind, model),
+  );
   return Math.max(graph.startMs, ...[...outages, ...networkPathFailures].map(({ toMs }) => toMs));
 }
 
@@ -164,7 +166,8 @@ function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, no
   if (isAbout(graph.root, 'raft')) deadlines.push(graph.startMs + detectionMs);
   if (open.length === 0 && repair === undefined)
     deadlines.push(graph.startMs + reactionMs, graph.lastMs + simultaneousMs);
-  if (open.length > 0 && recovery === undefined && endMs === undefined) deadlines.push(detectionDeadlineMs(graph));
+  if (open.length > 0 && recovery === undefined && endMs === undefined)
+    deadlines.push(detectionDeadlineMs(graph));
   // Pods that were never ready open no condition until they are evicted.
   if (open.length > 0 && !graph.has('pod.evicted'))
     deadlines.push(...graph.events('node.tainted').map(({ untilMs = 0 }) => untilMs + detectionMs));
@@ -177,9 +180,11 @@ function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, no
  * and everything else only through timeouts.
  */
 function detectionDeadlineMs(graph: IncidentGraph): number {
-  const isDetectedByTimeout = (event: Event) => is(event, 'component.silent', 'fault.injected') || isPauseCommand(event);
+  const isDetectedByTimeout = (event: Event) =>
+    is(event, 'component.silent', 'fault.injected') || isPauseCommand(event);
   const lastFailure =
-    [...graph.links.keys()].findLast((event) => isDetectedByTimeout(event) || is(event, 'component.ended')) ?? graph.root;
+    [...graph.links.keys()].findLast((event) => isDetectedByTimeout(event) || is(event, 'component.ended')) ??
+    graph.root;
   return lastFailure.timeMs + (isDetectedByTimeout(lastFailure) ? longestTimeoutMs : reactionMs);
 }
 
@@ -192,7 +197,11 @@ function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever)
     services.map(({ switchover }) => switchover),
     // Clients of the API wait for etcd and the apiservers, not for Leases.
     api.writes.length > 0 && services.length === 0
-      ? [findLastEvent('raft.majorityLost'), findLastEvent('raft.committed'), fatalConditionsOf(graph).at(-1)?.closedBy]
+      ? [
+          findLastEvent('raft.majorityLost'),
+          findLastEvent('raft.committed'),
+          fatalConditionsOf(graph).at(-1)?.closedBy,
+        ]
       : [],
     graph.has('app.changed') ? [findLastEvent('app.failing'), findLastEvent('app.recovered')] : [],
     [blocker?.openedBy ?? recovery ?? graph.events('container.crashed').at(-1) ?? repair ?? events.at(-1)],

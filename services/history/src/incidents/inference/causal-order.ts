@@ -22,7 +22,10 @@ export function sortCausally(
         stack.push(unvisitedLink.cause);
         continue;
       }
-      const atMs = Math.max(event.timeMs, ...links.flatMap(({ cause }) => orderedEvents.get(cause)?.atMs ?? []));
+      const atMs = Math.max(
+        event.timeMs,
+        ...links.flatMap(({ cause }) => orderedEvents.get(cause)?.atMs ?? []),
+      );
       orderedEvents.set(event, { links: links.filter(({ cause }) => orderedEvents.has(cause)), atMs });
       stack.pop();
     }

@@ -31,7 +31,8 @@ export class EventIndex {
     const cause = this.latest(kind, subject, effect, clockErrorMs);
     if (cause === undefined || effect.timeMs - cause.timeMs > withinMs) return undefined;
     const isSuperseded = (laterKind: StepKind | undefined, aheadMs = 0) =>
-      laterKind !== undefined && (this.latest(laterKind, subject, effect, aheadMs)?.timeMs ?? 0) > cause.timeMs;
+      laterKind !== undefined &&
+      (this.latest(laterKind, subject, effect, aheadMs)?.timeMs ?? 0) > cause.timeMs;
     if (
       isPauseCommand(cause) &&
       (is(effect, 'component.ended') || isSuperseded('command.mended', -clockErrorMs))

@@ -1,7 +1,15 @@
 import { limits } from '@kubelab/wire';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Condition, type ConditionKey, ConditionLedger, keysOpenedBy } from '../model/conditions.js';
-import { sortByTime, canOpenIncident, type Event, is, isAbout, componentsRemovedBy, roleOf } from '../model/events.js';
+import {
+  canOpenIncident,
+  componentsRemovedBy,
+  type Event,
+  is,
+  isAbout,
+  roleOf,
+  sortByTime,
+} from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
 import { covers, widenSpan } from '../model/spans.js';
@@ -11,7 +19,7 @@ import { sortCausally } from './causal-order.js';
 import { canFollowFromOverload, closingTimeMs, continuesEpisode, overloadOf } from './episodes.js';
 import { IncidentGraph, type Incidents, type Link } from './graph.js';
 import { recordedCausesOf } from './recorded-causes.js';
-import { isPartOfShutdown, isPartOfStartup, findSimultaneousIncident } from './roots.js';
+import { findSimultaneousIncident, isPartOfShutdown, isPartOfStartup } from './roots.js';
 import { inferLinks, isElection, type RuleContext } from './rules.js';
 import { Suspects } from './suspects.js';
 
@@ -29,7 +37,8 @@ export function groupIntoIncidents(model: ClusterModel): Incidents {
   };
 }
 
-const newestIncident = (graphs: readonly IncidentGraph[]) => graphs.toSorted((a, b) => a.startMs - b.startMs).at(-1);
+const newestIncident = (graphs: readonly IncidentGraph[]) =>
+  graphs.toSorted((a, b) => a.startMs - b.startMs).at(-1);
 
 class Grouping {
   /**
@@ -52,7 +61,9 @@ class Grouping {
   constructor(model: ClusterModel) {
     this.#model = model;
     this.#suspects = new Suspects(model);
-    const events = model.events.filter((event) => !isAbout(event, 'api') && !this.#isStaleSchedulingFailure(event));
+    const events = model.events.filter(
+      (event) => !isAbout(event, 'api') && !this.#isStaleSchedulingFailure(event),
+    );
     this.#recordedLinks = sortCausally(sortByTime([...events, ...findUnexplainedStalls(model)]), (event) =>
       recordedCausesOf(event, this.#suspects),
     );
@@ -170,7 +181,11 @@ class Grouping {
    * Chooses among the incidents of the event's causes. Prefers an incident with an open condition that
    * concerns the event, and otherwise the newest incident.
    */
-  #incidentsFor(event: Event, links: readonly Link[], repairedConditions: readonly Condition[]): IncidentGraph[] {
+  #incidentsFor(
+    event: Event,
+    links: readonly Link[],
+    repairedConditions: readonly Condition[],
+  ): IncidentGraph[] {
     const candidates = [...new Set(links.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause)))];
     if (is(event, 'command.mended') || candidates.length === 1) return candidates;
     const waitingIncidents = this.#conditionsConcerning(event, repairedConditions).flatMap(({ openedBy }) =>
@@ -207,7 +222,8 @@ class Grouping {
     if (overload !== undefined)
       return this.#openGraphs.findLast((graph) => continuesEpisode(graph, overload, event));
     const recurringIncident = event.group === undefined ? undefined : this.#incidentByGroup.get(event.group);
-    if (recurringIncident !== undefined && event.timeMs - recurringIncident.lastMs < recurrenceMs) return recurringIncident;
+    if (recurringIncident !== undefined && event.timeMs - recurringIncident.lastMs < recurrenceMs)
+      return recurringIncident;
     const candidates = this.#openGraphs.filter((graph) => roleOf(event) === 'symptom' || !overloadOf(graph));
     return (
       this.#contextOf(links).flatMap((cause) => this.#openIncidentsByEvent.list(cause))[0] ??
@@ -227,7 +243,10 @@ class Grouping {
     for (const context of this.#contextOf(links)) {
       if (this.#openIncidentsByEvent.list(context).length > 0) continue;
       const contextLinks = linksInGraph(this.#recordedLinks.get(context));
-      graph.add(context, contextLinks.length === 0 && is(context, 'app.affected') ? existingLinks : contextLinks);
+      graph.add(
+        context,
+        contextLinks.length === 0 && is(context, 'app.affected') ? existingLinks : contextLinks,
+      );
       this.#assign(context, graph);
     }
     const causes = [...new Set([...existingLinks, ...linksInGraph(links)])];
@@ -253,7 +272,10 @@ class Grouping {
     const downSinceMs = this.#ledger.find(['down', name]).at(-1)?.openedBy.timeMs;
     const latestTimeOf = (kind: Event['kind']) =>
       this.#suspects.index.latest(kind, `component/${name}`, event)?.timeMs ?? 0;
-    return downSinceMs !== undefined && downSinceMs > Math.max(latestTimeOf('command.mended'), latestTimeOf('component.started'));
+    return (
+      downSinceMs !== undefined &&
+      downSinceMs > Math.max(latestTimeOf('command.mended'), latestTimeOf('component.started'))
+    );
   }
 
   #totalFailuresEndedBy(event: Event): ConditionKey[] {

@@ -35,7 +35,8 @@ export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGra
   const open = filterOpen(graph.conditions);
   const blockers = findBlockingConditions(graph, allGraphs);
   const [blocker] = filterOpen(blockers);
-  const recovery = blocker === undefined ? extendToRoutingUpdate(graph, findLastClosingEvent(graph, blockers)) : undefined;
+  const recovery =
+    blocker === undefined ? extendToRoutingUpdate(graph, findLastClosingEvent(graph, blockers)) : undefined;
   const repair = open.length === 0 ? findLastClosingEvent(graph, graph.conditions) : undefined;
   const repairedMs = open.length === 0 ? (repair?.timeMs ?? graph.lastMs) : forever;
   const toMs = graph.has('fault.injected') ? repairedMs : (recovery?.timeMs ?? repairedMs);
@@ -78,9 +79,9 @@ function findBlockingConditions(graph: IncidentGraph, allGraphs: readonly Incide
 }
 
 /**
- * Returns the last routing update shortly after `readyEvent`, or else `readyEvent` itself. Returns undefined if a
- * recurring failure crashes a container again later. A ready pod receives traffic only after the endpoints
- * and the proxies are updated.
+ * Returns the last routing update shortly after `readyEvent`, or else `readyEvent` itself. Returns undefined
+ * if a recurring failure crashes a container again later. A ready pod receives traffic only after the
+ * endpoints and the proxies are updated.
  */
 function extendToRoutingUpdate(graph: IncidentGraph, readyEvent: Event | undefined): Event | undefined {
   if (readyEvent === undefined) return undefined;

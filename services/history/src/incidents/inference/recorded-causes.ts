@@ -28,7 +28,8 @@ function resolveReference(reference: StepCause, effect: Event, suspects: Suspect
     const suspect = resolveReference?.(reference, effect, suspects);
     if (suspect === undefined) continue;
     const link = { cause: suspect.cause, toMs: suspect.toMs, rule: suspect.isObserved ? undefined : name };
-    if (!suspect.hasEnded) return link.cause.timeMs > (endedFailure?.cause.timeMs ?? -1) ? link : endedFailure;
+    if (!suspect.hasEnded)
+      return link.cause.timeMs > (endedFailure?.cause.timeMs ?? -1) ? link : endedFailure;
     endedFailure = link;
   }
   return endedFailure;

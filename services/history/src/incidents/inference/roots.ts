@@ -19,7 +19,9 @@ import { threatensApi } from './rules.js';
 /** If this many components have just started, the whole cluster is starting. */
 const clusterStartCount = 4;
 
-/** Elections and expired Leases are normal after a start. `startTimesMs` has each component's latest start. */
+/**
+ * Elections and expired Leases are normal after a start. `startTimesMs` has each component's latest start.
+ */
 export function isPartOfStartup(event: Event, startTimesMs: ReadonlyMap<string, number>): boolean {
   if (roleOf(event) !== 'symptom') return false;
   if (!isAbout(event, 'raft')) return event.timeMs - (startTimesMs.get(event.instance) ?? 0) < expiryMs;
@@ -58,7 +60,8 @@ export function findSimultaneousIncident(
     machineNameOf(event.name) === undefined &&
     event.timeMs - root.timeMs > sampleGapMs;
   return graphs.findLast(
-    (graph) => graph.roots.some((root) => areSimultaneous(root, event)) && !isTooLate(graph) && !hasRecovered(graph),
+    (graph) =>
+      graph.roots.some((root) => areSimultaneous(root, event)) && !isTooLate(graph) && !hasRecovered(graph),
   );
 }
 

@@ -35,7 +35,11 @@ interface Resolution extends Suspect {
 /** Each function belongs to one phase of the inference. The phases run in this order. */
 interface Rule {
   /** Resolves a cause that the component has named. */
-  readonly resolveReference?: (reference: StepCause, effect: Event, suspects: Suspects) => Resolution | undefined;
+  readonly resolveReference?: (
+    reference: StepCause,
+    effect: Event,
+    suspects: Suspects,
+  ) => Resolution | undefined;
   /** Finds a cause that was detected only after its effect. */
   readonly findLaterCause?: (event: Event, model: ClusterModel, suspects: Suspects) => Event | undefined;
   /**
@@ -150,7 +154,8 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
   'deposed-leader': {
     appliesTo: (event, { hasContextCause }) => is(event, 'raft.leaderLost') && !hasContextCause,
     causeOf: ({ causes: [leader] }, { findOpeningEvent }) =>
-      leader && findOpeningEvent(['deposed', nameOf(leader.subject)], ['leaderUnknown', nameOf(leader.subject)]),
+      leader &&
+      findOpeningEvent(['deposed', nameOf(leader.subject)], ['leaderUnknown', nameOf(leader.subject)]),
   },
   'missing-controller': {
     appliesTo: (event) => is(event, 'app.failing'),

@@ -66,7 +66,9 @@ export function attributeServiceOutages(
       const attributedSpan =
         podOutages.find((span) => overlapsOrAdjoins(span, period)) ??
         riskPeriods.findLast((span) => overlapsOrAdjoins(span, period)) ??
-        podOutages.findLast((span) => span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), run));
+        podOutages.findLast(
+          (span) => span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), run),
+        );
       return [attributedSpan?.graph];
     });
     for (const graph of new Set([...samplesByIncident.keys(), ...podOutages.map((span) => span.graph)])) {
@@ -236,7 +238,9 @@ function detectSwitchover(
   );
   if (before.length === 0 || after === undefined || graph.has('app.changed')) return undefined;
   const { timeMs, pods } = after;
-  const hasNewPods = pods.flatMap((pod) => podCreations.list(pod)).some((event) => covers(outage, event.timeMs));
+  const hasNewPods = pods
+    .flatMap((pod) => podCreations.list(pod))
+    .some((event) => covers(outage, event.timeMs));
   if (hasNewPods || graph.events('pod.ready').some(({ name }) => pods.includes(name))) return undefined;
   return createEvent({
     kind: 'service.switched',

@@ -4,8 +4,8 @@ import type { Action, Disturbance, Failure } from '../model/failures.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
 import { clockErrorMs, detectionMs, inFlightMs, lateReportMs } from '../model/tolerances.js';
-import type { Link } from './graph.js';
 import { EventIndex } from './event-index.js';
+import type { Link } from './graph.js';
 
 /** A link to a disturbance that lasts until `toMs`. */
 export type Suspect = Link & { readonly toMs: number };
@@ -52,7 +52,10 @@ export class Suspects {
         const earlierReports = eligibleReports.filter(({ timeMs }) => timeMs <= effect.timeMs);
         // The supervisor's report of an exit counts only if history-0 has not seen the exit itself.
         const eligibleOnset = sightings[0] === eligibleReports[0] ? eligibleReports[0] : undefined;
-        const cause = earlierReports.findLast((event) => !is(event, 'component.exited')) ?? earlierReports.at(-1) ?? eligibleOnset;
+        const cause =
+          earlierReports.findLast((event) => !is(event, 'component.exited')) ??
+          earlierReports.at(-1) ??
+          eligibleOnset;
         return cause === undefined ? [] : { cause, toMs };
       });
     return suspects.findLast(({ toMs }) => toMs > effect.timeMs) ?? suspects.at(-1);

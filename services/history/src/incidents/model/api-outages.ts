@@ -1,9 +1,9 @@
 import { type Event, is, isAbout, isExit } from './events.js';
 import type { Evidence } from './evidence.js';
-import { type Failure, downtimeOf } from './failures.js';
-import { membershipsOf, collectPerMembership } from './membership.js';
+import { downtimeOf, type Failure } from './failures.js';
+import { collectPerMembership, membershipsOf } from './membership.js';
 import { failedPeriod } from './samples.js';
-import { covers, forever, mergeSpans, overlap, type Span, intersectSpans, without } from './spans.js';
+import { covers, forever, intersectSpans, mergeSpans, overlap, type Span, without } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
 
 /**
@@ -79,7 +79,11 @@ export function apiOutagesIn(
     mergeOutages([
       ...collectPerMembership(memberships, (names) =>
         intersectOutages(
-          names.map((name) => [...stallsOf(events, name, requestKind), ...downtimesOf(name), ...backlogsOf(name)]),
+          names.map((name) => [
+            ...stallsOf(events, name, requestKind),
+            ...downtimesOf(name),
+            ...backlogsOf(name),
+          ]),
         ),
       ),
       ...[...endpointOutages, ...refusedSpans].map(toOutage),

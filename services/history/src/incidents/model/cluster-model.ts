@@ -1,20 +1,20 @@
 import { type ApiOutages, apiOutagesIn } from './api-outages.js';
-import { sortByTime, type Event, is, readEvents } from './events.js';
+import { addMachineFailures, linkClusterCrashes, shutdownsIn } from './correlated-failures.js';
+import { type Event, is, readEvents, sortByTime } from './events.js';
 import type { Evidence } from './evidence.js';
+import { mergeFailureReports, refineTimesByRequests } from './failure-reports.js';
 import {
   type Action,
   actionsIn,
   type Disturbance,
+  downtimeOf,
   type Failure,
   failuresIn,
-  downtimeOf,
 } from './failures.js';
-import { membershipsOf, collectPerMembership } from './membership.js';
-import { componentKindOf, isObserver, isComponentKind } from './names.js';
+import { collectPerMembership, membershipsOf } from './membership.js';
+import { componentKindOf, isComponentKind, isObserver } from './names.js';
 import { deriveQuorumEvents } from './quorum.js';
-import { shutdownsIn, linkClusterCrashes, addMachineFailures } from './correlated-failures.js';
-import { refineTimesByRequests, mergeFailureReports } from './failure-reports.js';
-import { covers, mergeSpans, type Span, intersectSpans, widenSpan } from './spans.js';
+import { covers, intersectSpans, mergeSpans, type Span, widenSpan } from './spans.js';
 import { detectionMs, reactionMs } from './tolerances.js';
 
 /**
@@ -57,7 +57,10 @@ export function buildModel(evidence: Evidence): ClusterModel {
     .map((onset) => ({ onset, fromMs: onset.timeMs, toMs: onset.untilMs ?? onset.timeMs }));
   return {
     evidence,
-    events: sortByTime([...events, ...deriveQuorumEvents({ events, failures, memberships, writeOutages: api.writes })]),
+    events: sortByTime([
+      ...events,
+      ...deriveQuorumEvents({ events, failures, memberships, writeOutages: api.writes }),
+    ]),
     failures,
     totalFailures: totalFailuresIn(events, failures, components),
     actions: actionsIn(events),
@@ -83,12 +86,12 @@ function totalFailuresIn(
     const downtimes = failures
       .filter(({ component }) => isComponentKind(component, componentKind))
       .flatMap(downtimeOf);
-    return mergeSpans(collectPerMembership(memberships, (names) => intersectSpans(names.map(downtimesOf)))).flatMap(
-      (span) => {
-        const lastDowntime = downtimes.findLast(({ fromMs }) => fromMs === span.fromMs);
-        return lastDowntime === undefined ? [] : { ...span, componentKind, onset: lastDowntime.onset };
-      },
-    );
+    return mergeSpans(
+      collectPerMembership(memberships, (names) => intersectSpans(names.map(downtimesOf))),
+    ).flatMap((span) => {
+      const lastDowntime = downtimes.findLast(({ fromMs }) => fromMs === span.fromMs);
+      return lastDowntime === undefined ? [] : { ...span, componentKind, onset: lastDowntime.onset };
+    });
   });
 }
 

@@ -1,5 +1,5 @@
 import type { StepKind } from '@kubelab/telemetry';
-import { type Event, isPauseCommand, componentsRemovedBy } from './events.js';
+import { componentsRemovedBy, type Event, isPauseCommand } from './events.js';
 import { Multimap } from './multimap.js';
 import { isComponentKind, nameOf } from './names.js';
 
@@ -60,12 +60,16 @@ const keyedByPartitionedNode = createKeyBuilder(({ includesPods, sendsSignals, t
   includesPods && !sendsSignals ? targets.filter((name) => isComponentKind(name, 'kubelet')) : [],
 );
 const keyedByResumeTarget = createKeyBuilder(({ name, targets }) => (name === 'resume' ? targets : []));
-const keyedByReplacedPod = createKeyBuilder(({ causes }) => causes.slice(0, 1).map(({ subject }) => nameOf(subject)));
+const keyedByReplacedPod = createKeyBuilder(({ causes }) =>
+  causes.slice(0, 1).map(({ subject }) => nameOf(subject)),
+);
 
 const opensDown = { opens: [keyedByName('down')] };
 const opensOnExit = { opens: [keyedByName('down'), keyedByKubelet('nodeUndetected')] };
 const closedByResponse = keyedByName('unresponsive', 'paused', 'nodeUndetected');
-const closesOnLeaderFound = { closes: [keyedByReporter('leaderUnknown', 'deposed'), keyedByEtcd('noLeader')] };
+const closesOnLeaderFound = {
+  closes: [keyedByReporter('leaderUnknown', 'deposed'), keyedByEtcd('noLeader')],
+};
 const closesNodeConditions = { closes: [keyedByName('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
 const podKeys = [keyedByName('podUnavailable')];
 
@@ -191,5 +195,7 @@ export class ConditionLedger {
 }
 
 export function keysOpenedBy(event: Event): ConditionKey[] {
-  return event.endsHere === true ? [] : (conditionsByEvent[event.kind]?.opens ?? []).flatMap((keysOf) => keysOf(event));
+  return event.endsHere === true
+    ? []
+    : (conditionsByEvent[event.kind]?.opens ?? []).flatMap((keysOf) => keysOf(event));
 }

@@ -1,4 +1,4 @@
-import { asExit, sortByTime, createEvent, type Event, is, isAbout, isExit, withExactTime } from './events.js';
+import { asExit, createEvent, type Event, is, isAbout, isExit, sortByTime, withExactTime } from './events.js';
 import { fallbackCause } from './fallback-causes.js';
 import { isComponentKind, machineNameOf } from './names.js';
 import { covers } from './spans.js';
@@ -60,9 +60,12 @@ export function addMachineFailures(events: readonly Event[], components: readonl
       isNear(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
     const machineFailures = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
     const isMachineKnownDown = machineFailures.some((failure) => failure.machine !== undefined);
-    const haveAllFailed = machineComponents.length > 1 && machineComponents.every((name) => machineFailures.some((failure) => failure.name === name));
+    const haveAllFailed =
+      machineComponents.length > 1 &&
+      machineComponents.every((name) => machineFailures.some((failure) => failure.name === name));
     const hasOtherCause =
-      actions.some(hitsMachine) || failures.some((event) => isNear(event) && isComponentKind(event.name, 'history'));
+      actions.some(hitsMachine) ||
+      failures.some((event) => isNear(event) && isComponentKind(event.name, 'history'));
     if (!isMachineKnownDown && (!haveAllFailed || hasOtherCause)) continue;
     const commonCause = createEvent({
       kind: machineFailures.some(isExit) ? 'machine.ended' : 'machine.silent',
@@ -73,7 +76,10 @@ export function addMachineFailures(events: readonly Event[], components: readonl
     });
     for (const failure of machineFailures) {
       const hasExited = is(commonCause, 'machine.ended') && failure.untilMs === undefined;
-      const linkedFailure = withCommonCause(commonCause, hasExited ? asExit(withExactTime(failure, commonCause.timeMs)) : failure);
+      const linkedFailure = withCommonCause(
+        commonCause,
+        hasExited ? asExit(withExactTime(failure, commonCause.timeMs)) : failure,
+      );
       replacements.set(failure, failure === firstFailure ? [commonCause, linkedFailure] : [linkedFailure]);
     }
   }

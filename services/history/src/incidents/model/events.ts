@@ -82,7 +82,8 @@ export const isExit = (event: EventFields): boolean => is(event, 'component.ende
 
 export const isPauseCommand = ({ subject }: EventFields): boolean => subject === 'command/pause';
 
-export const sortByTime = (events: readonly Event[]): Event[] => events.toSorted((a, b) => a.timeMs - b.timeMs);
+export const sortByTime = (events: readonly Event[]): Event[] =>
+  events.toSorted((a, b) => a.timeMs - b.timeMs);
 
 /** Returns the components that leave the cluster with an event. */
 export function componentsRemovedBy({ kind, subject, name, targets }: Event): readonly string[] {

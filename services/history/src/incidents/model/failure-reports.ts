@@ -1,12 +1,12 @@
 import {
   asExit,
-  sortByTime,
   createEvent,
   type Event,
   is,
   isAbout,
   isExit,
   isPauseCommand,
+  sortByTime,
   withExactTime,
 } from './events.js';
 import { fallbackCause, signalCausesOf } from './fallback-causes.js';
@@ -52,8 +52,10 @@ function mergeComponentEvents(componentEvents: readonly Event[], witnesses: read
   for (const event of applySelfReportedPauses(componentEvents)) {
     const lastAccepted = acceptedEvents.at(-1);
     if (is(event, 'component.silent')) {
-      const isRepeat = lastAccepted !== undefined && (is(lastAccepted, 'component.silent') || isExit(lastAccepted));
-      if (!isRepeat || event.untilMs !== undefined) acceptedEvents.push(refineUnresponsiveTime(event, witnesses));
+      const isRepeat =
+        lastAccepted !== undefined && (is(lastAccepted, 'component.silent') || isExit(lastAccepted));
+      if (!isRepeat || event.untilMs !== undefined)
+        acceptedEvents.push(refineUnresponsiveTime(event, witnesses));
     } else if (lastAccepted !== undefined && revealsExit(lastAccepted, event, witnesses)) {
       acceptedEvents.splice(-1, 1, asExit(withExactTime(lastAccepted, lastAccepted.timeMs), event.machine));
       if (!isExit(event)) acceptedEvents.push(event);
@@ -84,7 +86,10 @@ function applySelfReportedPauses(componentEvents: readonly Event[]): Event[] {
 
 function toPauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'component.stalled' }>): Event[] {
   const { instance, subject, arrival, untilMs = stall.timeMs } = stall;
-  const causes = [fallbackCause('command.mended', subject, timingErrorMs), fallbackCause('component.silent', subject)];
+  const causes = [
+    fallbackCause('command.mended', subject, timingErrorMs),
+    fallbackCause('component.silent', subject),
+  ];
   return [
     { ...stall, kind: 'component.silent', causes: signalCausesOf(instance), inferred: true },
     createEvent({ kind: 'component.answering', instance, subject, timeMs: untilMs, causes }, arrival),
@@ -96,7 +101,8 @@ function toPauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'compo
  * a start, and no command targeted it in between.
  */
 function revealsExit(lastAccepted: Event, nextEvent: Event, witnesses: readonly Event[]): boolean {
-  if (!is(lastAccepted, 'component.silent') || !is(nextEvent, 'component.ended', 'component.started')) return false;
+  if (!is(lastAccepted, 'component.silent') || !is(nextEvent, 'component.ended', 'component.started'))
+    return false;
   const gap = { fromMs: lastAccepted.timeMs, toMs: nextEvent.timeMs };
   return !witnesses.some((witness) => is(witness, 'command.given') && covers(gap, witness.timeMs));
 }
@@ -104,10 +110,13 @@ function revealsExit(lastAccepted: Event, nextEvent: Event, witnesses: readonly 
 function refineUnresponsiveTime(silentEvent: Event, witnesses: readonly Event[]): Event {
   const range = { fromMs: silentEvent.earliestMs - simultaneousMs, toMs: silentEvent.latestMs };
   const nearbyWitnesses = witnesses.filter(({ timeMs }) => covers(range, timeMs));
-  const action = nearbyWitnesses.find(isPauseCommand) ?? nearbyWitnesses.find(({ includesPods }) => includesPods === true);
+  const action =
+    nearbyWitnesses.find(isPauseCommand) ?? nearbyWitnesses.find(({ includesPods }) => includesPods === true);
   if (action !== undefined) return withExactTime(silentEvent, action.timeMs);
   const earliestMs = Math.max(silentEvent.earliestMs, nearbyWitnesses.findLast(provesContact)?.timeMs ?? 0);
-  const suspicion = nearbyWitnesses.find((witness) => suspectsFailure(witness) && witness.timeMs >= earliestMs);
+  const suspicion = nearbyWitnesses.find(
+    (witness) => suspectsFailure(witness) && witness.timeMs >= earliestMs,
+  );
   const latestMs = suspicion?.timeMs ?? silentEvent.latestMs;
   const middleMs = (earliestMs + latestMs) / 2;
   // history-0 reports the latest possible time, which keeps consecutive failures apart. For the load balancer
@@ -130,7 +139,10 @@ function refineExitTime(exit: Event, earlierEvents: readonly Event[], witnesses:
     const previousEvent = earlierEvents.findLast((event) => !is(event, 'component.exited'));
     // In a graceful stop, peers disconnect before the exit, so their reports do not show the exit time.
     const isGraceful = previousEvent?.kind === 'component.stopping';
-    const range = { fromMs: Math.max(exit.timeMs - timingErrorMs, previousEvent?.timeMs ?? 0), toMs: exit.timeMs };
+    const range = {
+      fromMs: Math.max(exit.timeMs - timingErrorMs, previousEvent?.timeMs ?? 0),
+      toMs: exit.timeMs,
+    };
     const firstWitness = witnesses.find(
       (event) => covers(range, event.timeMs) && (isGraceful ? isExit : sawExit)(event),
     );
@@ -139,7 +151,8 @@ function refineExitTime(exit: Event, earlierEvents: readonly Event[], witnesses:
   const lastStartOrExit = earlierEvents.findLast((event) => isExit(event) || is(event, 'component.started'));
   if (lastStartOrExit !== undefined) {
     const isWithinRange = lastStartOrExit.timeMs > exit.earliestMs;
-    if (is(lastStartOrExit, 'component.ended', isWithinRange ? 'component.started' : 'component.exited')) return [];
+    if (is(lastStartOrExit, 'component.ended', isWithinRange ? 'component.started' : 'component.exited'))
+      return [];
   }
   const range = { fromMs: exit.earliestMs - simultaneousMs, toMs: exit.latestMs };
   const first = witnesses.find(
@@ -158,7 +171,8 @@ export function refineTimesByRequests(
   // One failure suffices to begin an outage, so each outage is used for at most one failure.
   const unusedOutages = new Set(outages);
   const refineTime = (event: Event): Event => {
-    if (!is(event, 'component.silent') || !isComponentKind(event.name, 'etcd-raft', 'apiserver')) return event;
+    if (!is(event, 'component.silent') || !isComponentKind(event.name, 'etcd-raft', 'apiserver'))
+      return event;
     const outage = outages.find(({ fromMs }) => covers(widenSpan(rangeOf(event), 0, clockErrorMs), fromMs));
     if (outage === undefined || !unusedOutages.delete(outage)) return event;
     return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };

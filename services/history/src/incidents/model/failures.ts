@@ -55,9 +55,14 @@ export function failuresIn(events: readonly Event[]): Failure[] {
     if (currentFailure !== undefined && is(event, 'component.started')) {
       openFailures.set(component, { ...currentFailure, restart: event });
     } else if (currentFailure !== undefined && nextState === currentFailure.mode) {
-      openFailures.set(component, { ...currentFailure, sightings: [...currentFailure.sightings, event], restart: undefined });
+      openFailures.set(component, {
+        ...currentFailure,
+        sightings: [...currentFailure.sightings, event],
+        restart: undefined,
+      });
     } else if (nextState !== undefined) {
-      if (currentFailure !== undefined) finishedFailures.push({ ...currentFailure, toMs: timeMs, end: event });
+      if (currentFailure !== undefined)
+        finishedFailures.push({ ...currentFailure, toMs: timeMs, end: event });
       const newPeriod = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
       if (nextState === 'serving') openFailures.delete(component);
       else openFailures.set(component, { ...newPeriod, mode: nextState });

@@ -1,4 +1,4 @@
-import { type Event, is, componentsRemovedBy } from './events.js';
+import { componentsRemovedBy, type Event, is } from './events.js';
 import { componentKindOf } from './names.js';
 import { clipSpans, type Span } from './spans.js';
 import { longestTimeoutMs } from './tolerances.js';
@@ -9,8 +9,8 @@ export interface Membership extends Span {
 }
 
 /**
- * Returns the instances of a kind over time, oldest first, by starting from `currentComponents` and undoing the
- * additions and removals in `events`, which must be sorted by time.
+ * Returns the instances of a kind over time, oldest first, by starting from `currentComponents` and undoing
+ * the additions and removals in `events`, which must be sorted by time.
  */
 export function membershipsOf(
   kind: string,
@@ -47,8 +47,9 @@ function effectiveTimeOf(change: Event, events: readonly Event[]): number {
   const isRemoval = (event: Event) => componentsRemovedBy(event).includes(change.name);
   if (kind === 'component.removed')
     return (
-      nearbyEvents.findLast((event) => event.kind === 'command.given' && event.timeMs <= timeMs && isRemoval(event))
-        ?.timeMs ?? timeMs
+      nearbyEvents.findLast(
+        (event) => event.kind === 'command.given' && event.timeMs <= timeMs && isRemoval(event),
+      )?.timeMs ?? timeMs
     );
   const readyOrRemoval = nearbyEvents.find((event) =>
     event.kind === 'component.ready' ? event.subject === subject : event.timeMs > timeMs && isRemoval(event),

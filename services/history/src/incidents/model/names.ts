@@ -1,11 +1,12 @@
 // Classifies components by their instance names, such as `apiserver-0`.
 
-import { parseInstanceName, machineOf } from '@kubelab/topology';
+import { machineOf, parseInstanceName } from '@kubelab/topology';
 
 /** Returns `default/web` for the subject `service/default/web`. */
 export const nameOf = (subject: string): string => subject.slice(subject.indexOf('/') + 1);
 
-export const componentKindOf = (name: string): string | undefined => parseInstanceName(name)?.description.kind;
+export const componentKindOf = (name: string): string | undefined =>
+  parseInstanceName(name)?.description.kind;
 
 export const isObserver = (name: string): boolean => parseInstanceName(name)?.description.observer === true;
 
@@ -14,7 +15,8 @@ export function isComponentKind(name: string, ...kinds: readonly string[]): bool
   return kind !== undefined && kinds.includes(kind);
 }
 
-export const servesApi = (name: string): boolean => isComponentKind(name, 'etcd-raft', 'apiserver', 'endpoint');
+export const servesApi = (name: string): boolean =>
+  isComponentKind(name, 'etcd-raft', 'apiserver', 'endpoint');
 
 export const carriesTraffic = (name: string): boolean =>
   isComponentKind(name, 'kubelet', 'kube-proxy', 'load-balancer');

@@ -1,7 +1,7 @@
 import { createEvent, type Event, is } from './events.js';
-import { type Disturbance, type Failure, downtimeOf } from './failures.js';
-import { type Membership, collectPerMembership } from './membership.js';
-import { covers, mergeSpans, overlap, type Span, intersectSpans } from './spans.js';
+import { type Disturbance, downtimeOf, type Failure } from './failures.js';
+import { collectPerMembership, type Membership } from './membership.js';
+import { covers, intersectSpans, mergeSpans, overlap, type Span } from './spans.js';
 import { sampleGapMs, timingErrorMs } from './tolerances.js';
 
 interface QuorumInput {

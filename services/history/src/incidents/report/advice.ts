@@ -6,7 +6,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import type { Condition, ConditionType } from '../model/conditions.js';
-import { sortByTime, type Event, is } from '../model/events.js';
+import { type Event, is, sortByTime } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind, machineNameOf, nameOf } from '../model/names.js';
 import { covers, forever, overlap } from '../model/spans.js';
@@ -90,19 +90,30 @@ export function remediesOf(
   if (!isStale && downComponents.length > 0 && namesOf('faultActive').length === 0)
     remedies.unshift(...suggestStartCommands(graph, downComponents, evidence.isCompose));
   // Each command ends its own line, so that it can be copied.
-  remedies.unshift(...diagnosedFailures.flatMap(({ openedBy }) => openedBy.wording?.remedy?.split('. ') ?? []));
+  remedies.unshift(
+    ...diagnosedFailures.flatMap(({ openedBy }) => openedBy.wording?.remedy?.split('. ') ?? []),
+  );
   if (isStale) remedies.unshift('history-0 needs disk space. To see the current state, run: kubelab status');
   return [...new Set(remedies)].slice(0, sentencesMax);
 }
 
-function suggestStartCommands(graph: IncidentGraph, downComponents: readonly string[], isCompose: boolean): string[] {
-  const targetNames = [...new Set(downComponents.map((name) => (graph.has('machine.ended') && machineNameOf(name)) || name))];
+function suggestStartCommands(
+  graph: IncidentGraph,
+  downComponents: readonly string[],
+  isCompose: boolean,
+): string[] {
+  const targetNames = [
+    ...new Set(downComponents.map((name) => (graph.has('machine.ended') && machineNameOf(name)) || name)),
+  ];
   const isWholeNode =
     graph.has('machine.ended', 'cluster.ended') ||
     graph.events('command.given').some(({ includesPods }) => includesPods);
   const commands = targetNames
     .filter((name) => !(isWholeNode && isComponentKind(name, 'kube-proxy')) || targetNames.length === 1)
-    .map((name) => `kubelab start ${name}${isWholeNode && isComponentKind(name, 'kubelet') ? ' --whole-node' : ''}`);
+    .map(
+      (name) =>
+        `kubelab start ${name}${isWholeNode && isComponentKind(name, 'kubelet') ? ' --whole-node' : ''}`,
+    );
   const usesDocker = isCompose && !graph.has('command.given');
   const advice = `To bring ${listText(targetNames)} back, run: ${usesDocker ? `docker compose start ${targetNames.join(' ')}` : commands.join('; ')}`;
   // Docker cannot start a container whose machine has been recreated.
@@ -133,7 +144,11 @@ export function notesOf(
     );
   }
   const repair = findManualRepair(assessment);
-  if (repair !== undefined && repair.timeMs - startMs > lateReportMs && repair.timeMs <= (recoveredAtMs ?? 0)) {
+  if (
+    repair !== undefined &&
+    repair.timeMs - startMs > lateReportMs &&
+    repair.timeMs <= (recoveredAtMs ?? 0)
+  ) {
     const targetNames = listText(repair.targets.length > 0 ? repair.targets : [repair.instance]);
     notes.push(
       `The recovery had to wait ${spanText(repair.timeMs - startMs)} for ${targetNames} to be brought back.`,
@@ -167,7 +182,8 @@ function splitVoteNotes(graph: IncidentGraph): string[] {
   const wonTerms = graph.events('raft.elected').map(termOf);
   return [...Multimap.of(graph.events('raft.campaign'), (event) => [termOf(event)])]
     .filter(
-      ([term, campaigns]) => campaigns.length > 1 && !wonTerms.includes(term) && wonTerms.some((later) => later > term),
+      ([term, campaigns]) =>
+        campaigns.length > 1 && !wonTerms.includes(term) && wonTerms.some((later) => later > term),
     )
     .map(
       ([term, campaigns]) =>
@@ -187,7 +203,9 @@ function findManualRepair({ graph, progress, api }: Assessment): Event | undefin
     )
   )
     return undefined;
-  const blockingCondition = graph.conditions.findLast(({ type }) => type === 'noQuorum' || type === 'noInstance');
+  const blockingCondition = graph.conditions.findLast(
+    ({ type }) => type === 'noQuorum' || type === 'noInstance',
+  );
   let repair: Event | undefined;
   let event = blockingCondition?.closedBy ?? progress.recovery;
   // The member that restores the quorum may belong to another incident.

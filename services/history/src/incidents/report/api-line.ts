@@ -38,8 +38,8 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
 }
 
 /**
- * Returns extra sentences about individual apiservers or requests that stalled for longer than `describeApiImpact`
- * reports.
+ * Returns extra sentences about individual apiservers or requests that stalled for longer than
+ * `describeApiImpact` reports.
  */
 export function apiCaveats(assessment: Assessment, model: ClusterModel): string[] {
   const { api } = assessment;
@@ -59,7 +59,10 @@ export function notableServerStalls({ api }: Assessment, model: ClusterModel): A
   const { nowMs } = model.evidence;
   return api.byServer.filter((span) => {
     const apiWideOutages = model.api.writes.filter((outage) => overlap(outage, span));
-    return lengthOf([span], nowMs) > lengthOf(apiWideOutages, nowMs) + (apiWideOutages.length === 0 ? 0 : simultaneousMs);
+    return (
+      lengthOf([span], nowMs) >
+      lengthOf(apiWideOutages, nowMs) + (apiWideOutages.length === 0 ? 0 : simultaneousMs)
+    );
   });
 }
 

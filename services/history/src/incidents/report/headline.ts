@@ -71,11 +71,15 @@ export function headlineOf({ graph, totalFailures }: Assessment): Headline {
  * original failure.
  */
 function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline): Headline {
-  const failedRestarts = graph.events('component.failed').filter(({ wording }) => wording?.title !== undefined);
+  const failedRestarts = graph
+    .events('component.failed')
+    .filter(({ wording }) => wording?.title !== undefined);
   const titles = [...new Set(failedRestarts.flatMap(({ wording }) => wording?.title ?? []))];
   const reasons = listText(titles.filter((reason) => reason !== title));
   if (reasons === '') return { title, failure };
-  const haveAllRestartsFailed = graph.components().every((failedName) => failedRestarts.some(({ name }) => name === failedName));
+  const haveAllRestartsFailed = graph
+    .components()
+    .every((failedName) => failedRestarts.some(({ name }) => name === failedName));
   return {
     title: haveAllRestartsFailed ? listText(titles) : `${title}, and ${reasons}`,
     failure: `${failure} The restart failed, because ${reasons}.`,

@@ -6,7 +6,7 @@ import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { lengthOf, mergeSpans, type Span } from '../model/spans.js';
 import { apiCaveats, describeApiImpact } from './api-line.js';
-import { type ImpactLine, formatBySeverity } from './impact-lines.js';
+import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
 import { serviceCaveats, serviceLines } from './service-lines.js';
 
@@ -133,7 +133,10 @@ function observerCaveats({ observed }: Assessment): string[] {
  * Warns that the number of failed connections is unknown, because a failed proxy or node cannot count the
  * connections that it has lost.
  */
-function lostConnectionCaveats({ graph, totalFailures, observed }: Assessment, { evidence }: ClusterModel): string[] {
+function lostConnectionCaveats(
+  { graph, totalFailures, observed }: Assessment,
+  { evidence }: ClusterModel,
+): string[] {
   if (graph.has('cluster.ended')) return [];
   const { nowMs, isProxyInKernel } = evidence;
   const components = graph.components();

@@ -9,7 +9,9 @@ export function listText(names: readonly string[]): string {
     names.length > namesMax
       ? [...names.slice(0, namesMax - 1), `${names.length - namesMax + 1} others`]
       : names;
-  return shownNames.length < 2 ? shownNames.join('') : `${shownNames.slice(0, -1).join(', ')} and ${shownNames.at(-1)}`;
+  return shownNames.length < 2
+    ? shownNames.join('')
+    : `${shownNames.slice(0, -1).join(', ')} and ${shownNames.at(-1)}`;
 }
 
 export function durationText(spans: readonly Span[], nowMs: number): string {

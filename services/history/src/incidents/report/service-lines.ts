@@ -8,7 +8,7 @@ import type { Assessment, ObservedService } from '../inference/assessment.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
 import { isAbout } from '../model/events.js';
 import { nameOf } from '../model/names.js';
-import { lengthOf, intersectSpans } from '../model/spans.js';
+import { intersectSpans, lengthOf } from '../model/spans.js';
 import { sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText, servicesText } from './phrases.js';
@@ -33,7 +33,9 @@ export function serviceLines(assessment: Assessment, nowMs: number): ImpactLine[
     ...symptoms.map(({ onset }) => onset.subject),
   ]);
   return [
-    ...services.map((impact) => describeClientFailure(impact, assessment, nowMs) ?? describeOutage(impact, nowMs)),
+    ...services.map(
+      (impact) => describeClientFailure(impact, assessment, nowMs) ?? describeOutage(impact, nowMs),
+    ),
     ...observed.services
       .filter(({ service }) => !describedSubjects.has(`service/${service}`) && !(service in builtInNames))
       .flatMap((service) =>
@@ -62,7 +64,8 @@ function describeClientFailure(
   const subject = builtInName ?? servicesText([measured.service]);
   const lengthMs = lengthOf(down, nowMs);
   const callerNames = callers.map((caller) => (caller.includes('/') ? `pod ${nameOf(caller)}` : caller));
-  const connections = callerNames.length === 0 ? 'Some connections' : `Connections from ${listText(callerNames)}`;
+  const connections =
+    callerNames.length === 0 ? 'Some connections' : `Connections from ${listText(callerNames)}`;
   const duration = lengthMs < 1 ? 'briefly' : `for ${durationText(down, nowMs)}`;
   const health = builtInName === undefined && !overlapsClusterCrash ? '; its endpoints stayed ready' : '';
   const text = `${connections} to ${subject} failed ${duration}${health}`;
@@ -95,7 +98,10 @@ function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
   const lengthMs = lengthOf(down, nowMs);
   if (lengthMs < 1)
     return { subject, severity: 'degraded', text: `${subject} had a brief failure: ${findings}` };
-  const partialSpans = intersectSpans([ports.flatMap(({ spans }) => spans.filter(({ isPartial }) => isPartial)), down]);
+  const partialSpans = intersectSpans([
+    ports.flatMap(({ spans }) => spans.filter(({ isPartial }) => isPartial)),
+    down,
+  ]);
   const fullyDownMs = lengthMs - lengthOf(partialSpans, nowMs);
   // Samples at the edges of an outage contain successes too.
   const isDegraded = lengthMs - fullyDownMs > Math.min(2 * sampleGapMs, fullyDownMs);
@@ -152,7 +158,8 @@ function riskText(
   { graph, proxyOutages }: Assessment,
 ): string | undefined {
   const nodesWithoutProxy = nodes.filter((name) => proxyOutages.some(({ node }) => node === name));
-  if (nodesWithoutProxy.length > 0) return `its pods on ${listText(nodesWithoutProxy)} lost access to DNS and Services`;
+  if (nodesWithoutProxy.length > 0)
+    return `its pods on ${listText(nodesWithoutProxy)} lost access to DNS and Services`;
   const disturbances = disturbed.filter(({ onset }) => graph.links.has(onset));
   if (disturbances.length === 0 || readiness?.lowest !== readiness?.initial) return undefined;
   const pod = readiness?.initial === 1 ? 'the pod' : 'at least one pod';
@@ -191,7 +198,8 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
     });
   return [
     ...upperBoundTexts,
-    retryCount > 0 && `kube-proxy retried ${pluralize(retryCount, 'connection')} that Kubernetes would have failed`,
+    retryCount > 0 &&
+      `kube-proxy retried ${pluralize(retryCount, 'connection')} that Kubernetes would have failed`,
     idleServices.length > 0 && `No traffic to ${servicesText(idleServices)} was observed`,
     userServices.length + services.length + failedChecks.length === 0 && 'No Service traffic was observed',
     unaffectedServices.some(({ hasTraffic }) => hasTraffic) &&

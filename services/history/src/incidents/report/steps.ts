@@ -75,7 +75,10 @@ export function buildTimelineSteps({ graph, outcomes }: Assessment): IncidentSte
     .sort(([, a], [, b]) => a - b)
     .filter(
       ([event], index, { length }) =>
-        length <= stepsMax || index < stepsPerEnd || index >= length - stepsPerEnd || (keepsMainChain && mainChain.has(event)),
+        length <= stepsMax ||
+        index < stepsPerEnd ||
+        index >= length - stepsPerEnd ||
+        (keepsMainChain && mainChain.has(event)),
     );
   const stepNumbers = new Map(retainedEvents.map(([event], index) => [event, index + 1]));
   return retainedEvents.map(([event, timeMs], index) => ({

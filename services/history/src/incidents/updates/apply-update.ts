@@ -1,5 +1,5 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
-import { type IncidentArchive, type ArchiveEntry, isNotWithdrawn, isOpen } from '../archive.js';
+import { type ArchiveEntry, type IncidentArchive, isNotWithdrawn, isOpen } from '../archive.js';
 import type { ExplainedIncident } from '../explain.js';
 import { Multimap } from '../model/multimap.js';
 import { covers, forever, widenSpan } from '../model/spans.js';
@@ -13,7 +13,10 @@ const withdrawalNote =
  * Stores recomputed incidents in the archive under their previous IDs. An archived incident that no longer
  * exists is marked as merged into another incident, or as withdrawn. Returns whether a new ID was assigned.
  */
-export async function applyUpdate(archive: IncidentArchive, { incidents, originMs, atMs }: Update): Promise<boolean> {
+export async function applyUpdate(
+  archive: IncidentArchive,
+  { incidents, originMs, atMs }: Update,
+): Promise<boolean> {
   const archivedEntries = archive.allEntries();
   const candidates = archivedEntries.filter(
     ({ summary, finalMs = forever }) => summary.startMs >= originMs && finalMs >= atMs,
@@ -35,7 +38,9 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
     archive.put({ id, ...incident, effect }, { marks, finalMs });
   }
   const matchedEntries = new Set(matches.values());
-  for (const entry of candidates.filter((candidate) => !matchedEntries.has(candidate) && !isLegacy(candidate))) {
+  for (const entry of candidates.filter(
+    (candidate) => !matchedEntries.has(candidate) && !isLegacy(candidate),
+  )) {
     const successor = successorOf(entry, recentIncidents);
     const mergedInto = successor && ids.get(successor);
     const isUnchanged = !isNotWithdrawn(entry) && (mergedInto ?? entry.mergedInto) === entry.mergedInto;
@@ -49,7 +54,8 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
   }
   for (const { summary, marks } of archivedEntries) {
     // An open incident whose first steps have expired cannot be recomputed, so its state becomes unknown.
-    const staleIncident = summary.startMs < originMs && isOpen(summary) ? await archive.read(summary.id) : undefined;
+    const staleIncident =
+      summary.startMs < originMs && isOpen(summary) ? await archive.read(summary.id) : undefined;
     if (staleIncident !== undefined) archive.put({ ...staleIncident, state: 'unknown' }, { marks });
   }
   return matches.size < ids.size;
@@ -64,7 +70,10 @@ function matchToEntries(
   candidates: readonly ArchiveEntry[],
 ): Map<ExplainedIncident, ArchiveEntry> {
   const matches = new Map<ExplainedIncident, ArchiveEntry>();
-  for (const entries of [candidates.filter(isNotWithdrawn), candidates.filter((entry) => !isNotWithdrawn(entry))]) {
+  for (const entries of [
+    candidates.filter(isNotWithdrawn),
+    candidates.filter((entry) => !isNotWithdrawn(entry)),
+  ]) {
     const unmatchedEntries = new Set(entries);
     const matchBy = (findEntries: (explainedIncident: ExplainedIncident) => readonly ArchiveEntry[]) => {
       for (const explainedIncident of incidents.filter((other) => !matches.has(other))) {
@@ -90,7 +99,10 @@ function beginsWith({ startMs, subjects }: IncidentSummary, subject: string, tim
   return Math.abs(startMs - timeMs) < timingErrorMs && subjects.includes(subject);
 }
 
-function successorOf(entry: ArchiveEntry, incidents: readonly ExplainedIncident[]): ExplainedIncident | undefined {
+function successorOf(
+  entry: ArchiveEntry,
+  incidents: readonly ExplainedIncident[],
+): ExplainedIncident | undefined {
   const {
     summary,
     marks: [firstMark = ''],

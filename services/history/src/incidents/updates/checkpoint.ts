@@ -5,15 +5,15 @@ import { membershipsOf } from '../model/membership.js';
 import { clipSpans, forever, type Span } from '../model/spans.js';
 import { longestTimeoutMs } from '../model/tolerances.js';
 import { shortenCrashLoops } from './crash-loops.js';
-import { type PastStates, pastStatesOf, limitPastStates, withPastStates } from './past-states.js';
+import { limitPastStates, type PastStates, pastStatesOf, withPastStates } from './past-states.js';
 import {
   type EvidenceItem,
-  itemsBefore,
   findNeededItems,
+  itemsBefore,
+  prependRetained,
   type RetainedEvidence,
   selectRetained,
   withoutItems,
-  prependRetained,
 } from './retention.js';
 
 /**
@@ -34,14 +34,23 @@ export interface Checkpoint {
 
 export function emptyCheckpoint(atMs: number): Checkpoint {
   const retainedEvidence = { records: [], services: [] };
-  return { originMs: atMs, atMs, evidenceFromMs: atMs - longestTimeoutMs, retainedEvidence, pinnedBatches: [] };
+  return {
+    originMs: atMs,
+    atMs,
+    evidenceFromMs: atMs - longestTimeoutMs,
+    retainedEvidence,
+    pinnedBatches: [],
+  };
 }
 
 /**
- * `recentEvidence` is the evidence since `evidenceFromMs`. The result omits the incidents that could no longer change
- * at the time of the checkpoint.
+ * `recentEvidence` is the evidence since `evidenceFromMs`. The result omits the incidents that could no
+ * longer change at the time of the checkpoint.
  */
-export function analyzeFrom({ retainedEvidence, pastStates, atMs }: Checkpoint, recentEvidence: Evidence): Analysis {
+export function analyzeFrom(
+  { retainedEvidence, pastStates, atMs }: Checkpoint,
+  recentEvidence: Evidence,
+): Analysis {
   return analyzeAfter(atMs, prependRetained(retainedEvidence, recentEvidence), pastStates);
 }
 
@@ -62,19 +71,25 @@ function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undef
 export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs: number): Checkpoint {
   const evidenceFromMs = atMs - longestTimeoutMs;
   const trackedIncidents = analysis.incidents.filter(({ finalMs }) => finalMs >= atMs);
-  const oldestMs = Math.min(atMs, ...trackedIncidents.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
+  const oldestMs =
+    Math.min(atMs, ...trackedIncidents.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
   const past = pastStatesOf(analysis.measurements, { fromMs: oldestMs, toMs: atMs });
   const expectedConclusions = serializeConclusions(analysis, trackedIncidents, atMs);
   const requiredItems = findNeededItems(analysis, trackedIncidents, evidenceFromMs);
   const pinnedItems = new Set(previous.pinnedBatches.flat());
   let { evidence } = analysis.model;
-  const removableItems = new Set(itemsBefore(evidence, evidenceFromMs).filter((item) => !requiredItems.has(item)));
-  const [retriedBatch = [], ...pinnedBatches] = previous.pinnedBatches.map((batch) => batch.filter((item) => removableItems.has(item)));
+  const removableItems = new Set(
+    itemsBefore(evidence, evidenceFromMs).filter((item) => !requiredItems.has(item)),
+  );
+  const [retriedBatch = [], ...pinnedBatches] = previous.pinnedBatches.map((batch) =>
+    batch.filter((item) => removableItems.has(item)),
+  );
   for (const batch of [retriedBatch, [...removableItems].filter((item) => !pinnedItems.has(item))]) {
     if (batch.length === 0) continue;
     const reducedEvidence = withoutItems(evidence, new Set(batch));
     const trialAnalysis = analyzeAfter(atMs, reducedEvidence, past);
-    if (serializeConclusions(trialAnalysis, trialAnalysis.incidents, atMs) === expectedConclusions) evidence = reducedEvidence;
+    if (serializeConclusions(trialAnalysis, trialAnalysis.incidents, atMs) === expectedConclusions)
+      evidence = reducedEvidence;
     else pinnedBatches.push(batch);
   }
   evidence = shortenCrashLoops(evidence, {
@@ -84,7 +99,14 @@ export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs
     analyze: (reducedEvidence) => analyzeAfter(atMs, reducedEvidence, past),
   });
   const retainedEvidence = selectRetained(evidence, { fromMs: oldestMs, toMs: evidenceFromMs });
-  return { originMs: previous.originMs, atMs, evidenceFromMs, retainedEvidence, pinnedBatches, pastStates: limitPastStates(past) };
+  return {
+    originMs: previous.originMs,
+    atMs,
+    evidenceFromMs,
+    retainedEvidence,
+    pinnedBatches,
+    pastStates: limitPastStates(past),
+  };
 }
 
 /** Serializes the reports and the cluster state after `atMs`, so that two analyses can be compared. */

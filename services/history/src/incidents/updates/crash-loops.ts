@@ -27,20 +27,27 @@ interface Context {
 export function shortenCrashLoops(evidence: Evidence, context: Context): Evidence {
   const { trackedIncidents, analyze } = context;
   const currentOmissions = trackedIncidents.map(({ assessment }) => assessment.graph.omission);
-  const unchangedEvidence = { ...evidence, omissions: currentOmissions.flatMap((omission) => omission ?? []) };
+  const unchangedEvidence = {
+    ...evidence,
+    omissions: currentOmissions.flatMap((omission) => omission ?? []),
+  };
   const middles = trackedIncidents.map((incident) => removableMiddleOf(incident, context));
   if (middles.every((middle) => middle === undefined)) return unchangedEvidence;
   const reducedEvidence = withoutItems(evidence, new Set(middles.flatMap((middle) => middle?.items ?? [])));
-  const plannedOmissions = middles.flatMap((middle, index) => middle?.omission ?? currentOmissions[index] ?? []);
+  const plannedOmissions = middles.flatMap(
+    (middle, index) => middle?.omission ?? currentOmissions[index] ?? [],
+  );
   const trialIncidents = analyze({ ...reducedEvidence, omissions: plannedOmissions }).incidents;
   if (trialIncidents.length !== trackedIncidents.length) return unchangedEvidence;
   const omissions: Omission[] = [];
   for (const [index, originalIncident] of trackedIncidents.entries()) {
     const trialIncident = trialIncidents[index];
-    if (trialIncident === undefined || statusOf(trialIncident) !== statusOf(originalIncident)) return unchangedEvidence;
+    if (trialIncident === undefined || statusOf(trialIncident) !== statusOf(originalIncident))
+      return unchangedEvidence;
     const { omission } = trialIncident.assessment.graph;
     const removedCount = originalIncident.incident.stepCount - trialIncident.incident.stepCount;
-    const hidesImpact = `${originalIncident.incident.effect?.impact}` !== `${trialIncident.incident.effect?.impact}`;
+    const hidesImpact =
+      `${originalIncident.incident.effect?.impact}` !== `${trialIncident.incident.effect?.impact}`;
     if (omission !== undefined) {
       omissions.push({
         ...omission,
@@ -70,7 +77,9 @@ function removableMiddleOf(
   const crashes = middleEvents.filter((event) => is(event, 'container.crashed', 'container.unhealthy'));
   // The removed period ends just before a crash, so that the remaining events have their causes.
   const period = { fromMs: middleEvents[0]?.timeMs ?? 0, toMs: (crashes.at(-1)?.timeMs ?? 0) - 1 };
-  const removableEvents = new Set(middleEvents.filter((event) => isPartOfLoop(event) && covers(period, event.timeMs)));
+  const removableEvents = new Set(
+    middleEvents.filter((event) => isPartOfLoop(event) && covers(period, event.timeMs)),
+  );
   for (const { openedBy } of progress.open) removableEvents.delete(openedBy);
   for (const { openedBy, closedBy } of graph.conditions) {
     if (closedBy !== undefined && !removableEvents.has(openedBy)) removableEvents.delete(closedBy);

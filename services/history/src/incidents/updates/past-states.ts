@@ -63,11 +63,17 @@ export function limitPastStates(pastStates: PastStates): PastStates {
 export function withPastStates(pastStates: PastStates, measurements: Measurements): Measurements {
   const laterPeriod = { fromMs: pastStates.untilMs, toMs: forever };
   const unobservedSpans: StateSpan[] = [{ ...laterPeriod, state: 'not-observed', evidence: [] }];
-  const appendCurrent = (earlierStates: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
+  const appendCurrent = (
+    earlierStates: TargetStates,
+    currentStates: TargetStates | undefined,
+  ): TargetStates => ({
     ...earlierStates,
     spans: concatSpans(earlierStates.spans, clipSpans(currentStates?.spans ?? unobservedSpans, laterPeriod)),
   });
-  const mergeTargets = (earlierStates: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
+  const mergeTargets = (
+    earlierStates: readonly TargetStates[],
+    currentStates: readonly TargetStates[],
+  ): TargetStates[] => {
     const allTargets = [...earlierStates, ...currentStates];
     // A Service has one unnamed port until a sample names its ports.
     const namedTargets = allTargets.some(({ port }) => port !== undefined)
@@ -88,12 +94,17 @@ export function withPastStates(pastStates: PastStates, measurements: Measurement
   return {
     ...measurements,
     api: appendCurrent(pastStates.api, measurements.api),
-    gateways: mergeTargets(pastStates.gateways, measurements.gateways).sort((a, b) => b.target.localeCompare(a.target)),
+    gateways: mergeTargets(pastStates.gateways, measurements.gateways).sort((a, b) =>
+      b.target.localeCompare(a.target),
+    ),
     services: measurements.services.map((service) => ({
       ...service,
       ports: mergeTargets(pastPorts.list(`service/${service.service}`), service.ports),
     })),
-    blindSpots: [...pastStates.blindSpots, ...measurements.blindSpots.filter(({ toMs }) => toMs >= pastStates.untilMs)],
+    blindSpots: [
+      ...pastStates.blindSpots,
+      ...measurements.blindSpots.filter(({ toMs }) => toMs >= pastStates.untilMs),
+    ],
   };
 }
 

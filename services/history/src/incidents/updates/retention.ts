@@ -94,7 +94,10 @@ function mergeConnectionCounts(
   return oldSamples.concat(recentSamples).sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function mergeService(oldService: ServiceAvailability, recentService: ServiceAvailability): ServiceAvailability {
+function mergeService(
+  oldService: ServiceAvailability,
+  recentService: ServiceAvailability,
+): ServiceAvailability {
   const mergePoints = <Point extends { readonly timeMs: number }>(
     earlier: readonly Point[] = [],
     later: readonly Point[] = [],
@@ -136,11 +139,15 @@ function findNeededRecords(
   beforeMs: number,
 ): StepRecord[] {
   const { records } = model.evidence;
-  const trackedEvents = new Set(trackedIncidents.flatMap(({ assessment }) => [...assessment.graph.links.keys()]));
+  const trackedEvents = new Set(
+    trackedIncidents.flatMap(({ assessment }) => [...assessment.graph.links.keys()]),
+  );
   const eventsOutsideIncidents = model.events.filter((event) => ownerOf(event) === undefined);
   // A cause reference resolves to the latest event of its kind and subject. Retain that event, or the
   // reference would wrongly match an older event in a tracked incident.
-  const latestEvents = new Map(eventsOutsideIncidents.map((event) => [`${event.kind} ${event.subject}`, event]));
+  const latestEvents = new Map(
+    eventsOutsideIncidents.map((event) => [`${event.kind} ${event.subject}`, event]),
+  );
   const successors = [...trackedEvents].flatMap((event) =>
     roleOf(event) === 'reaction' ? (latestEvents.get(`${event.kind} ${event.subject}`) ?? []) : [],
   );
@@ -187,7 +194,9 @@ function findNeededSamples(
       ...samples.filter(({ retried, toMs }) => retried && exposures.some((span) => covers(span, toMs))),
       ...latestSuccesses.values(),
       // Retain one success per incident, because its report says whether the Service had any traffic.
-      ...trackedIncidents.flatMap(({ incident }) => successes.find(({ toMs }) => toMs > incident.startMs) ?? []),
+      ...trackedIncidents.flatMap(
+        ({ incident }) => successes.find(({ toMs }) => toMs > incident.startMs) ?? [],
+      ),
     ];
   });
 }

@@ -88,8 +88,15 @@ export class IncidentTracker {
       const untilMs = Math.min(nowMs, sliceEndMs(recordTimes, checkpoint.atMs + checkpointLagMs));
       const isLastSlice = untilMs === nowMs;
       records = records.filter(({ timeMs }) => timeMs >= sinceMs);
-      const recentEvidence = { ...(await this.#source.loadClusterEvidence({ sinceMs, untilMs })), records, nowMs };
-      const analysis = analyzeFrom(checkpoint, isLastSlice ? recentEvidence : evidenceAsOf(untilMs, recentEvidence));
+      const recentEvidence = {
+        ...(await this.#source.loadClusterEvidence({ sinceMs, untilMs })),
+        records,
+        nowMs,
+      };
+      const analysis = analyzeFrom(
+        checkpoint,
+        isLastSlice ? recentEvidence : evidenceAsOf(untilMs, recentEvidence),
+      );
       recordCount += analysis.model.evidence.records.length;
       const atMs = untilMs - checkpointLagMs;
       for (const { assessment: _assessment, ...explained } of analysis.incidents) {
@@ -107,7 +114,8 @@ export class IncidentTracker {
 }
 
 function sliceEndMs(recordTimes: readonly number[], fromMs: number): number {
-  const fullAtMs = recordTimes[recordTimes.findLastIndex((timeMs) => timeMs < fromMs) + sliceLimits.records] ?? forever;
+  const fullAtMs =
+    recordTimes[recordTimes.findLastIndex((timeMs) => timeMs < fromMs) + sliceLimits.records] ?? forever;
   return Math.min(fromMs + sliceLimits.maxMs, Math.max(fromMs + sliceLimits.minMs, fullAtMs));
 }
 
@@ -124,5 +132,7 @@ function evidenceAsOf(nowMs: number, evidence: Evidence): Evidence {
 
 function pruneCheckpoints(checkpoints: readonly Checkpoint[], nowMs: number): Checkpoint[] {
   const ageBuckets = checkpoints.map(({ atMs }) => Math.floor(Math.log2(nowMs - atMs)));
-  return checkpoints.filter((_, index) => index === ageBuckets.length - 1 || ageBuckets[index] !== ageBuckets[index - 1]);
+  return checkpoints.filter(
+    (_, index) => index === ageBuckets.length - 1 || ageBuckets[index] !== ageBuckets[index - 1],
+  );
 }

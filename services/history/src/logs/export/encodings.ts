@@ -1,5 +1,5 @@
 import { isObject } from '@kubelab/api';
-import { packedReader, int, message, ProtobufError, ProtobufWriter, wireTypes } from '@kubelab/wire/protobuf';
+import { int, message, ProtobufError, ProtobufWriter, packedReader, wireTypes } from '@kubelab/wire/protobuf';
 import type { AnyValue, KeyValue, LogRecord, ResourceLogs } from './records.js';
 
 /** A wire format for exporting logs over OTLP/HTTP. */

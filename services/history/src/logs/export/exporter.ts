@@ -1,11 +1,11 @@
-import { type Counter, readExportSettings, type OtlpPost, createOtlpClient } from '@kubelab/telemetry';
-import { waitForAbort, DiskError } from '@kubelab/world';
+import { type Counter, createOtlpClient, type OtlpPost, readExportSettings } from '@kubelab/telemetry';
+import { DiskError, waitForAbort } from '@kubelab/world';
 import type { RecorderContext } from '../../recorder.js';
-import { type FollowResult, readLinesAfter, formatPosition, parsePosition } from '../follow.js';
-import { TimeSlicer } from '../time-slicer.js';
+import { type FollowResult, formatPosition, parsePosition, readLinesAfter } from '../follow.js';
 import { Scanner } from '../scanner.js';
 import { selectAll } from '../selection.js';
 import type { LogOffset, LogStore } from '../store.js';
+import { TimeSlicer } from '../time-slicer.js';
 import { type Encoding, encodings } from './encodings.js';
 import { resourceLogsOf } from './records.js';
 
@@ -74,9 +74,11 @@ class Exporter {
     this.#offsets = offsets;
     // The name that OpenTelemetry's SDKs use for their own metric.
     const help = 'Number of exported log lines. Those with an error_type were not accepted by the receiver.';
-    this.#exportedCounter = dependencies.telemetry.metrics.counter('otel_sdk_exporter_log_exported_total', help, [
-      'error_type',
-    ]);
+    this.#exportedCounter = dependencies.telemetry.metrics.counter(
+      'otel_sdk_exporter_log_exported_total',
+      help,
+      ['error_type'],
+    );
     this.#exportedCounter.add({ error_type: '' }, 0);
   }
 
@@ -127,7 +129,9 @@ class Exporter {
       const response = await post(request, stopping);
       if ('body' in response || !response.isRetryable) {
         const rejectedCount =
-          'body' in response ? Math.min(lines.length, encoding.readRejectedCount(response.body)) : lines.length;
+          'body' in response
+            ? Math.min(lines.length, encoding.readRejectedCount(response.body))
+            : lines.length;
         this.#exportedCounter.add({ error_type: '' }, lines.length - rejectedCount);
         if (rejectedCount === 0) this.#isFailing = false;
         else {

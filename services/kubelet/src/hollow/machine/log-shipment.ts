@@ -92,8 +92,15 @@ async function sendNewLines(
         (line) => `${linePrefix(line.timeMs, line.stream === 'stdout' ? 'o' : 'e')}${line.text}\n`,
       );
       followedLog.cursor = { position: String(log.dropped + log.lines.length), number: cursor.number + 1 };
-      const batchSummary = { fromMs: Math.min(...times), toMs: Math.max(...times), dropped: Math.max(0, -startIndex) };
-      send({ type: 'lines', id, origin, cursor: followedLog.cursor, ...batchSummary }, Buffer.from(formattedLines.join('')));
+      const batchSummary = {
+        fromMs: Math.min(...times),
+        toMs: Math.max(...times),
+        dropped: Math.max(0, -startIndex),
+      };
+      send(
+        { type: 'lines', id, origin, cursor: followedLog.cursor, ...batchSummary },
+        Buffer.from(formattedLines.join('')),
+      );
     }
     if (existingIds.has(id)) continue;
     send({ type: 'end', id });

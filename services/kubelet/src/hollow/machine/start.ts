@@ -56,7 +56,12 @@ export async function startSimulatedKubelet(
     readSimulatedVolume: async (directory, path) => machine.readFile?.(`${directory}/${path}`),
   });
   const logService = createMemoryLogService({ world, runtime, podOf: (key) => podSyncLoop.pod(key) });
-  const services = [createKubeletService(world, machine, podSyncLoop), podSyncLoop.createInspectionService(), logService, config.debug];
+  const services = [
+    createKubeletService(world, machine, podSyncLoop),
+    podSyncLoop.createInspectionService(),
+    logService,
+    config.debug,
+  ];
   if (machine.faults !== undefined) services.push(nodeFaultService(machine.faults));
   const server = await serveWire(context, { address: config.listen, tls, services });
   const wheel = new TimingWheel(world);

@@ -1,17 +1,17 @@
 import {
+  compileRequiredAffinity,
   hostPortsConflict,
   hostPortsOf,
   type Node,
   nodeKind,
   type Pod,
-  compileRequiredAffinity,
 } from '@kubelab/api';
 import type { Client, EventRecorder } from '@kubelab/client';
 import type { ContainerRuntime } from '../../runtime/cri.js';
-import type { PodSyncState } from '../sync-state.js';
 import type { Allocatable } from '../sources/env.js';
 import { isStaticPod } from '../spec.js';
 import { shutdownMessages } from '../status/shutdown-messages.js';
+import type { PodSyncState } from '../sync-state.js';
 import { isCritical } from './priority.js';
 import { type Allocations, allocatableAmount, type PodRequests, podRequestsOf } from './resize.js';
 
@@ -33,7 +33,10 @@ interface Rejection {
   readonly message: string;
 }
 
-const predicateRejection = (name: string): Rejection => ({ reason: name, message: `Predicate ${name} failed` });
+const predicateRejection = (name: string): Rejection => ({
+  reason: name,
+  message: `Predicate ${name} failed`,
+});
 
 /**
  * Decides whether the node runs a new pod, like Kubernetes' kubelet. The scheduler runs the same checks, but
@@ -99,7 +102,9 @@ export class Admission {
     if (findResourceShortage(requests, allAllocations, allocatable) === undefined) return undefined;
     // Pods that have terminated or were deleted keep their allocation until they are
     // cleaned up, but no longer count.
-    const activeAllocations = allAllocations.filter(({ key, uid }) => this.#findActivePod(key, uid) !== undefined);
+    const activeAllocations = allAllocations.filter(
+      ({ key, uid }) => this.#findActivePod(key, uid) !== undefined,
+    );
     return findResourceShortage(requests, activeAllocations, allocatable);
   }
 
@@ -129,7 +134,11 @@ function findResourceShortage(
   const resourceChecks = [
     { name: 'pods', requested: 1, used: otherPods.length },
     { name: 'cpu', requested: podRequests.milliCpu, used: sumRequests(({ milliCpu }) => milliCpu) },
-    { name: 'memory', requested: podRequests.memoryBytes, used: sumRequests(({ memoryBytes }) => memoryBytes) },
+    {
+      name: 'memory',
+      requested: podRequests.memoryBytes,
+      used: sumRequests(({ memoryBytes }) => memoryBytes),
+    },
   ];
   for (const { name, requested, used } of resourceChecks) {
     const capacity = allocatableAmount(allocatable, name);

@@ -68,7 +68,12 @@ export class Allocations {
     const differsFromAllocation = ({ name: containerName, resources = {} }: Container) =>
       !deepEqual(currentAllocation.containers.get(containerName) ?? {}, resources);
     if (!resizableContainers(pod).some(differsFromAllocation)) {
-      this.#allocationsByUid.set(uid, currentAllocation.pendingResize === undefined ? currentAllocation : { ...currentAllocation, pendingResize: undefined });
+      this.#allocationsByUid.set(
+        uid,
+        currentAllocation.pendingResize === undefined
+          ? currentAllocation
+          : { ...currentAllocation, pendingResize: undefined },
+      );
       return pod;
     }
     const otherPodRequests = [...this.#allocationsByUid]
@@ -81,7 +86,12 @@ export class Allocations {
       this.#allocationsByUid.set(uid, { ...currentAllocation, pendingResize });
       return withAmounts(pod, currentAllocation.containers);
     }
-    this.#allocationsByUid.set(uid, { key, containers: amountsOf(pod), used: podRequestsOf(pod), pendingResize: undefined });
+    this.#allocationsByUid.set(uid, {
+      key,
+      containers: amountsOf(pod),
+      used: podRequestsOf(pod),
+      pendingResize: undefined,
+    });
     this.#requeueDeferred(uid);
     return pod;
   }
@@ -89,7 +99,8 @@ export class Allocations {
   /** Allocates the amounts that a pod has according to its status, or else its spec. Idempotent. */
   adopt(pod: Pod): void {
     const { uid = '', namespace = 'default', name } = pod.metadata;
-    if (!this.#allocationsByUid.has(uid)) this.#allocationsByUid.set(uid, this.#initialAllocation(pod, `${namespace}/${name}`));
+    if (!this.#allocationsByUid.has(uid))
+      this.#allocationsByUid.set(uid, this.#initialAllocation(pod, `${namespace}/${name}`));
   }
 
   has({ metadata }: Pod): boolean {
@@ -224,7 +235,8 @@ function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Resources>): Pod {
       : { ...container, resources: containerAmounts };
   };
   const { initContainers } = spec;
-  const initContainersField = initContainers === undefined ? {} : { initContainers: initContainers.map(withAllocated) };
+  const initContainersField =
+    initContainers === undefined ? {} : { initContainers: initContainers.map(withAllocated) };
   return {
     ...pod,
     spec: {
@@ -262,12 +274,15 @@ export function chooseResizeStep(container: Container, actuated: Resources): 'no
   if (changedResources.length === 0) return 'none';
   const policies = container.resizePolicy ?? [];
   const needsRestart = policies.some(
-    (policy) => policy.restartPolicy === restartContainerPolicy && changedResources.includes(policy.resourceName),
+    (policy) =>
+      policy.restartPolicy === restartContainerPolicy && changedResources.includes(policy.resourceName),
   );
   return needsRestart ? 'restart' : 'update';
 }
 
-/** Like `chooseResizeStep`, but also considers the pod's limits, which apply to containers that set no limits. */
+/**
+ * Like `chooseResizeStep`, but also considers the pod's limits, which apply to containers that set no limits.
+ */
 export function chooseResizeStepInPod(
   pod: Pod,
   container: Container,

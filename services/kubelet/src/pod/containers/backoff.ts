@@ -41,11 +41,12 @@ export class Backoff {
   }
 
   /**
-   * Restores a delay that was saved before a kubelet restart, for the attempt at `lastAttemptAtMs`. Does nothing if
-   * `delayMs` is undefined.
+   * Restores a delay that was saved before a kubelet restart, for the attempt at `lastAttemptAtMs`. Does
+   * nothing if `delayMs` is undefined.
    */
   restore(key: string, delayMs: number | undefined, lastAttemptAtMs: number): void {
-    if (delayMs !== undefined && !this.#entries.has(key)) this.#entries.set(key, { delayMs, lastAttemptAtMs });
+    if (delayMs !== undefined && !this.#entries.has(key))
+      this.#entries.set(key, { delayMs, lastAttemptAtMs });
   }
 
   /** Returns the delay to save across kubelet restarts, or undefined if the key never failed. */

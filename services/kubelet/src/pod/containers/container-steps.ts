@@ -1,6 +1,6 @@
 import type { Container, Pod, PodStatus, Probe } from '@kubelab/api';
 import { keyOf, podSubject } from '@kubelab/client';
-import { type StepCause, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
+import { formatSeconds, type StepCause, type StepWait, type Tracer } from '@kubelab/telemetry';
 import type { Clock } from '@kubelab/world';
 import type { ContainerStatus } from '../../runtime/cri.js';
 import type { ContainerSyncState, PodSyncState } from '../sync-state.js';
@@ -35,7 +35,12 @@ export class ContainerSteps {
   }
 
   /** Records that `run` is about to be stopped because this probe failed. */
-  recordUnhealthy({ pod, container, containerState }: ContainerContext, run: ContainerStatus, kind: string, probe: Probe): void {
+  recordUnhealthy(
+    { pod, container, containerState }: ContainerContext,
+    run: ContainerStatus,
+    kind: string,
+    probe: Probe,
+  ): void {
     const { failureThreshold = 3, periodSeconds = 10 } = probe;
     containerState.unhealthyRun = run.id;
     const subject = podSubject(pod);
@@ -59,7 +64,11 @@ export class ContainerSteps {
   /**
    * Records a container exit, at most once per run. `isFinal` means that the container will not be restarted.
    */
-  recordExit(context: ContainerContext, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
+  recordExit(
+    context: ContainerContext,
+    run: ContainerStatus,
+    { isFinal }: { readonly isFinal: boolean },
+  ): void {
     const { pod, container, containerState, podState } = context;
     const tracer = this.#tracer;
     const isExpected = run.interrupted === true || (isFinal && run.exitCode === 0);
@@ -89,7 +98,11 @@ export class ContainerSteps {
   }
 
   /** Records a container start. `previousRun` is the container's previous run. */
-  recordStart(context: ContainerContext, previousRun: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
+  recordStart(
+    context: ContainerContext,
+    previousRun: ContainerStatus | undefined,
+    verb: 'starts' | 'tries to start',
+  ): void {
     const { pod, container, containerState, podState } = context;
     if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;
     const { backOffMs } = containerState;
@@ -134,13 +147,26 @@ export function recordReadiness(
     const causes = [{ kind: 'container.crashed', subject, withinMs: 10_000 } as const];
     const text = `reports that pod ${keyOf(pod)} is not ready`;
     const probePassedMs = tracer && probeLastPassedAtMs(podState, { tracer, clock });
-    tracer?.recordStep({ kind: 'pod.notReady', ...commonFields, text, causes, probePassedMs, endsHere: true });
+    tracer?.recordStep({
+      kind: 'pod.notReady',
+      ...commonFields,
+      text,
+      causes,
+      probePassedMs,
+      endsHere: true,
+    });
     return;
   }
   const causes = [podState.lastStart ?? ({ kind: 'pod.notReady', subject } as const)];
   const wait = podState.lastStart === undefined ? undefined : describeProbeWait(pod);
   podState.lastStart = undefined;
-  tracer?.recordStep({ kind: 'pod.ready', ...commonFields, text: `reports that pod ${keyOf(pod)} is ready`, causes, wait });
+  tracer?.recordStep({
+    kind: 'pod.ready',
+    ...commonFields,
+    text: `reports that pod ${keyOf(pod)} is ready`,
+    causes,
+    wait,
+  });
 }
 
 /** Returns when a readiness probe that is failing now last passed, by the tracer's clock. */
@@ -157,7 +183,11 @@ function probeLastPassedAtMs(
     : Math.round(tracer.nowMs() - clock.monotonicMs() + Math.min(...passTimesMs));
 }
 
-function exitCauses({ pod, containerState }: ContainerContext, run: ContainerStatus, isFinal: boolean): StepCause[] {
+function exitCauses(
+  { pod, containerState }: ContainerContext,
+  run: ContainerStatus,
+  isFinal: boolean,
+): StepCause[] {
   const subject = podSubject(pod);
   if (containerState.unhealthyRun === run.id) return [{ kind: 'container.unhealthy', subject }];
   if (containerState.hasCrashLoop === true)

@@ -19,21 +19,21 @@ import {
   terminationPathAnnotation,
 } from '../../runtime/cri.js';
 import { actuatedFromStatus, chooseResizeStepInPod } from '../admission/resize.js';
-import type { ContainerSyncState, PodSyncState } from '../sync-state.js';
+import type { PendingOperations } from '../pending-operations.js';
 import type { PodAction } from '../plan.js';
 import { startPodSpan } from '../pod-spans.js';
-import { ConfigError, buildContainerEnv, type EnvSources, expandVariables } from '../sources/env.js';
+import { buildContainerEnv, ConfigError, type EnvSources, expandVariables } from '../sources/env.js';
 import { formatGoDuration, graceMsOf, mountsOf } from '../spec.js';
-import type { PendingOperations } from '../pending-operations.js';
 import type { StatusReporter } from '../status/report.js';
 import { terminationLogPathOf } from '../status/termination-message.js';
+import type { ContainerSyncState, PodSyncState } from '../sync-state.js';
 import { withMachineLogs } from '../volumes/node-logs.adapter.js';
 import { makeSubPaths } from '../volumes/sub-path.adapter.js';
 import { makeTerminationLog } from '../volumes/volume-owner.adapter.js';
 import type { Backoff } from './backoff.js';
 import { ContainerSteps } from './container-steps.js';
 import { postStartTimeoutMs, runHook } from './hooks.js';
-import { ensureImages, dependencyRetryMs } from './image-puller.js';
+import { dependencyRetryMs, ensureImages } from './image-puller.js';
 import { toLinuxContainerConfig } from './linux-config.js';
 import { shouldRestart } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
@@ -94,7 +94,9 @@ export class ContainerManager {
     const context = { ...preparedPod, container, containerState };
     switch (action.do) {
       case 'remove':
-        await this.#dependencies.pendingOperations.run(() => this.#dependencies.runtime.RemoveContainer(action.run.id));
+        await this.#dependencies.pendingOperations.run(() =>
+          this.#dependencies.runtime.RemoveContainer(action.run.id),
+        );
         podState.terminationMessages.delete(action.run.id);
         return Number.POSITIVE_INFINITY;
       case 'finish':
@@ -131,7 +133,8 @@ export class ContainerManager {
     const savedBackoffMs = run.annotations?.[backoffAnnotation];
     backoff.restore(key, savedBackoffMs === undefined ? undefined : Number(savedBackoffMs), run.createdAtMs);
     // Kubernetes kills and restarts an unhealthy container in one sync, which knows only the previous exit.
-    const exitedAtMs = world.isStrict && containerState.unhealthyRun === run.id ? containerState.lastExitMs : run.finishedAtMs;
+    const exitedAtMs =
+      world.isStrict && containerState.unhealthyRun === run.id ? containerState.lastExitMs : run.finishedAtMs;
     containerState.lastExitMs = run.finishedAtMs;
     if (run.interrupted === true || exitedAtMs === undefined) return 0;
     const remainingMs = backoff.remainingMs(key, exitedAtMs, world.clock.nowMs());
@@ -162,7 +165,10 @@ export class ContainerManager {
     const { pod, container, containerState, podState, sandbox } = context;
     containerState.actuated ??= actuatedFromStatus(pod, container);
     containerState.actuatedOfPod ??= pod.status?.resources ?? pod.spec?.resources ?? {};
-    const step = chooseResizeStepInPod(pod, container, { container: containerState.actuated, pod: containerState.actuatedOfPod });
+    const step = chooseResizeStepInPod(pod, container, {
+      container: containerState.actuated,
+      pod: containerState.actuatedOfPod,
+    });
     containerState.resizeError = undefined;
     if (step === 'none') return true;
     if (step === 'restart') {
@@ -184,7 +190,11 @@ export class ContainerManager {
   }
 
   /** Pulls the image, then creates and starts the container. Returns the delay until the next check. */
-  async #startContainer(context: ContainerContext, attempt: number, previousRun: ContainerStatus | undefined): Promise<number> {
+  async #startContainer(
+    context: ContainerContext,
+    attempt: number,
+    previousRun: ContainerStatus | undefined,
+  ): Promise<number> {
     const { runtime, pendingOperations } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
     const recordEvent = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
@@ -325,7 +335,9 @@ export class ContainerManager {
     if (probesOf(context.container).length === 0) return Number.POSITIVE_INFINITY;
     try {
       const run = await this.#dependencies.runtime.ContainerStatus(containerId);
-      return run?.state === 'CONTAINER_RUNNING' ? this.#evaluateProbes(context, run) : Number.POSITIVE_INFINITY;
+      return run?.state === 'CONTAINER_RUNNING'
+        ? this.#evaluateProbes(context, run)
+        : Number.POSITIVE_INFINITY;
     } catch (error) {
       // A failed status query must not fail the start, which has succeeded. The next check repeats the query.
       if (!(error instanceof RuntimeError)) throw error;
@@ -347,9 +359,14 @@ export class ContainerManager {
       lastAttemptTimesMs: containerState.probeTicksMs,
       onFailure: (message: string) => this.#recordEvent(context, 'Warning', 'Unhealthy', message),
       span: () => this.#startSpan('probe', context),
-      onVerdictChange: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
+      onVerdictChange: (trace?: Traceparent) =>
+        queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
     };
-    const outcome = runProbes(dependencies, { container, containerId: run.id, podIp: sandbox.ip }, containerState.run);
+    const outcome = runProbes(
+      dependencies,
+      { container, containerId: run.id, podIp: sandbox.ip },
+      containerState.run,
+    );
     if (outcome.failed === undefined) return outcome.waitMs;
     const why = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
     this.#recordEvent(context, 'Normal', 'Killing', why);
@@ -365,7 +382,12 @@ export class ContainerManager {
     return startPodSpan(this.#dependencies.tracer, name, pod, container.name, podState.trace);
   }
 
-  #recordEvent({ pod, container }: ContainerContext, type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #recordEvent(
+    { pod, container }: ContainerContext,
+    type: 'Normal' | 'Warning',
+    reason: string,
+    message: string,
+  ): void {
     this.#dependencies.recordEvent(pod, type, reason, message, container);
   }
 }

@@ -11,8 +11,8 @@ import type { World } from '@kubelab/world';
 import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
 import type { Image } from '../../runtime/process/images.js';
 import { credentialsHash } from '../../runtime/pull-records.js';
-import type { ContainerSyncState, RunningPull } from '../sync-state.js';
 import type { EnvSources } from '../sources/env.js';
+import type { ContainerSyncState, RunningPull } from '../sync-state.js';
 import type { Backoff } from './backoff.js';
 import { notEnforcedReason } from './unsupported.js';
 
@@ -247,8 +247,14 @@ async function startPull(
 /**
  * Returns the data of the pod's imagePullSecrets. Admission copies those of the service account to the pod.
  */
-async function readPullSecrets({ pod, secret, recordEvent }: ImagePullerDependencies): Promise<PullSecretData[]> {
-  const secretNames = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
+async function readPullSecrets({
+  pod,
+  secret,
+  recordEvent,
+}: ImagePullerDependencies): Promise<PullSecretData[]> {
+  const secretNames = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) =>
+    name === '' ? [] : [name],
+  );
   const secretContents: (PullSecretData | undefined)[] = [];
   for (const name of secretNames) secretContents.push(await secret(name));
   const missingNames = secretNames.filter((_, index) => secretContents[index] === undefined);
@@ -329,7 +335,12 @@ async function waitForPull(
   return dependencyRetryMs;
 }
 
-function reportPull(dependencies: ImagePullerDependencies, name: string, image: Image, durationMs: number): void {
+function reportPull(
+  dependencies: ImagePullerDependencies,
+  name: string,
+  image: Image,
+  durationMs: number,
+): void {
   const { sizeBytes, unreachable, isStandIn } = image;
   if (unreachable === undefined) {
     const durationText = formatDuration(durationMs);
@@ -340,11 +351,20 @@ function reportPull(dependencies: ImagePullerDependencies, name: string, image: 
   }
   const detail = `its registry cannot be reached: ${unreachable}`;
   if (isStandIn === true) reportStandIn(dependencies, name, detail);
-  else dependencies.recordEvent('Warning', 'ImageNotUpdated', `Using the present image "${name}", because ${detail}`);
+  else
+    dependencies.recordEvent(
+      'Warning',
+      'ImageNotUpdated',
+      `Using the present image "${name}", because ${detail}`,
+    );
 }
 
 function reportStandIn({ recordEvent }: ImagePullerDependencies, name: string, detail: string): void {
-  recordEvent('Warning', 'ImageStandIn', `Programs of this machine stand in for image "${name}", because ${detail}`);
+  recordEvent(
+    'Warning',
+    'ImageStandIn',
+    `Programs of this machine stand in for image "${name}", because ${detail}`,
+  );
 }
 
 async function reportProgress(

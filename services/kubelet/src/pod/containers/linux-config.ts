@@ -77,7 +77,11 @@ function hostNamesOf(
  * Translates a container's security and resource settings into CRI terms. The container's settings
  * override those of the pod. Pure.
  */
-export function toLinuxContainerConfig(pod: Pod, container: Container, pidTarget?: string): LinuxContainerConfig {
+export function toLinuxContainerConfig(
+  pod: Pod,
+  container: Container,
+  pidTarget?: string,
+): LinuxContainerConfig {
   const { securityContext: containerContext } = container;
   const podContext = pod.spec?.securityContext ?? {};
   const seccomp = containerContext?.seccompProfile ?? podContext.seccompProfile;
@@ -116,7 +120,9 @@ function apparmorOf({ metadata, spec }: Pod, { name, securityContext }: Containe
   const annotation = metadata.annotations?.[`container.apparmor.security.beta.kubernetes.io/${name}`];
   const { type, localhostProfile = '' } =
     securityContext?.appArmorProfile ??
-    (annotation === undefined ? spec?.securityContext?.appArmorProfile : parseAppArmorAnnotation(annotation)) ??
+    (annotation === undefined
+      ? spec?.securityContext?.appArmorProfile
+      : parseAppArmorAnnotation(annotation)) ??
     {};
   if (type === 'Localhost') return { apparmorLocalhost: localhostProfile };
   return type === 'Unconfined' ? { apparmorUnconfined: true } : {};

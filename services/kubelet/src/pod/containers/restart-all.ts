@@ -1,8 +1,8 @@
 import { type Container, hasRestartAllRule, type Pod } from '@kubelab/api';
 import { type ContainerStatus, roundAnnotation } from '../../runtime/cri.js';
-import type { PodSyncState } from '../sync-state.js';
 import type { Runs } from '../status/runs.js';
-import { shouldRestart, ruleActionOf } from './restart-policy.js';
+import type { PodSyncState } from '../sync-state.js';
+import { ruleActionOf, shouldRestart } from './restart-policy.js';
 
 /*
  * The action RestartAllContainers (KEP-5532) begins a new *round* in the same sandbox. Each run (one
@@ -36,7 +36,8 @@ export function currentRoundOf(pod: Pod, podState: PodSyncState, runs: Runs | un
   const latestRoundNumber = Math.max(podState.round ?? 0, ...latestRuns.map(roundNumberOf));
   const exitedRunOf = ({ name }: Container) =>
     latestRuns.find(
-      (run) => run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === latestRoundNumber,
+      (run) =>
+        run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === latestRoundNumber,
     );
   // When a pod completes, the kubelet stops its sidecars. Those exits must not trigger a new round.
   const wasCompleteAt = (timeMs: number) =>

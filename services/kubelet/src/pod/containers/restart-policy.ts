@@ -15,7 +15,8 @@ export function shouldRestart(
   container: Container,
   { exitCode }: Pick<ContainerStatus, 'exitCode'>,
 ): boolean {
-  const isContainerIn = (containers: readonly Container[] = []) => containers.some(({ name }) => name === container.name);
+  const isContainerIn = (containers: readonly Container[] = []) =>
+    containers.some(({ name }) => name === container.name);
   if (isContainerIn(spec?.ephemeralContainers)) return false;
   if (exitCode === 0 && isContainerIn(spec?.initContainers) && !isSidecar(container)) return false;
   const matchesRule = ruleActionOf(container, exitCode) !== undefined;

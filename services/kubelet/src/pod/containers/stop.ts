@@ -38,14 +38,20 @@ export class PodStopper {
     const { world, runtime } = this.#dependencies;
     const containerStatuses = await runtime.ListContainers(sandbox.id);
     const runningContainers = new Map(
-      containerStatuses.filter(({ state }) => state === 'CONTAINER_RUNNING').map((containerRun) => [containerRun.name, containerRun]),
+      containerStatuses
+        .filter(({ state }) => state === 'CONTAINER_RUNNING')
+        .map((containerRun) => [containerRun.name, containerRun]),
     );
     const deadlineMs = world.clock.monotonicMs() + graceMs;
     const remainingGraceMs = () =>
       graceMs === 0 ? 0 : Math.max(remainingGraceMinMs, deadlineMs - world.clock.monotonicMs());
     const sidecarNames = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
-    const regularContainers = [...runningContainers.values()].filter(({ name }) => !sidecarNames.includes(name));
-    await Promise.all(regularContainers.map((containerRun) => this.stop(pod, containerRun, sandbox, graceMs)));
+    const regularContainers = [...runningContainers.values()].filter(
+      ({ name }) => !sidecarNames.includes(name),
+    );
+    await Promise.all(
+      regularContainers.map((containerRun) => this.stop(pod, containerRun, sandbox, graceMs)),
+    );
     for (const name of sidecarNames.reverse()) {
       const containerRun = runningContainers.get(name);
       if (containerRun !== undefined) await this.stop(pod, containerRun, sandbox, remainingGraceMs());
@@ -74,6 +80,9 @@ export class PodStopper {
     }
     const remainingGraceMs = graceMs - (world.clock.monotonicMs() - startedAtMs);
     const ranHook = hook !== undefined && graceMs > 0;
-    await runtime.StopContainer(containerRun.id, ranHook ? Math.max(remainingGraceMinMs, remainingGraceMs) : graceMs);
+    await runtime.StopContainer(
+      containerRun.id,
+      ranHook ? Math.max(remainingGraceMinMs, remainingGraceMs) : graceMs,
+    );
   }
 }

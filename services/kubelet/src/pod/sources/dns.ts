@@ -69,7 +69,8 @@ function reachableServers(servers: readonly string[], cluster: ClusterDns): read
 /** The last `search` line and the last `options` line win. */
 function parseResolvConf(text: string): DnsConfig {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/));
-  const valuesOf = (keyword: string) => lines.filter(([first]) => first === keyword).map(([, ...rest]) => rest);
+  const valuesOf = (keyword: string) =>
+    lines.filter(([first]) => first === keyword).map(([, ...rest]) => rest);
   return {
     servers: valuesOf('nameserver').flatMap(([server]) => server ?? []),
     // systemd-resolved writes `search .`, which breaks musl's lookup of fully qualified names

@@ -11,8 +11,10 @@ export function findInEnvFile(
 ): { readonly value?: string; readonly invalidLine?: number } {
   const text = fileContent.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
   for (let remainingText = text.trimStart(); remainingText !== ''; ) {
-    const [matchedText, name, value = ''] = /^#[^\n]*/.exec(remainingText) ?? assignmentPattern.exec(remainingText) ?? [];
-    if (matchedText === undefined) return { invalidLine: text.slice(0, -remainingText.length).split('\n').length };
+    const [matchedText, name, value = ''] =
+      /^#[^\n]*/.exec(remainingText) ?? assignmentPattern.exec(remainingText) ?? [];
+    if (matchedText === undefined)
+      return { invalidLine: text.slice(0, -remainingText.length).split('\n').length };
     if (name === key) return { value };
     remainingText = remainingText.slice(matchedText.length).trimStart();
   }

@@ -201,7 +201,8 @@ export function resolveResourceFieldRef(
   currentContainer?: Container,
 ): string {
   const allContainers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-  const container = containerName === '' ? currentContainer : allContainers.find(({ name }) => name === containerName);
+  const container =
+    containerName === '' ? currentContainer : allContainers.find(({ name }) => name === containerName);
   if (container === undefined) throw new ConfigError(`container "${containerName}" not found`);
   const [kind = '', ...nameParts] = resource.split('.');
   const name = nameParts.join('.');

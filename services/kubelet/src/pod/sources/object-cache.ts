@@ -20,7 +20,10 @@ const ageMaxMs = 1_000;
 class RecentResponses<T> {
   readonly #clock: World['clock'];
   /** Sorted by the time of the request. */
-  readonly #requests = new Map<string, { readonly requestedAtMs: number; readonly response: Promise<T | undefined> }>();
+  readonly #requests = new Map<
+    string,
+    { readonly requestedAtMs: number; readonly response: Promise<T | undefined> }
+  >();
 
   constructor(clock: World['clock']) {
     this.#clock = clock;
@@ -37,7 +40,8 @@ class RecentResponses<T> {
       this.#requests.delete(oldKey);
     }
     const cachedRequest = this.#requests.get(key);
-    if (cachedRequest !== undefined && cachedRequest.requestedAtMs >= knownSinceMs) return cachedRequest.response;
+    if (cachedRequest !== undefined && cachedRequest.requestedAtMs >= knownSinceMs)
+      return cachedRequest.response;
     const response: Promise<T | undefined> = load().catch((error: unknown) => {
       if (this.#requests.get(key)?.response === response) this.#requests.delete(key);
       if (isNotFound(error)) return undefined;

@@ -56,7 +56,9 @@ export class PodCertificates implements CertificateSource {
     const nowMs = this.#dependencies.world.clock.nowMs();
     let problem = 'credential bundle is not issued yet';
     try {
-      const needsCertificate = certificateState.refusal === undefined && nowMs >= (certificateState.issuedCredential?.refreshAtMs ?? 0);
+      const needsCertificate =
+        certificateState.refusal === undefined &&
+        nowMs >= (certificateState.issuedCredential?.refreshAtMs ?? 0);
       if (needsCertificate) await this.#syncRequest(pod, certificateState, source);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -66,7 +68,8 @@ export class PodCertificates implements CertificateSource {
     if (issuedCredential === undefined) return message;
     // The pod keeps its old certificate, so that its containers are still probed and restarted.
     if (certificateState.refusal !== undefined || nowMs >= issuedCredential.refreshAtMs + overdueAfterMs) {
-      const reason = nowMs >= issuedCredential.expiresAtMs ? 'CertificateExpired' : 'CertificateOverdueForRefresh';
+      const reason =
+        nowMs >= issuedCredential.expiresAtMs ? 'CertificateExpired' : 'CertificateOverdueForRefresh';
       this.#dependencies.events.record(pod, { type: 'Warning', reason, message });
     }
     return issuedCredential;
@@ -76,10 +79,16 @@ export class PodCertificates implements CertificateSource {
     this.#statesByPodUid.delete(uid);
   }
 
-  async #syncRequest(pod: Pod, certificateState: CertificateState, source: PodCertificateProjection): Promise<void> {
+  async #syncRequest(
+    pod: Pod,
+    certificateState: CertificateState,
+    source: PodCertificateProjection,
+  ): Promise<void> {
     certificateState.nextKey ??= await generatePodKey(source.keyType);
     const { key, stubRequest } = certificateState.nextKey;
-    const request = (await this.#findRequest(pod, certificateState)) ?? (await this.#createRequest(pod, source, stubRequest));
+    const request =
+      (await this.#findRequest(pod, certificateState)) ??
+      (await this.#createRequest(pod, source, stubRequest));
     certificateState.requestName = request.metadata.name;
     const {
       conditions = [],

@@ -51,10 +51,19 @@ export async function generatePodKey(keyType: string): Promise<PodKey> {
   const [version, subject] = [encodeDer(derTags.integer, Buffer.of(0)), encodeDer(derTags.sequence)];
   const keyInfo = publicKey.export({ type: 'spki', format: 'der' });
   const requestInfo = encodeDer(derTags.sequence, version, subject, keyInfo, encodeDer(derTags.attributes));
-  const signature = encodeDer(derTags.bitString, Buffer.of(0), sign(keyAlgorithm.hash, requestInfo, privateKey));
+  const signature = encodeDer(
+    derTags.bitString,
+    Buffer.of(0),
+    sign(keyAlgorithm.hash, requestInfo, privateKey),
+  );
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
-    stubRequest: encodeDer(derTags.sequence, requestInfo, Buffer.from(keyAlgorithm.algorithmHex, 'hex'), signature).toString('base64'),
+    stubRequest: encodeDer(
+      derTags.sequence,
+      requestInfo,
+      Buffer.from(keyAlgorithm.algorithmHex, 'hex'),
+      signature,
+    ).toString('base64'),
   };
 }
 

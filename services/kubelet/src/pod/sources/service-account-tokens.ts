@@ -60,7 +60,8 @@ export class ServiceAccountTokens {
   }
 
   #deduplicate(key: string, request: () => Promise<CachedToken>): Promise<CachedToken> {
-    const pendingRequest = this.#pendingRequests.get(key) ?? request().finally(() => this.#pendingRequests.delete(key));
+    const pendingRequest =
+      this.#pendingRequests.get(key) ?? request().finally(() => this.#pendingRequests.delete(key));
     this.#pendingRequests.set(key, pendingRequest);
     return pendingRequest;
   }
@@ -68,7 +69,9 @@ export class ServiceAccountTokens {
   /** Returns the time until one of the pod's tokens must be renewed, or Infinity if it has none. */
   refreshInMs(uid: string): number {
     const nowMs = this.#world.clock.nowMs();
-    const delaysMs = [...(this.#cache.get(uid)?.values() ?? [])].map(({ refreshAtMs }) => refreshAtMs - nowMs);
+    const delaysMs = [...(this.#cache.get(uid)?.values() ?? [])].map(
+      ({ refreshAtMs }) => refreshAtMs - nowMs,
+    );
     return Math.max(0, Math.min(...delaysMs, Number.POSITIVE_INFINITY));
   }
 

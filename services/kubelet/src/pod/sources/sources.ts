@@ -25,7 +25,8 @@ export function createEnvSources(
   pod: Pod,
   sandbox: PodSandbox,
 ): EnvSources {
-  const { client, services, nodeIp, nodeIpv6, tokens, objects, lastKnownSources, knownSinceMs } = dependencies;
+  const { client, services, nodeIp, nodeIpv6, tokens, objects, lastKnownSources, knownSinceMs } =
+    dependencies;
   const { namespace = 'default' } = pod.metadata;
   const readConfigMap = (name: string) =>
     lastKnownSources.read(`configMap/${name}`, () => objects.configMap(namespace, name, knownSinceMs));
@@ -46,7 +47,12 @@ export function createEnvSources(
         return secretObject && valuesToBytes(secretObject.data ?? {}, 'base64');
       }
       const configMapObject = await readConfigMap(name);
-      return configMapObject && { ...valuesToBytes(configMapObject.data ?? {}, 'utf8'), ...valuesToBytes(configMapObject.binaryData ?? {}, 'base64') };
+      return (
+        configMapObject && {
+          ...valuesToBytes(configMapObject.data ?? {}, 'utf8'),
+          ...valuesToBytes(configMapObject.binaryData ?? {}, 'base64'),
+        }
+      );
     },
     claim: (name) =>
       lastKnownSources.read(`claim/${name}`, () =>
@@ -58,7 +64,9 @@ export function createEnvSources(
       ),
     allocatable: dependencies.allocatable,
     serviceAccountToken: (source) =>
-      lastKnownSources.read(`token/${source.audience}/${source.expirationSeconds}`, () => tokens.get(pod, source)),
+      lastKnownSources.read(`token/${source.audience}/${source.expirationSeconds}`, () =>
+        tokens.get(pod, source),
+      ),
     trustBundles: (fieldSelector) =>
       lastKnownSources.read(`trustBundles/${fieldSelector}`, () =>
         objects.trustBundles(fieldSelector, knownSinceMs),

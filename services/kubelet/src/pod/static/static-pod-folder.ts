@@ -10,10 +10,10 @@ import {
   lineOfField,
   type Pod,
   parseManifests,
+  parseYamlNodes,
   podKind,
   timestamp,
   validate,
-  parseYamlNodes,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
@@ -66,7 +66,8 @@ export class StaticPodFolder {
       else pods.set(key, file.pod);
     }
     for (const error of problems)
-      if (!this.#loggedProblems.has(error)) this.#options.log.warn({ error }, 'a file does not define a static pod');
+      if (!this.#loggedProblems.has(error))
+        this.#options.log.warn({ error }, 'a file does not define a static pod');
     this.#files = files;
     this.#loggedProblems = problems;
     return pods;
@@ -113,7 +114,9 @@ async function listManifestNames({ disk }: World, directory: string): Promise<st
     throw error;
   });
   const sortRankOf = (name: string) => (/\.(ya?ml|json)$/.test(name) ? 0 : 1);
-  return fileNames.filter((name) => !name.startsWith('.')).sort((left, right) => sortRankOf(left) - sortRankOf(right));
+  return fileNames
+    .filter((name) => !name.startsWith('.'))
+    .sort((left, right) => sortRankOf(left) - sortRankOf(right));
 }
 
 interface ParseContext {
@@ -132,7 +135,8 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
     return new UserFileError({ line: rootNode && lineOfField(rootNode, field) }, reason);
   };
   const [object, secondObject] = parseManifests(text);
-  if (object === undefined || secondObject !== undefined) throw fileError('', 'the file must hold exactly one Pod');
+  if (object === undefined || secondObject !== undefined)
+    throw fileError('', 'the file must hold exactly one Pod');
   let decodedPod: KubeObject;
   try {
     decodedPod = decodeObject(podKind, object, world).object;
@@ -146,7 +150,8 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
   // drop.
   if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
   const [firstError] = validate(podKind, pod, undefined, '', warn, world);
-  if (firstError !== undefined) throw fileError(firstError.field, `${firstError.field}: ${firstError.message}`);
+  if (firstError !== undefined)
+    throw fileError(firstError.field, `${firstError.field}: ${firstError.message}`);
   const referencedResource = firstReferencedResource(pod);
   if (referencedResource === undefined) return pod;
   const violation = `static pods may not reference ${referencedResource}`;

@@ -119,7 +119,9 @@ export class StaticPods {
     if (podsWithoutMirror.length === 0) return;
     const node = await client.for<Node>(nodeKind).get(undefined, nodeName);
     for (const [, pod] of podsWithoutMirror)
-      await podClient.create(buildMirrorPod(pod, node)).catch((error: unknown) => this.#handleMirrorError(pod, error));
+      await podClient
+        .create(buildMirrorPod(pod, node))
+        .catch((error: unknown) => this.#handleMirrorError(pod, error));
   }
 
   /**

@@ -8,10 +8,10 @@ import { chooseResizeStep } from '../admission/resize.js';
 import { apiWaitMs, completesInTime } from '../api-wait.js';
 import { recordReadiness } from '../containers/container-steps.js';
 import { currentRoundOf } from '../containers/restart-all.js';
-import type { PodSyncState, StatusWrite } from '../sync-state.js';
 import { containersOf, isStaticPod } from '../spec.js';
+import type { PodSyncState, StatusWrite } from '../sync-state.js';
 import { listRunsWithMessages, type Runs } from './runs.js';
-import { type ContainerView, type PodView, computePodStatus, statusPatch } from './status.js';
+import { type ContainerView, computePodStatus, type PodView, statusPatch } from './status.js';
 import { matchesApiStatus } from './written-status.js';
 
 /**
@@ -108,12 +108,15 @@ export class StatusReporter {
     const nowMs = world.clock.monotonicMs();
     const { slowWrite } = podState;
     if (slowWrite !== undefined) {
-      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedAtMs >= outdatedWriteMs) slowWrite.abortController.abort();
+      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedAtMs >= outdatedWriteMs)
+        slowWrite.abortController.abort();
       return undefined;
     }
     // The mirror Pod of a static pod was recreated and has no status yet.
-    const isNewMirror = pod.status?.podIP === undefined && podState.writtenStatus !== undefined && isStaticPod(pod);
-    if (podState.writtenStatus === statusJson && !isNewMirror && matchesApiStatus(pod, status)) return undefined;
+    const isNewMirror =
+      pod.status?.podIP === undefined && podState.writtenStatus !== undefined && isStaticPod(pod);
+    if (podState.writtenStatus === statusJson && !isNewMirror && matchesApiStatus(pod, status))
+      return undefined;
     const write = { statusJson, startedAtMs: nowMs, abortController: new AbortController() };
     return { ...write, done: this.#patchStatus(pod, podState, status, write) };
   }
@@ -133,7 +136,11 @@ export class StatusReporter {
       const sentAtMs = tracer?.nowMs();
       const updatedPod = await client
         .for<Pod>(podKind)
-        .patch(target, 'strategic', patch, { trace: podState.trace, signal: abortController.signal, ...deadlineOption });
+        .patch(target, 'strategic', patch, {
+          trace: podState.trace,
+          signal: abortController.signal,
+          ...deadlineOption,
+        });
       recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
       podState.writtenStatus = statusJson;
       podState.writtenVersion = updatedPod.metadata.resourceVersion;
@@ -144,7 +151,11 @@ export class StatusReporter {
 }
 
 /** Combines the runs of a pod's containers with the results of their probes and resizes. */
-export function buildContainerViews(pod: Pod, podState: PodSyncState, runs?: Runs): Map<string, ContainerView> {
+export function buildContainerViews(
+  pod: Pod,
+  podState: PodSyncState,
+  runs?: Runs,
+): Map<string, ContainerView> {
   const { outdatedRuns } = currentRoundOf(pod, podState, runs);
   return new Map(
     containersOf(pod).map((container) => {
@@ -158,7 +169,11 @@ export function buildContainerViews(pod: Pod, podState: PodSyncState, runs?: Run
   );
 }
 
-function buildContainerView(container: Container, podState: PodSyncState, runs: readonly ContainerStatus[]): ContainerView {
+function buildContainerView(
+  container: Container,
+  podState: PodSyncState,
+  runs: readonly ContainerStatus[],
+): ContainerView {
   const containerState = podState.containers.get(container.name);
   const probePasses = (kind: ProbeKind, probe: object | undefined) =>
     probe === undefined ||
@@ -166,7 +181,8 @@ function buildContainerView(container: Container, podState: PodSyncState, runs: 
       containerState?.run?.counters.get(kind)?.counter.verdict === true);
   const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
   const started = isRunning && probePasses('startup', container.startupProbe);
-  const needsResize = chooseResizeStep(container, containerState?.actuated ?? container.resources ?? {}) !== 'none';
+  const needsResize =
+    chooseResizeStep(container, containerState?.actuated ?? container.resources ?? {}) !== 'none';
   return {
     runs,
     waiting: containerState?.waiting,

@@ -1,9 +1,9 @@
 import type { Pod } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
-import type { PodSyncState } from '../sync-state.js';
 import { containersOf } from '../spec.js';
-import { terminationLogPathOf, readTerminationMessage } from './termination-message.js';
+import type { PodSyncState } from '../sync-state.js';
+import { readTerminationMessage, terminationLogPathOf } from './termination-message.js';
 
 /**
  * The runs of a pod's containers, by container name, latest first. A run is one execution of a container, so
@@ -34,7 +34,9 @@ export async function listRunsWithMessages(
     const runsWithMessages = (runs.get(container.name) ?? []).map(async (run) => {
       if (run.state !== 'CONTAINER_EXITED') return run;
       const path = terminationLogPathOf(sandbox, container.name, run.attempt);
-      const message = podState.terminationMessages.get(run.id) ?? (await readTerminationMessage(world, container, run, path));
+      const message =
+        podState.terminationMessages.get(run.id) ??
+        (await readTerminationMessage(world, container, run, path));
       podState.terminationMessages.set(run.id, message);
       return { ...run, message: [run.message, message].filter((text) => text !== '').join(': ') };
     });

@@ -75,8 +75,12 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
     ...computeContainerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
     ready: false,
   }));
-  const sidecarStatuses = initStatuses.filter((_, index) => initContainers[index] !== undefined && isSidecar(initContainers[index]));
-  const unreadyNames = [...sidecarStatuses, ...appStatuses].filter((status) => !status.ready).map((status) => status.name);
+  const sidecarStatuses = initStatuses.filter(
+    (_, index) => initContainers[index] !== undefined && isSidecar(initContainers[index]),
+  );
+  const unreadyNames = [...sidecarStatuses, ...appStatuses]
+    .filter((status) => !status.ready)
+    .map((status) => status.name);
   const incompleteInitNames = initContainers
     .filter((container) => !isInitialized(container, view.containers.get(container.name)))
     .map((container) => container.name);
@@ -85,7 +89,10 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
       ? { reason: 'PodCompleted' }
       : isTerminal
         ? { reason: 'PodFailed' }
-        : { reason: 'ContainersNotReady', message: `containers with unready status: [${unreadyNames.join(' ')}]` };
+        : {
+            reason: 'ContainersNotReady',
+            message: `containers with unready status: [${unreadyNames.join(' ')}]`,
+          };
   const containersProblem = unreadyNames.length === 0 && !isTerminal ? undefined : notReadyReason;
   const podProblem = containersProblem ?? findReadinessGateProblem(pod);
   // Nothing is started in the sandbox of a pod that has terminated (KEP-3085).
@@ -165,7 +172,9 @@ function addressList(primaryIp: string, additionalIps: readonly string[] = []): 
  */
 export function statusPatch(status: PodStatus): object {
   const { conditions = [], hostIPs = [], podIPs } = status;
-  const obsoleteTypes = resizeConditionTypes.filter((type) => !conditions.some((newCondition) => newCondition.type === type));
+  const obsoleteTypes = resizeConditionTypes.filter(
+    (type) => !conditions.some((newCondition) => newCondition.type === type),
+  );
   const replaceList = { $patch: 'replace' };
   return {
     ...status,
@@ -228,8 +237,13 @@ function buildCondition(
 function withTransitionTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number): PodCondition[] {
   return conditions.map((newCondition) => {
     const previousCondition = pod.status?.conditions?.find(({ type }) => type === newCondition.type);
-    const transitionTime = previousCondition?.status === newCondition.status ? previousCondition.lastTransitionTime : undefined;
-    return { ...newCondition, ...observedGenerationOf(pod), lastTransitionTime: transitionTime ?? timestamp(nowMs) };
+    const transitionTime =
+      previousCondition?.status === newCondition.status ? previousCondition.lastTransitionTime : undefined;
+    return {
+      ...newCondition,
+      ...observedGenerationOf(pod),
+      lastTransitionTime: transitionTime ?? timestamp(nowMs),
+    };
   });
 }
 
@@ -280,7 +294,11 @@ function isInitialized(container: Container, view: ContainerView | undefined): b
   return run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
 }
 
-function computeContainerStatus(container: Container, view: ContainerView | undefined, waitingReason: string) {
+function computeContainerStatus(
+  container: Container,
+  view: ContainerView | undefined,
+  waitingReason: string,
+) {
   const run = view?.runs[0];
   const previousRun = view?.runs[1];
   const waitingState =
@@ -301,7 +319,8 @@ function computeContainerStatus(container: Container, view: ContainerView | unde
     restartCount: run?.attempt ?? 0,
     ...(run === undefined ? {} : containerResourceStatus(container, view)),
     state: waitingState === undefined && run !== undefined ? stateOf(run) : { waiting: { ...waitingState } },
-    lastState: lastStateRun === undefined || lastStateRun.state !== 'CONTAINER_EXITED' ? {} : stateOf(lastStateRun),
+    lastState:
+      lastStateRun === undefined || lastStateRun.state !== 'CONTAINER_EXITED' ? {} : stateOf(lastStateRun),
   };
 }
 

@@ -15,8 +15,14 @@ const logLinesMax = 80;
  * Returns the host path of the file that is mounted at terminationMessagePath, or undefined for a runtime
  * without files.
  */
-export function terminationLogPathOf(sandbox: PodSandbox, containerName: string, attempt: number): string | undefined {
-  return sandbox.directory === '' ? undefined : `${sandbox.directory}/termination-log/${containerName}_${attempt}`;
+export function terminationLogPathOf(
+  sandbox: PodSandbox,
+  containerName: string,
+  attempt: number,
+): string | undefined {
+  return sandbox.directory === ''
+    ? undefined
+    : `${sandbox.directory}/termination-log/${containerName}_${attempt}`;
 }
 
 /**
@@ -30,7 +36,8 @@ export async function readTerminationMessage(
   path: string | undefined,
 ): Promise<string> {
   const fileMessage = path === undefined ? '' : await readMessageFile(world, path);
-  const fallsBackToLogs = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
+  const fallsBackToLogs =
+    container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
   if (fileMessage !== '' || !fallsBackToLogs || run.logPath === '') return fileMessage;
   const tail = new TextEncoder().encode(await readLogTail(world, run.logPath, logLinesMax));
   return new TextDecoder().decode(tail.subarray(-logBytesMax));

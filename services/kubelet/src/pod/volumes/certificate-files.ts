@@ -20,7 +20,9 @@ export async function readTrustAnchors(
   { name, signerName, labelSelector, optional }: ClusterTrustBundleProjection,
   { sources, fail }: Context,
 ): Promise<string> {
-  const candidateBundles = await sources.trustBundles(name ? `metadata.name=${name}` : `spec.signerName=${signerName}`);
+  const candidateBundles = await sources.trustBundles(
+    name ? `metadata.name=${name}` : `spec.signerName=${signerName}`,
+  );
   // With a signerName, a missing labelSelector matches no bundles, and an empty selector matches all.
   const bundles = candidateBundles.filter(
     ({ metadata }) => name || (labelSelector && matchesSelector(labelSelector, metadata.labels)),

@@ -32,7 +32,8 @@ export async function emptyDirPathOf(
 export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, allocatable: Allocatable): number {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
   const allHaveMemoryLimit = containers.every(({ resources }) => resources?.limits?.memory !== undefined);
-  const containersLimit = spec !== undefined && allHaveMemoryLimit ? podResources(spec, 'limits').memory : undefined;
+  const containersLimit =
+    spec !== undefined && allHaveMemoryLimit ? podResources(spec, 'limits').memory : undefined;
   const sizes = [emptyDir?.sizeLimit, spec?.resources?.limits?.memory ?? containersLimit, allocatable.memory]
     .map((size) => Math.ceil(quantityValue(size)))
     .filter((bytes) => bytes > 0);
@@ -66,8 +67,8 @@ export function hasMemoryVolumes({ disk }: Pick<World, 'disk'>, uid: string): Pr
 }
 
 /**
- * Unmounts and removes the pod's emptyDirChecks in memory. The other volumes are removed with the pod's folder.
- * Idempotent.
+ * Unmounts and removes the pod's emptyDirChecks in memory. The other volumes are removed with the pod's
+ * folder. Idempotent.
  */
 export function removeMemoryVolumes(world: World, uid: string): Promise<void> {
   return removeWithMounts(world, memoryDirectoryOf(uid));

@@ -29,7 +29,9 @@ function varLogSuffixOf(path: string): string | undefined {
 }
 
 export function collectsLogs({ spec }: Pod): boolean {
-  return (spec?.volumes ?? []).some(({ hostPath }) => hostPath && varLogSuffixOf(hostPath.path) !== undefined);
+  return (spec?.volumes ?? []).some(
+    ({ hostPath }) => hostPath && varLogSuffixOf(hostPath.path) !== undefined,
+  );
 }
 
 /**
@@ -53,7 +55,8 @@ export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSand
     for (const entry of await listEntries(varLog)) {
       const containerPath = posix.join(mount.containerPath, entry.name);
       const isAlreadyMounted = mounts.some((other) => posix.resolve(other.containerPath) === containerPath);
-      if (isAlreadyMounted || podLogFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile())) continue;
+      if (isAlreadyMounted || podLogFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile()))
+        continue;
       // The mount point must exist, because the volume may be read-only.
       if (entry.isDirectory()) await makeFolder(`${root}/${entry.name}`);
       else await writeFile(`${root}/${entry.name}`, '', { flag: 'a' });

@@ -1,5 +1,10 @@
 import { ApiError, type Pod, type Volume, type VolumeProjection } from '@kubelab/api';
-import { type ConfigError, type EnvSources, resolveFieldRef, resolveResourceFieldRef } from '../sources/env.js';
+import {
+  type ConfigError,
+  type EnvSources,
+  resolveFieldRef,
+  resolveResourceFieldRef,
+} from '../sources/env.js';
 import { buildCredentialFiles, readTrustAnchors } from './certificate-files.js';
 import { effectiveOwner, volumeOwnerOf } from './volume-owner.adapter.js';
 
@@ -40,7 +45,8 @@ export async function buildVolumeFiles(
     ...dependencies,
     defaultMode: defaultMode ?? defaultFileMode,
   });
-  if (configMap !== undefined) await addObjectFiles(files, 'configmap', configMap, contextWithMode(configMap.defaultMode));
+  if (configMap !== undefined)
+    await addObjectFiles(files, 'configmap', configMap, contextWithMode(configMap.defaultMode));
   else if (secret !== undefined) {
     const { secretName: name, items, optional } = secret;
     await addObjectFiles(files, 'secret', { name, items, optional }, contextWithMode(secret.defaultMode));
@@ -51,7 +57,8 @@ export async function buildVolumeFiles(
     const projectedContext = contextWithMode(projected?.defaultMode);
     if (source.configMap !== undefined)
       await addObjectFiles(files, 'configmap', source.configMap, projectedContext);
-    else if (source.secret !== undefined) await addObjectFiles(files, 'secret', source.secret, projectedContext);
+    else if (source.secret !== undefined)
+      await addObjectFiles(files, 'secret', source.secret, projectedContext);
     else if (source.downwardAPI !== undefined)
       addDownwardApiFiles(files, source.downwardAPI.items, projectedContext);
     else if (source.serviceAccountToken !== undefined)
@@ -68,7 +75,12 @@ export async function buildVolumeFiles(
 function normalizePath(path: string, fail: SourceContext['fail']): string {
   const segments = path.split('/').filter((name) => name !== '' && name !== '.');
   const normalizedPath = segments.join('/');
-  if (normalizedPath === '' || path.startsWith('/') || normalizedPath.startsWith('..') || segments.includes('..'))
+  if (
+    normalizedPath === '' ||
+    path.startsWith('/') ||
+    normalizedPath.startsWith('..') ||
+    segments.includes('..')
+  )
     throw fail(`invalid path: "${path}"`);
   return normalizedPath;
 }
@@ -142,8 +154,10 @@ async function addCertificates(
 ): Promise<void> {
   const addFile = (path: string, text: string) => files.set(path, toCredentialFile(text, context));
   try {
-    if (clusterTrustBundle) addFile(clusterTrustBundle.path, await readTrustAnchors(clusterTrustBundle, context));
-    if (podCertificate) for (const file of await buildCredentialFiles(slot, podCertificate, context)) addFile(...file);
+    if (clusterTrustBundle)
+      addFile(clusterTrustBundle.path, await readTrustAnchors(clusterTrustBundle, context));
+    if (podCertificate)
+      for (const file of await buildCredentialFiles(slot, podCertificate, context)) addFile(...file);
   } catch (error) {
     throw error instanceof ApiError ? context.fail(error.message) : error;
   }

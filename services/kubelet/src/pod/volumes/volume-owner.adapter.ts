@@ -50,7 +50,10 @@ export async function changeOwner(path: string, { uid, gid }: VolumeOwner): Prom
     await chown(path, uid ?? -1, gid ?? -1);
   } catch (error) {
     if (systemCodeOf(error) !== 'EINVAL') throw error;
-    const idDescriptions = [uid === undefined ? [] : `runAsUser ${uid}`, gid === undefined ? [] : `fsGroup ${gid}`];
+    const idDescriptions = [
+      uid === undefined ? [] : `runAsUser ${uid}`,
+      gid === undefined ? [] : `fsGroup ${gid}`,
+    ];
     const message = `${idDescriptions.flat().join(' or ')} is outside the ID range that /etc/subuid and /etc/subgid give this cluster's user`;
     throw Object.assign(new Error(message, { cause: error }), { code: 'EINVAL' });
   }

@@ -110,7 +110,12 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
 function setUpCsi(volume: Pick<CsiRequest, 'volume' | 'binding'>, context: VolumeContext): Promise<string> {
   const { pod, csi, sources, isInUse, fail } = context;
   if (csi === undefined) throw fail('this kind of volume is not supported: csi');
-  return csi.setUp({ ...volume, pod, isInUse, requestToken: (source) => sources.serviceAccountToken(source) });
+  return csi.setUp({
+    ...volume,
+    pod,
+    isInUse,
+    requestToken: (source) => sources.serviceAccountToken(source),
+  });
 }
 
 async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<string> {
@@ -124,7 +129,11 @@ async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<st
   await world.disk.makeDirectory(path.slice(0, path.lastIndexOf('/')), { private: true });
   await makeEmptyDir(path, owner);
   if (medium !== 'Memory' || (await isInUse?.(path))) return path;
-  const isNewMount = await mountMemoryVolume(world, path, memoryVolumeBytes(pod, volume, sources.allocatable));
+  const isNewMount = await mountMemoryVolume(
+    world,
+    path,
+    memoryVolumeBytes(pod, volume, sources.allocatable),
+  );
   if (isNewMount && owner.gid !== undefined) await applyFsGroup(path, owner.gid, 'Always');
   return path;
 }
@@ -139,7 +148,9 @@ async function makeNestedMountPoints(
   name: string,
   directory: string,
 ): Promise<void> {
-  const managedVolumeNames = new Set((spec?.volumes ?? []).filter(isWrittenByKubelet).map((volume) => volume.name));
+  const managedVolumeNames = new Set(
+    (spec?.volumes ?? []).filter(isWrittenByKubelet).map((volume) => volume.name),
+  );
   for (const { volumeMounts = [] } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])])
     for (const outerMount of volumeMounts.filter((mount) => mount.name === name && !hasSubPath(mount)))
       for (const innerMount of volumeMounts) {

@@ -39,7 +39,11 @@ export const hollowDomain = 'hollow.kubelab.dev';
 /** hollow-pod.ts lists the images of the containers with `image-pull-fails` here, separated by spaces. */
 export const missingImagesAnnotation = `${hollowDomain}/missing-images`;
 
-export function readHollowSetting(annotations: Annotations, key: string, container?: string): string | undefined {
+export function readHollowSetting(
+  annotations: Annotations,
+  key: string,
+  container?: string,
+): string | undefined {
   const containerValue =
     container === undefined ? undefined : annotations[`${container}.${hollowDomain}/${key}`];
   return containerValue ?? annotations[`${hollowDomain}/${key}`];
@@ -61,7 +65,11 @@ export function lifecycleOf(annotations: Annotations, container: string, attempt
   const failureCount = readInteger('failures');
   const isFailingRun = failureCount !== undefined && attempt < failureCount;
   const exitCode =
-    failureCount === undefined ? (readInteger('exit-code') ?? 0) : isFailingRun ? (readInteger('exit-code') ?? 1) : 0;
+    failureCount === undefined
+      ? (readInteger('exit-code') ?? 0)
+      : isFailingRun
+        ? (readInteger('exit-code') ?? 1)
+        : 0;
   const isOomKilled = readSetting('oom-killed') === 'true' && (failureCount === undefined || isFailingRun);
   return {
     // A run that is meant to fail needs a finite duration.

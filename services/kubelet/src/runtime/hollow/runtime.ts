@@ -284,7 +284,8 @@ export class HollowRuntime implements SimulatedRuntime {
   /** The log consists of the setting `log`, dated at the container's start. */
   logOf(containerId: string): SimulatedLog {
     const { life: lifecycle, status } = this.#findContainer(containerId) ?? {};
-    const texts = lifecycle === undefined || lifecycle.log === '' ? [] : lifecycle.log.replace(/\n$/, '').split('\n');
+    const texts =
+      lifecycle === undefined || lifecycle.log === '' ? [] : lifecycle.log.replace(/\n$/, '').split('\n');
     const timeMs = status?.startedAtMs ?? 0;
     return { dropped: 0, lines: texts.map((text) => ({ timeMs, stream: 'stdout', text })) };
   }
@@ -319,7 +320,14 @@ export class HollowRuntime implements SimulatedRuntime {
     const startedAt = state?.running?.startedAt ?? terminated?.startedAt;
     if (startedAt === undefined) return;
     const startedAtMs = Date.parse(startedAt);
-    const commonFields = { podSandboxId, name, image, ...createdStatus, createdAtMs: startedAtMs, startedAtMs };
+    const commonFields = {
+      podSandboxId,
+      name,
+      image,
+      ...createdStatus,
+      createdAtMs: startedAtMs,
+      startedAtMs,
+    };
     const id = `${podSandboxId}_${name}_${attempt}`;
     if (state?.running !== undefined) {
       const status: ContainerStatus = { ...commonFields, id, attempt, state: 'CONTAINER_RUNNING' };

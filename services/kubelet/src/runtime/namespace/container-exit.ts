@@ -10,12 +10,12 @@ import { waitForLogDrain } from '../log-writer.js';
 import { killExecs } from '../process/exec.js';
 import { readText } from '../process/files.js';
 import type { Cgroups } from './cgroups/cgroup.adapter.js';
-import { cgroupNameOf, readInitProcess, readBundle } from './container.js';
+import { cgroupNameOf, readBundle, readInitProcess } from './container.js';
+import { killRecordedProcesses } from './container-start.js';
 import { sendStopSignal } from './host/host.adapter.js';
 import { killContainerProcesses } from './host/leftover-processes.adapter.js';
 import type { SandboxFile } from './records.js';
 import { killTimeoutMs } from './sandbox.js';
-import { killRecordedProcesses } from './container-start.js';
 import { singleIdMessage } from './user.js';
 
 const stopPollMs = 20;
@@ -77,7 +77,8 @@ export async function observeExit(
   await killRecordedProcesses(world, directory, exitText === undefined ? undefined : [monitorFiles.record]);
   // When PID 1 exits, the kernel kills all processes in its PID namespace. A container that shares a PID
   // namespace can leave processes behind.
-  const { pid: pidNamespaceMode = 'CONTAINER' } = inventory.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
+  const { pid: pidNamespaceMode = 'CONTAINER' } =
+    inventory.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
   if (pidNamespaceMode !== 'CONTAINER' || config.linux?.securityContext.pidTarget !== undefined)
     await killContainerProcesses(directory);
   await killExecs(world, directory, 'SIGTERM');

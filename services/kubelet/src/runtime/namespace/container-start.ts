@@ -12,8 +12,8 @@ const startTimeoutMs = 30_000;
 const logLinesMax = 10;
 
 /**
- * Waits until a container runs its command. Rejects with RuntimeError if it exits before that. `waitForChange`
- * resolves when the state may have changed.
+ * Waits until a container runs its command. Rejects with RuntimeError if it exits before that.
+ * `waitForChange` resolves when the state may have changed.
  */
 export async function waitUntilStarted(
   world: World,
@@ -37,7 +37,8 @@ export async function waitUntilStarted(
     await killRecordedProcesses(world, directory);
     await waitForLogDrain(world, directory);
     const reason =
-      (await readStartError(world, directory)) || (await readLogTail(world, `${directory}/log`, logLinesMax)).trim();
+      (await readStartError(world, directory)) ||
+      (await readLogTail(world, `${directory}/log`, logLinesMax)).trim();
     throw new RuntimeError(
       timedOut ? `not started after ${startTimeoutMs / 1000} s: ${reason}` : reason || 'it did not start',
     );

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { monitorFiles, type Spec } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
-import { isWithin, findLockedOptions, readMountTable } from '../../machine/mount-table.adapter.js';
+import { findLockedOptions, isWithin, readMountTable } from '../../machine/mount-table.adapter.js';
 import { hasSingleId, isInUserNamespace } from '../../machine/user-ids.adapter.js';
 import { type ContainerConfig, type Mount, RuntimeError } from '../cri.js';
 import { resolveImageVolumeFolder } from '../image-volume.adapter.js';
@@ -15,16 +15,16 @@ import type { OciRuntime } from './host/oci-runtimes.js';
 import { protectCache } from './image/cache-protection.js';
 import type { NamespaceImages } from './image/images.js';
 import { assertMountPoints, resolveFolderInRoot, resolveInRoot } from './image/rootfs-paths.adapter.js';
-import { type Bundle, type MonitorDependencies, buildRunCommand, runtimeStateName } from './monitor.js';
+import { type Bundle, buildRunCommand, type MonitorDependencies, runtimeStateName } from './monitor.js';
 import type { SandboxFile } from './records.js';
-import { rootfsName, planRootfs } from './rootfs.js';
+import { planRootfs, rootfsName } from './rootfs.js';
 import { shmPathOf } from './sandbox.js';
 import { loadSeccompProfile } from './seccomp.js';
 import { runScriptFile } from './shell.js';
-import { capabilitiesOf, needsNestedUserNamespace, buildOciSpec, userNamespacePath } from './spec.js';
+import { buildOciSpec, capabilitiesOf, needsNestedUserNamespace, userNamespacePath } from './spec.js';
 import { assertIdsExist, resolveIdentity } from './user.js';
 import { firstHostIdOf } from './user-namespace.js';
-import { podFileNames, planVolumeMounts } from './volume-mounts.js';
+import { planVolumeMounts, podFileNames } from './volume-mounts.js';
 
 /** A timeout that is long enough for the largest image on a slow disk. */
 const copyTimeoutMs = 1_800_000;
@@ -89,9 +89,15 @@ export async function prepareContainer(
   const allowsDevices = config.linux?.securityContext.privileged === true;
   const rootfs = planRootfs({ directory, host, image: image.rootfs, allowsDevices, usesUserNamespace });
   const cacheProtection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
-  const mounts = await Promise.all(cacheProtection.mounts.map((mount) => withImageFolder(node, mount, directory)));
+  const mounts = await Promise.all(
+    cacheProtection.mounts.map((mount) => withImageFolder(node, mount, directory)),
+  );
   const volumes = await prepareVolumes({ ...target, config: { ...config, mounts } }, image);
-  const bundle = await buildBundle(node, target, { image, volumes: volumes.mounts, overlayFolders: rootfs.overlayFolders });
+  const bundle = await buildBundle(node, target, {
+    image,
+    volumes: volumes.mounts,
+    overlayFolders: rootfs.overlayFolders,
+  });
   const { spec, runtime, cgroups } = bundle;
   const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
   const stage = {
@@ -143,10 +149,15 @@ async function prepareVolumes(
   const hostMounts = await readMountTable();
   const mounts = config.mounts.map(async (mount) => ({
     lockedMountOptions:
-      mount.readonly === true ? await findLockedOptions(hostMounts, mount.subPath?.volume ?? mount.hostPath) : [],
+      mount.readonly === true
+        ? await findLockedOptions(hostMounts, mount.subPath?.volume ?? mount.hostPath)
+        : [],
     ...mount,
   }));
-  const imageVolumes = volumes.map(async (path) => ({ path, contentFolder: await resolveFolderInRoot(rootfs, path) }));
+  const imageVolumes = volumes.map(async (path) => ({
+    path,
+    contentFolder: await resolveFolderInRoot(rootfs, path),
+  }));
   const paths = [
     ...config.mounts.map(({ containerPath }) => containerPath),
     ...Object.keys(podFileNames),
@@ -180,9 +191,15 @@ async function buildBundle(
   const { world, cgroups } = node;
   const { user: imageUser = '', rootfs = '' } = filesystem.image;
   const securityContext = config.linux?.securityContext;
-  const identity = await resolveIdentity(world, { context: securityContext, imageUser, rootfs, container: config.name });
+  const identity = await resolveIdentity(world, {
+    context: securityContext,
+    imageUser,
+    rootfs,
+    container: config.name,
+  });
   assertIdsExist(identity, sandbox);
-  if (securityContext?.apparmorLocalhost !== undefined && !securityContext.privileged) await assertAppArmor(world);
+  if (securityContext?.apparmorLocalhost !== undefined && !securityContext.privileged)
+    await assertAppArmor(world);
   const capabilities = capabilitiesOf(securityContext, node.capabilities);
   const runcManagesCgroups = node.ociRuntime.name === 'runc' && cgroups?.controlsDevices === true;
   // Without runc's device cgroup, only `nodev` stops a container from opening device nodes that it creates.

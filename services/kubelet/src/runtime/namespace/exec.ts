@@ -2,7 +2,7 @@ import { monitorFiles } from '@kubelab/launcher';
 import { DiskError, type World } from '@kubelab/world';
 import { type CommandStreams, type ExecResult, RuntimeError } from '../cri.js';
 import { execOutputBytesMax, startExec } from '../process/exec.js';
-import { readInitProcess, readBundle } from './container.js';
+import { readBundle, readInitProcess } from './container.js';
 import { resizeTerminal } from './host/host.adapter.js';
 import { buildExecCommand, hasStarted, type MonitorDependencies, readStartError } from './monitor.js';
 
@@ -27,14 +27,19 @@ export async function execInContainer(
     readBundle(world, containerDirectory),
     readInitProcess(world, containerDirectory),
   ]);
-  if (bundle === undefined || initProcess === undefined) throw new RuntimeError('the container is not running');
+  if (bundle === undefined || initProcess === undefined)
+    throw new RuntimeError('the container is not running');
   const { env } = bundle.spec.process;
   const termEnv = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
   const processSpec = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...termEnv] };
   const directory = `${containerDirectory}/${commandsFolder}/${world.random.id(8)}`;
   await world.disk.makeDirectory(directory);
   try {
-    const argv = await buildExecCommand(dependencies, bundle, { directory, process: processSpec, pid: initProcess.pid });
+    const argv = await buildExecCommand(dependencies, bundle, {
+      directory,
+      process: processSpec,
+      pid: initProcess.pid,
+    });
     // The pod's environment is passed in files, so that it cannot affect the programs that run outside the
     // container.
     const options = { argv, env: {}, workingDirectory: '/', tty: false, killSignal: 'SIGTERM' } as const;

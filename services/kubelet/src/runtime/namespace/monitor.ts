@@ -177,7 +177,9 @@ async function planCgroupMounts({ disk }: World, { runtime, spec }: Bundle): Pro
   const unifiedMountPoint = `${cgroupMountPoint}/unified`;
   // crun refuses machines that have both versions of cgroups.
   if (runtime.name === 'crun')
-    return (await disk.exists(`${unifiedMountPoint}/cgroup.procs`)) ? [{ type: 'hideFolder', at: unifiedMountPoint }] : [];
+    return (await disk.exists(`${unifiedMountPoint}/cgroup.procs`))
+      ? [{ type: 'hideFolder', at: unifiedMountPoint }]
+      : [];
   if (runtime.name === 'built-in' || spec.linux.cgroupsPath !== undefined) return [];
   // Without a cgroupsPath, runc would make groups of its own. A read-only mount prevents that.
   const isMounted = (await readMountTable()).some(({ path }) => path === cgroupMountPoint);
@@ -227,7 +229,9 @@ export async function readStartError(world: World, directory: string): Promise<s
  */
 export function parseRuntimeLogError(log: string): string {
   // runc logs JSON. In crun's log, each entry begins with its time.
-  const entries = log.startsWith('{') ? log.split('\n').flatMap(parseLogLineError) : log.split(/^\d{4}-\S+Z: /m);
+  const entries = log.startsWith('{')
+    ? log.split('\n').flatMap(parseLogLineError)
+    : log.split(/^\d{4}-\S+Z: /m);
   const message = (entries.at(-1) ?? '')
     .trim()
     .replace(

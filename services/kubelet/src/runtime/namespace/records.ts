@@ -27,7 +27,10 @@ export const nodeFileName = 'namespace.json';
  * Derives the names of the node's interface and cgroup from its data directory (FNV-1a), so that
  * several kubelets of one machine do not conflict.
  */
-export function nodeResourceNames(dataDirectory: string): { readonly bridge: string; readonly cgroup: string } {
+export function nodeResourceNames(dataDirectory: string): {
+  readonly bridge: string;
+  readonly cgroup: string;
+} {
   let hash = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(dataDirectory)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
   const hexHash = hash.toString(16).padStart(8, '0');

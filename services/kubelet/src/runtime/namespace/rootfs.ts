@@ -56,7 +56,11 @@ export function planRootfs(options: RootfsOptions): Rootfs {
   const { directory, image, host } = options;
   if (image === undefined) return planHostRootfs(options);
   if (host.overlayOptions === undefined)
-    return { copies: [[image, `${directory}/${rootfsName}`]], steps: rootfsMountSteps(options), overlayFolders: [] };
+    return {
+      copies: [[image, `${directory}/${rootfsName}`]],
+      steps: rootfsMountSteps(options),
+      overlayFolders: [],
+    };
   return {
     copies: [],
     steps: [folderStep('layers'), ...overlaySteps(options, { lower: image, at: rootfsName, index: 0 })],
@@ -67,14 +71,18 @@ export function planRootfs(options: RootfsOptions): Rootfs {
 function planHostRootfs(options: RootfsOptions): Rootfs {
   const { parts, privatePaths } = options.host;
   const pathInRootfs = (path: string) => `${rootfsName}${path}`;
-  const pathsExposedAs = (kind: string) => parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
+  const pathsExposedAs = (kind: string) =>
+    parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
   const folders = new Set(
     [...emptyFolders, ...parts.map(({ path }) => posix.dirname(path))].flatMap(withParents),
   );
   // Every user must be able to run Node.js, even if it is installed below /root.
   const modeOf = (path: string) =>
     path === '/root' && parts.some((part) => isWithin(part.path, path)) ? undefined : folderModes[path];
-  const stepsForPart = ({ path, exposure, target }: HostLayout['parts'][number], index: number): StageStep[] => {
+  const stepsForPart = (
+    { path, exposure, target }: HostLayout['parts'][number],
+    index: number,
+  ): StageStep[] => {
     const at = pathInRootfs(path);
     if (exposure === 'overlay') return overlaySteps(options, { lower: path, at, index });
     if (exposure === 'readOnly')
@@ -92,7 +100,9 @@ function planHostRootfs(options: RootfsOptions): Rootfs {
       ...[...folders].map((path) => folderStep(pathInRootfs(path), modeOf(path))),
       { type: 'link', at: pathInRootfs('/var/run'), target: '../run' },
       ...parts.flatMap(stepsForPart),
-      ...privatePaths.files.map((path): StageStep => ({ type: 'bind', at: pathInRootfs(path), source: '/dev/null' })),
+      ...privatePaths.files.map(
+        (path): StageStep => ({ type: 'bind', at: pathInRootfs(path), source: '/dev/null' }),
+      ),
       ...privatePaths.directories.map((path): StageStep => ({ type: 'hideFolder', at: pathInRootfs(path) })),
     ],
     overlayFolders: pathsExposedAs('overlay'),
@@ -120,7 +130,9 @@ function overlaySteps(
   const { overlayOptions: options = '' } = host;
   return [
     ...[at, upper, work].map((path) => folderStep(path)),
-    ...(usesUserNamespace ? [{ type: 'bind' as const, at: idMappedLower, source: lower, mapsIds: true }] : []),
+    ...(usesUserNamespace
+      ? [{ type: 'bind' as const, at: idMappedLower, source: lower, mapsIds: true }]
+      : []),
     {
       type: 'overlay',
       at,

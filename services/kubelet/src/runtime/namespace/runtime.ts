@@ -18,29 +18,34 @@ import {
   RuntimeError,
   type TcpStreams,
 } from '../cri.js';
-import { type ContainerStats, isContainerRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
+import {
+  type ContainerStats,
+  isContainerRequested,
+  type PodSandboxStats,
+  type StatsRequest,
+} from '../cri-stats.js';
+import { type NodeIpv6Config, podIpv6Address } from '../dual-stack.js';
 import { Inventory, type SharedNodeState } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
 import { attachToContainer } from '../process/attach.js';
-import { listExecPids, killExecs } from '../process/exec.js';
+import { killExecs, listExecPids } from '../process/exec.js';
 import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { readProcessStats, sharedNetworkPods } from '../process/stats.js';
-import { type NodeIpv6Config, podIpv6Address } from '../dual-stack.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { Cgroups, describeUnenforcedLimits, unlimitedResources } from './cgroups/cgroup.adapter.js';
 import { readCgroupStats, readSandboxStats } from './cgroups/stats.js';
 import {
   cgroupNameOf,
-  readInitProcess,
   type NodeContext,
   prepareContainer,
+  readInitProcess,
   startupFiles,
 } from './container.js';
 import { type ExitDependencies, observeExit, stopContainer } from './container-exit.js';
-import { killPodProcesses } from './tear-down.js';
+import { killRecordedProcesses, waitUntilStarted } from './container-start.js';
 import { commandsFolder, execInContainer, execSyncInContainer } from './exec.js';
 import { readBoundingCapabilities, resizeTerminal } from './host/host.adapter.js';
 import { inspectHostLayout } from './host/host-layout.js';
@@ -57,8 +62,8 @@ import { findContainerProblem } from './refusals.js';
 import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { missingCapabilities } from './spec.js';
-import { killRecordedProcesses, waitUntilStarted } from './container-start.js';
 import { findSysctlProblem } from './sysctls.js';
+import { killPodProcesses } from './tear-down.js';
 import { findUserNamespaceProblem } from './user-namespace.js';
 
 export interface NamespaceRuntimeOptions {
@@ -144,7 +149,13 @@ export class NamespaceRuntime implements ContainerRuntime {
   static async open(options: NamespaceRuntimeOptions): Promise<NamespaceRuntime> {
     const { world, dataDirectory, podCidr, serviceCidr, clusterCidr, ipv6, cgroupRoot } = options;
     const resourceNames = nodeResourceNames(dataDirectory);
-    const network = { name: resourceNames.bridge, podCidr, serviceCidr, clusterCidr, ipv6Cidr: ipv6?.podCidr };
+    const network = {
+      name: resourceNames.bridge,
+      podCidr,
+      serviceCidr,
+      clusterCidr,
+      ipv6Cidr: ipv6?.podCidr,
+    };
     await world.disk.makeDirectory(`${dataDirectory}/pods`, { private: true });
     await writeRecord(world, `${dataDirectory}/${nodeFileName}`, {
       bridge: network,
@@ -195,15 +206,18 @@ export class NamespaceRuntime implements ContainerRuntime {
       },
     });
     // Remove the per-node folder in which earlier versions unpacked images.
-    if (runtime.#inventory.runningContainers().length === 0) await world.disk.remove(`${dataDirectory}/images/sha256`);
+    if (runtime.#inventory.runningContainers().length === 0)
+      await world.disk.remove(`${dataDirectory}/images/sha256`);
     return runtime;
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const { world, nodeIp, log } = this.#options;
     const existingSandbox = this.#inventory.findSandbox(config.uid);
-    if (existingSandbox?.pause !== undefined && (await world.processes.isAlive(existingSandbox.pause))) return existingSandbox;
-    const rejectionReason = findSysctlProblem(config, world) ?? findUserNamespaceProblem(config, userIdCount());
+    if (existingSandbox?.pause !== undefined && (await world.processes.isAlive(existingSandbox.pause)))
+      return existingSandbox;
+    const rejectionReason =
+      findSysctlProblem(config, world) ?? findUserNamespaceProblem(config, userIdCount());
     if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason);
     const directory = `${this.#inventory.podsDirectory}/${config.uid}`;
     const baseSandbox = existingSandbox ?? {
@@ -219,7 +233,10 @@ export class NamespaceRuntime implements ContainerRuntime {
     if (existingSandbox?.pause !== undefined) {
       // The process that holds the pod's namespaces was killed. The pod's containers are stopped too, and the
       // sandbox is recreated (SandboxChanged).
-      log.warn({ pod: config.name, pid: existingSandbox.pause.pid }, 'the pod sandbox changed and is created again');
+      log.warn(
+        { pod: config.name, pid: existingSandbox.pause.pid },
+        'the pod sandbox changed and is created again',
+      );
       await this.StopPodSandbox(config.uid);
     }
     await world.disk.makeDirectory(`${directory}/containers`);
@@ -262,7 +279,8 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const rejectionReason = findContainerProblem(config);
-    if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason, { reason: 'CreateContainerError' });
+    if (rejectionReason !== undefined)
+      throw new RuntimeError(rejectionReason, { reason: 'CreateContainerError' });
     return this.#inventory.createContainer(podSandboxId, config);
   }
 
@@ -318,8 +336,17 @@ export class NamespaceRuntime implements ContainerRuntime {
     });
     this.#events.track(containerId, child);
     const process = await world.processes.referenceOf(child.pid);
-    await waitUntilStarted(world, { directory, shim: process, waitForChange: () => notices.waitFor('ok', child) });
-    await this.#inventory.saveContainer(containerId, { ...file, startedAtMs: world.clock.nowMs(), process, imageRef });
+    await waitUntilStarted(world, {
+      directory,
+      shim: process,
+      waitForChange: () => notices.waitFor('ok', child),
+    });
+    await this.#inventory.saveContainer(containerId, {
+      ...file,
+      startedAtMs: world.clock.nowMs(),
+      process,
+      imageRef,
+    });
   }
 
   async UpdateContainerResources(
@@ -330,7 +357,10 @@ export class NamespaceRuntime implements ContainerRuntime {
     const file = this.#inventory.requireContainer(containerId);
     const { config } = file;
     if (config.linux === undefined) return; // Created by a version without resource limits.
-    const updatedFile = { ...file, config: { ...config, linux: { ...config.linux, resources, podResources } } };
+    const updatedFile = {
+      ...file,
+      config: { ...config, linux: { ...config.linux, resources, podResources } },
+    };
     await this.#inventory.saveContainer(containerId, updatedFile);
     await this.#setLimits(updatedFile);
   }
@@ -338,13 +368,19 @@ export class NamespaceRuntime implements ContainerRuntime {
   /** Creates the container's cgroups, if the node has any, or changes their limits. */
   async #setLimits({ podSandboxId, config }: ContainerFile): Promise<void> {
     const { resources = unlimitedResources, podResources } = config.linux ?? {};
-    await this.#cgroups?.create(podSandboxId, cgroupNameOf(config), { podLimits: podResources, ...resources });
+    await this.#cgroups?.create(podSandboxId, cgroupNameOf(config), {
+      podLimits: podResources,
+      ...resources,
+    });
   }
 
   async #findTargetPid({ linux }: ContainerConfig): Promise<number | undefined> {
     const { pidTarget } = linux?.securityContext ?? {};
     if (pidTarget === undefined) return undefined;
-    const initProcess = await readInitProcess(this.#options.world, this.#inventory.containerDirectory(pidTarget));
+    const initProcess = await readInitProcess(
+      this.#options.world,
+      this.#inventory.containerDirectory(pidTarget),
+    );
     if (initProcess === undefined)
       throw new RuntimeError(`target container "${pidTarget}" is not running`, {
         reason: 'CreateContainerError',
@@ -378,7 +414,9 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const runningContainers = this.#inventory.runningContainers().filter(([id]) => isContainerRequested(request, id));
+    const runningContainers = this.#inventory
+      .runningContainers()
+      .filter(([id]) => isContainerRequested(request, id));
     if (this.#cgroups !== undefined) return readCgroupStats(this.#cgroups, runningContainers, request);
     return readProcessStats(runningContainers, (id, file) => this.#findRootPids(id, file), request);
   }
@@ -390,7 +428,8 @@ export class NamespaceRuntime implements ContainerRuntime {
   async ListSocketSources(): Promise<SocketSource[]> {
     const runningContainers = this.#inventory.runningContainers();
     return this.#inventory.sandboxes().flatMap((sandbox): SocketSource[] => {
-      if (sandbox.hostNetwork) return sharedNetworkPods([sandbox], runningContainers, this.#findRootPids.bind(this));
+      if (sandbox.hostNetwork)
+        return sharedNetworkPods([sandbox], runningContainers, this.#findRootPids.bind(this));
       return sandbox.pause ? [{ sandbox, namespacePath: `/proc/${sandbox.pause.pid}/ns/net` }] : [];
     });
   }
@@ -437,7 +476,10 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    return execSyncInContainer(this.#nodeContext, this.#inventory.containerDirectory(containerId), { command, timeoutMs });
+    return execSyncInContainer(this.#nodeContext, this.#inventory.containerDirectory(containerId), {
+      command,
+      timeoutMs,
+    });
   }
 
   Exec(
@@ -445,7 +487,10 @@ export class NamespaceRuntime implements ContainerRuntime {
     command: readonly string[],
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    return execInContainer(this.#nodeContext, this.#inventory.containerDirectory(containerId), { command, tty });
+    return execInContainer(this.#nodeContext, this.#inventory.containerDirectory(containerId), {
+      command,
+      tty,
+    });
   }
 
   Attach(containerId: string): Promise<CommandStreams> {

@@ -63,7 +63,8 @@ export async function startPauseProcess(
     await notices.waitFor('ready', child);
     if (pause !== undefined && notices.has('ready')) break;
     if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < deadlineMs) continue;
-    const reason = (await readText(world, logPath))?.trim() || `no response within ${startTimeoutMs / 1000} s`;
+    const reason =
+      (await readText(world, logPath))?.trim() || `no response within ${startTimeoutMs / 1000} s`;
     throw new RuntimeError(`no namespaces for the pod: ${reason}`);
   }
   if (!hostNetwork) await attachPod(world, network, { pid: pause.pid, address: ip, ipv6 });

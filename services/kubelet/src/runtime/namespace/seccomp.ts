@@ -74,14 +74,18 @@ const loadError = (name: string, reason: string, cause?: unknown) =>
  * Returns the profile RuntimeDefault, which allows what containerd's allows: all system calls, except those
  * that let a container escape from its namespaces.
  */
-export function buildDefaultProfile(architecture: Architecture, capabilities: readonly string[]): SeccompProfile {
+export function buildDefaultProfile(
+  architecture: Architecture,
+  capabilities: readonly string[],
+): SeccompProfile {
   const syscallTables = architectures[architecture];
   const knownSyscalls = new Set(syscallTables.flatMap(({ syscalls }) => [...syscalls.keys()]));
   const hasCapability = (capability: string) => capabilities.includes(`CAP_${capability.toUpperCase()}`);
   const split = (names: string) => names.split(' ');
   const deniedNames = new Set(deniedSyscalls.flatMap(([, names]) => split(names)));
   for (const [capability, names] of deniedSyscalls)
-    if (capability !== '' && hasCapability(capability)) for (const name of split(names)) deniedNames.delete(name);
+    if (capability !== '' && hasCapability(capability))
+      for (const name of split(names)) deniedNames.delete(name);
   const isAdmin = hasCapability('sys_admin');
   const filteredByArgument = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
   const argumentRule = (name: string, op: string, value: number, valueTwo = 0) => ({
@@ -89,7 +93,11 @@ export function buildDefaultProfile(architecture: Architecture, capabilities: re
     args: [{ index: 0, op, value, valueTwo }],
   });
   const allowRules = [
-    { names: [...knownSyscalls].filter((name) => !deniedNames.has(name) && !filteredByArgument.includes(name)) },
+    {
+      names: [...knownSyscalls].filter(
+        (name) => !deniedNames.has(name) && !filteredByArgument.includes(name),
+      ),
+    },
     // crun and runc cannot combine two conditions on one argument, so three rules allow the families below,
     // between and above the two refused ones.
     argumentRule('socket', 'SCMP_CMP_LT', deniedSocketFamilies.alg),
@@ -136,7 +144,10 @@ export function parseProfile(name: string, bytes: Uint8Array): SeccompProfile {
     value = parseUserFile(name, bytes, (text) => parseJsonText(text, (_key, part) => part ?? undefined));
   } catch (error) {
     if (!(error instanceof UserFileError)) throw error;
-    throw invalidProfileError(error.line === undefined ? error.reason : `line ${error.line}: ${error.reason}`, error);
+    throw invalidProfileError(
+      error.line === undefined ? error.reason : `line ${error.line}: ${error.reason}`,
+      error,
+    );
   }
   const { defaultAction, syscalls = [], architectures = [] } = propertiesOf(value) as Partial<SeccompProfile>;
   if (typeof defaultAction !== 'string') throw invalidProfileError('it has no defaultAction');

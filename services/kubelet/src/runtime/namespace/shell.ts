@@ -34,5 +34,7 @@ export async function runScriptFile(
   const decoder = new TextDecoder();
   if (exitCode === 0) return decoder.decode(stdout);
   const reason = decoder.decode(stderr).trim() || `exit code ${exitCode ?? 'none'}`;
-  throw new RuntimeError(`${errorPrefix}: ${timedOut ? `timed out after ${timeoutMs / 1000} s: ` : ''}${reason}`);
+  throw new RuntimeError(
+    `${errorPrefix}: ${timedOut ? `timed out after ${timeoutMs / 1000} s: ` : ''}${reason}`,
+  );
 }

@@ -79,7 +79,10 @@ export function buildOciSpec(input: SpecInput): Spec {
   const isVolume = (path: string) => volumes.some(({ destination }) => destination === path);
   const isReplacedByVolume = ({ destination }: Mount) =>
     isVolume(destination) || (isVolume('/dev') && destination.startsWith('/dev/'));
-  const mounts = [...kernelMounts(input, privileged).filter((mount) => !isReplacedByVolume(mount)), ...volumes];
+  const mounts = [
+    ...kernelMounts(input, privileged).filter((mount) => !isReplacedByVolume(mount)),
+    ...volumes,
+  ];
   const { user, ...mappings } = userNamespaceOf(input);
   return {
     ociVersion: '1.0.2',
@@ -114,12 +117,21 @@ export function buildOciSpec(input: SpecInput): Spec {
  * Returns a container's capabilities, in containerd's order: add ALL, drop ALL, add single ones, drop single
  * ones. Names that are unknown, or that the kubelet itself lacks, are ignored. Pure.
  */
-export function capabilitiesOf(securityContext: SecurityContext | undefined, availableCapabilities: readonly string[]): string[] {
+export function capabilitiesOf(
+  securityContext: SecurityContext | undefined,
+  availableCapabilities: readonly string[],
+): string[] {
   if (securityContext?.privileged === true) return [...availableCapabilities];
   const addedNames = (securityContext?.addCapabilities ?? []).map(normalizeCapability);
   const droppedNames = (securityContext?.dropCapabilities ?? []).map(normalizeCapability);
-  const baseSet = droppedNames.includes('CAP_ALL') ? [] : addedNames.includes('CAP_ALL') ? availableCapabilities : defaultCapabilities;
-  return availableCapabilities.filter((name) => (baseSet.includes(name) || addedNames.includes(name)) && !droppedNames.includes(name));
+  const baseSet = droppedNames.includes('CAP_ALL')
+    ? []
+    : addedNames.includes('CAP_ALL')
+      ? availableCapabilities
+      : defaultCapabilities;
+  return availableCapabilities.filter(
+    (name) => (baseSet.includes(name) || addedNames.includes(name)) && !droppedNames.includes(name),
+  );
 }
 
 /** Returns the capabilities that a container adds by name and that the kubelet cannot grant. Pure. */
@@ -148,7 +160,14 @@ function withNodev(mount: Mount): Mount {
   return isDeviceMount ? mount : { ...mount, options: [...mount.options, 'nodev'] };
 }
 
-function buildProcessSpec({ config, image, sandbox, identity, capabilities, hasSingleId }: SpecInput): Process {
+function buildProcessSpec({
+  config,
+  image,
+  sandbox,
+  identity,
+  capabilities,
+  hasSingleId,
+}: SpecInput): Process {
   const { fromImage, fromSpec } = commandOf(image, config);
   const args = [...fromImage, ...fromSpec];
   if (args.length === 0) throw new RuntimeError('no command specified');
@@ -236,7 +255,8 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
   });
   const cgroupAccess = privileged ? 'rw' : 'ro';
   const terminalHostGid = (firstHostIdOf(sandbox) ?? 0) + terminalGroup;
-  const terminalGroupOptions = hasSingleId || terminalHostGid > devptsGroupMax ? [] : [`gid=${terminalHostGid}`];
+  const terminalGroupOptions =
+    hasSingleId || terminalHostGid > devptsGroupMax ? [] : [`gid=${terminalHostGid}`];
   const hasHierarchies = Object.keys(cgroups).some((path) => path !== cgroupMountPoint);
   return [
     mountOfType('proc', '/proc', ...restrictedOptions),
@@ -257,7 +277,9 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
       : [mountOfType('mqueue', '/dev/mqueue', ...restrictedOptions)]),
     ...devices.map((path) => bindMount(path, path)),
     mountOfType('sysfs', '/sys', ...restrictedOptions, writableSysfs ? 'rw' : 'ro'),
-    ...(hasHierarchies ? [mountOfType('tmpfs', cgroupMountPoint, ...restrictedOptions, 'mode=755', 'size=4k')] : []),
+    ...(hasHierarchies
+      ? [mountOfType('tmpfs', cgroupMountPoint, ...restrictedOptions, 'mode=755', 'size=4k')]
+      : []),
     // A whole hierarchy is shared with the node, so it is always read-only.
     ...Object.entries(cgroups).map(([path, folder]) =>
       bindMount(folder, path, ...restrictedOptions, folder === path ? 'ro' : cgroupAccess),

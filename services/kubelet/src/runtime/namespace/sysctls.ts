@@ -19,7 +19,9 @@ export function findSysctlProblem(
   { linux, hostNetwork }: PodSandboxConfig,
   cluster: Versioned = {},
 ): string | undefined {
-  const allowedSysctls = hasFeature(cluster, 'SafeTcpTuningSysctls') ? [...safeSysctls, ...tcpTuningSysctls] : safeSysctls;
+  const allowedSysctls = hasFeature(cluster, 'SafeTcpTuningSysctls')
+    ? [...safeSysctls, ...tcpTuningSysctls]
+    : safeSysctls;
   const affectsHost = (path: string) =>
     path.startsWith('net/') ? hostNetwork : linux?.namespaceOptions.ipc === 'NODE';
   const forbiddenName = Object.keys(linux?.sysctls ?? {}).find(

@@ -2,11 +2,11 @@ import type { World } from '@kubelab/world';
 import { readRecord } from '../process/files.js';
 import { readSandbox } from '../sandbox-record.js';
 import { Cgroups } from './cgroups/cgroup.adapter.js';
+import { killRecordedProcesses } from './container-start.js';
 import { killContainerProcesses } from './host/leftover-processes.adapter.js';
 import { removePodNetwork } from './network/pod-network.js';
 import { type NodeFile, nodeFileName, type SandboxFile } from './records.js';
 import { killPauseProcess } from './sandbox.js';
-import { killRecordedProcesses } from './container-start.js';
 
 /**
  * Removes everything that a namespace runtime created for the node of this data directory: processes (and
@@ -42,7 +42,8 @@ export async function killPodProcesses(world: World, directory: string): Promise
   const sandbox = await readSandbox<SandboxFile>(world, directory);
   for (const name of (await disk.exists(containersFolder)) ? await disk.list(containersFolder) : []) {
     await killRecordedProcesses(world, `${containersFolder}/${name}`);
-    if (sandbox?.linux?.namespaceOptions.pid === 'NODE') await killContainerProcesses(`${containersFolder}/${name}`);
+    if (sandbox?.linux?.namespaceOptions.pid === 'NODE')
+      await killContainerProcesses(`${containersFolder}/${name}`);
   }
   await killPauseProcess(world, directory, sandbox?.pause);
 }

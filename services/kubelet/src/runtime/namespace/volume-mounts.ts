@@ -26,7 +26,9 @@ export interface VolumeMountsOptions {
    * onto a dangling symlink.
    */
   readonly resolvedPaths: ReadonlyMap<string, string>;
-  /** The image's VOLUMEs. `contentFolder` is the folder's path without links; undefined if the image has none. */
+  /**
+   * The image's VOLUMEs. `contentFolder` is the folder's path without links; undefined if the image has none.
+   */
   readonly imageVolumes: readonly { readonly path: string; readonly contentFolder: string | undefined }[];
   /**
    * The pod's shared memory, in the mount namespace of its pause process. If undefined, the host's /dev/shm
@@ -65,7 +67,11 @@ export function planVolumeMounts(options: VolumeMountsOptions): {
           mapsIds,
         }));
   const mounts = new Map<string, OciMount>();
-  const addMount = (path: string, source: () => string, mountOptions: readonly string[] = ['rprivate', 'rw']) => {
+  const addMount = (
+    path: string,
+    source: () => string,
+    mountOptions: readonly string[] = ['rprivate', 'rw'],
+  ) => {
     const destination = posix.resolve('/', path);
     if (!mounts.has(destination))
       mounts.set(destination, {
@@ -82,7 +88,11 @@ export function planVolumeMounts(options: VolumeMountsOptions): {
     return `${directory}/${at}`;
   };
   for (const mount of options.mounts)
-    addMount(mount.containerPath, () => (mount.image ? prepareImageSource(mount) : prepareSource(mount)), mountOptionsOf(mount));
+    addMount(
+      mount.containerPath,
+      () => (mount.image ? prepareImageSource(mount) : prepareSource(mount)),
+      mountOptionsOf(mount),
+    );
   for (const [path, name] of Object.entries(podFileNames))
     addMount(path, () => prepareSource({ hostPath: `${sandboxDirectory}/${name}` }));
   if (!mounts.has('/dev'))
@@ -101,7 +111,9 @@ export function planVolumeMounts(options: VolumeMountsOptions): {
     );
   const resolvedMounts = [...mounts.values()].map((mount) => {
     // Resolve only the outermost mount point, because a volume hides the image's symlinks below it.
-    const [outermostPath = ''] = [...mounts.keys()].filter((path) => isWithin(mount.destination, path)).sort();
+    const [outermostPath = ''] = [...mounts.keys()]
+      .filter((path) => isWithin(mount.destination, path))
+      .sort();
     const destination = `${options.resolvedPaths.get(outermostPath) ?? outermostPath}${mount.destination.slice(outermostPath.length)}`;
     return { ...mount, destination };
   });
@@ -117,7 +129,9 @@ function mountOptionsOf({
   image,
 }: VolumeMountsOptions['mounts'][number]): string[] {
   const accessOptions =
-    readonly === true ? ['ro', ...lockedMountOptions, ...(recursiveReadOnly === true ? ['rro'] : [])] : ['rw'];
+    readonly === true
+      ? ['ro', ...lockedMountOptions, ...(recursiveReadOnly === true ? ['rro'] : [])]
+      : ['rw'];
   if (image !== undefined) accessOptions.push('nodev');
   return [propagation === 'PROPAGATION_HOST_TO_CONTAINER' ? 'rslave' : 'rprivate', ...accessOptions];
 }

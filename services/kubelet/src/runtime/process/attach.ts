@@ -1,4 +1,4 @@
-import { resizeCommand, parseTerminalReport, type World } from '@kubelab/world';
+import { parseTerminalReport, resizeCommand, type World } from '@kubelab/world';
 import type { LogStream } from '../../log/entry.js';
 import { LogReader } from '../../log/reader.js';
 import type { ContainerFile } from '../container-file.js';
@@ -41,7 +41,8 @@ export async function attachToContainer(world: World, options: AttachOptions): P
         });
   const shim = container.process;
   // SIGUSR1 tells the shim to close the pipe, so the container reads the end of its input.
-  if (stdinOnce && shim !== undefined) void stdinWriter?.exited.then(() => world.processes.signal(shim, 'SIGUSR1'));
+  if (stdinOnce && shim !== undefined)
+    void stdinWriter?.exited.then(() => world.processes.signal(shim, 'SIGUSR1'));
   const detachController = new AbortController();
   const { openStream, exited } = followOutput(world, options, detachController.signal);
   return {
@@ -99,7 +100,11 @@ function followOutput(world: World, { directory, readStatus }: AttachOptions, de
   return { openStream, exited };
 }
 
-async function resizeScriptTerminal(world: World, directory: string, size: { columns: number; rows: number }) {
+async function resizeScriptTerminal(
+  world: World,
+  directory: string,
+  size: { columns: number; rows: number },
+) {
   const readReport = async () => parseTerminalReport((await readText(world, `${directory}/tty`)) ?? '');
   let terminalInfo = await readReport();
   for (let waitedMs = 0; terminalInfo === undefined && waitedMs < terminalWaitMs; waitedMs += pollMs) {

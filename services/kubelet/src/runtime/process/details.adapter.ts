@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { codeOf } from '@kubelab/world/helpers';
 import type { ContainerDetails } from '../cri-stats.js';
-import { readAnonymousBytes, parseStatFields } from './proc.adapter.js';
+import { parseStatFields, readAnonymousBytes } from './proc.adapter.js';
 
 const ticksPerSecond = 100;
 /** Reads are synchronous, so the loop yields to the event loop after this many processes. */
@@ -34,7 +34,9 @@ export async function readProcessDetails(pids: readonly number[]): Promise<Conta
   // If the file of any process is unreadable, the sum would be too low. Some kernels do not count I/O at all.
   const hasIoCounters = ioTexts.some(Boolean) && !ioTexts.includes(undefined);
   const sumIo = (pattern: RegExp) =>
-    hasIoCounters ? ioTexts.reduce((sum, text = '') => sum + Number(pattern.exec(text)?.[1] ?? 0), 0) : undefined;
+    hasIoCounters
+      ? ioTexts.reduce((sum, text = '') => sum + Number(pattern.exec(text)?.[1] ?? 0), 0)
+      : undefined;
   // The numbers are field positions in /proc/PID/stat; see proc_pid_stat(5).
   return {
     userSeconds: sumStatFields(14, 16) / ticksPerSecond,

@@ -64,8 +64,8 @@ export function imageName(reference: string): string {
 
 /**
  * Returns a container's command. The container's `command` overrides the image's entrypoint, and `args`
- * replace the image's default arguments. The command line is `fromImage` (from the image) followed by `fromSpec`
- * (from the container spec). Pure.
+ * replace the image's default arguments. The command line is `fromImage` (from the image) followed by
+ * `fromSpec` (from the container spec). Pure.
  */
 export function commandOf(
   image: Image,
@@ -133,7 +133,9 @@ function parseImage(value: unknown, path: string, expandPlaceholders: (text: str
     entrypoint: readStringList('entrypoint'),
     cmd: readStringList('cmd'),
     optionsTo: readStringList('optionsTo'),
-    env: Object.fromEntries(Object.entries(env).map(([key, text]) => [key, expandPlaceholders(String(text))])),
+    env: Object.fromEntries(
+      Object.entries(env).map(([key, text]) => [key, expandPlaceholders(String(text))]),
+    ),
     workingDir: expandPlaceholders(String(readField('workingDir') ?? '')),
   };
 }

@@ -17,7 +17,11 @@ export function addressAt(cidr: string, index: number): string | undefined {
  * Returns the index of the next free pod address after `lastIndex`, so that a released address is not reused
  * immediately.
  */
-export function nextFreeAddressIndex(cidr: string, usedAddresses: ReadonlySet<string>, lastIndex: number): number | undefined {
+export function nextFreeAddressIndex(
+  cidr: string,
+  usedAddresses: ReadonlySet<string>,
+  lastIndex: number,
+): number | undefined {
   const range = parseCidr(cidr);
   const size = range === undefined ? 0 : sizeOfCidr(range);
   for (let step = 1; step < size; step += 1) {
@@ -51,7 +55,8 @@ export async function runIp(world: World, args: readonly string[]): Promise<void
  * local addresses. The node's own network interface is unsuitable, because it disappears or returns with
  * another name when the network is disconnected. Other machines reach the addresses by a route.
  */
-export const podInterfaceOf = (mode: NetworkMode): string | undefined => (mode === 'interface' ? 'lo' : undefined);
+export const podInterfaceOf = (mode: NetworkMode): string | undefined =>
+  mode === 'interface' ? 'lo' : undefined;
 
 export async function addPodAddress(
   world: World,

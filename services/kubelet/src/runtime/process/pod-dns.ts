@@ -75,7 +75,8 @@ export class PodDnsSetup {
    * resolv.conf would be useless.
    */
   #mayBind(): Promise<boolean> {
-    this.#bindCheckResult ??= this.#servers.serviceIps.length === 0 ? Promise.resolve(false) : this.#tryBind();
+    this.#bindCheckResult ??=
+      this.#servers.serviceIps.length === 0 ? Promise.resolve(false) : this.#tryBind();
     return this.#bindCheckResult;
   }
 

@@ -67,8 +67,8 @@ export async function readAnonymousBytes(pids: readonly number[]): Promise<numbe
 }
 
 /**
- * Like `readAnonymousBytes`, but shared pages count only once, as in a cgroup. The kernel has to walk every page,
- * so this takes much longer. Falls back to `readAnonymousBytes` on kernels before 5.3.
+ * Like `readAnonymousBytes`, but shared pages count only once, as in a cgroup. The kernel has to walk every
+ * page, so this takes much longer. Falls back to `readAnonymousBytes` on kernels before 5.3.
  */
 export async function readProportionalAnonymousBytes(pids: readonly number[]): Promise<number> {
   let bytes = 0;

@@ -2,8 +2,8 @@ import type { Logger } from '@kubelab/telemetry';
 import {
   findScriptUtility,
   type ProcessReference,
-  terminalCommand,
   parseTerminalReport,
+  terminalCommand,
   type World,
 } from '@kubelab/world';
 import { ContainerEvents } from '../container-events.js';
@@ -29,12 +29,12 @@ import { readRecordedProcess } from '../recorded-process.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { attachToContainer } from './attach.js';
-import { toHostArgv, listExecPids, execSync, killExecs, startExec } from './exec.js';
+import { execSync, killExecs, listExecPids, startExec, toHostArgv } from './exec.js';
 import { readText } from './files.js';
 import { commandOf, type Image, ImageCatalogue } from './images.js';
-import { type DnsServers, PodDnsSetup } from './pod-dns.js';
-import { addPodAddress, podInterfaceOf, type NetworkMode, removePodAddress } from './network.js';
+import { addPodAddress, type NetworkMode, podInterfaceOf, removePodAddress } from './network.js';
 import { hostPathOf, replaceTerminationLogPath } from './paths.js';
+import { type DnsServers, PodDnsSetup } from './pod-dns.js';
 import { findContainerProblem, findSandboxProblem } from './refusals.js';
 import { readProcessStats, sharedNetworkPods } from './stats.js';
 import { connectTcp } from './tcp.adapter.js';
@@ -67,7 +67,8 @@ export interface ProcessRuntimeOptions {
 const defaultCannotPullMessage =
   'this cluster runs pods as host processes and cannot pull images; to create a cluster with containers, run: kubelab up --name containers --runtime namespace';
 
-const podDeviceOf = ({ addressDevice, network }: ProcessRuntimeOptions) => addressDevice ?? podInterfaceOf(network);
+const podDeviceOf = ({ addressDevice, network }: ProcessRuntimeOptions) =>
+  addressDevice ?? podInterfaceOf(network);
 
 interface Command {
   readonly argv: readonly string[];
@@ -113,7 +114,8 @@ export class ProcessRuntime implements ContainerRuntime {
       container: async ({ startedAtMs }, directory) => {
         // The previous kubelet exited while starting this container, so the container is killed and started
         // again.
-        const strayShim = startedAtMs === 0 ? await readRecordedProcess(world, `${directory}/shim`) : undefined;
+        const strayShim =
+          startedAtMs === 0 ? await readRecordedProcess(world, `${directory}/shim`) : undefined;
         if (strayShim !== undefined) await world.processes.signal(strayShim, 'SIGKILL', { group: true });
         // Kill the exec commands, whose clients were connected through the previous kubelet.
         await killExecs(world, directory);
@@ -168,7 +170,8 @@ export class ProcessRuntime implements ContainerRuntime {
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const rejectionReason = findContainerProblem(config);
-    if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason, { reason: 'CreateContainerError' });
+    if (rejectionReason !== undefined)
+      throw new RuntimeError(rejectionReason, { reason: 'CreateContainerError' });
     const directory = this.#inventory.containerDirectory(`${podSandboxId}_${config.name}_${config.attempt}`);
     const mounts = await copyImageVolumes(config.mounts, this.#images, directory);
     return this.#inventory.createContainer(podSandboxId, { ...config, mounts });
@@ -254,7 +257,8 @@ export class ProcessRuntime implements ContainerRuntime {
     const nonShellVariables = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));
     const assignments = nonShellVariables.map(([name, value]) => `${name}=${value}`);
     const envPrefix = assignments.length === 0 ? [] : ['/usr/bin/env', ...assignments];
-    const wrapCommand: Command['wrapCommand'] = (commandParts) => this.#dns.wrapCommand(sandbox, [...envPrefix, ...commandParts]);
+    const wrapCommand: Command['wrapCommand'] = (commandParts) =>
+      this.#dns.wrapCommand(sandbox, [...envPrefix, ...commandParts]);
     return { argv: await wrapCommand(argv), env, workingDirectory, wrapCommand };
   }
 
@@ -292,7 +296,8 @@ export class ProcessRuntime implements ContainerRuntime {
     const terminalInfo = parseTerminalReport(
       (await readText(world, `${this.#inventory.containerDirectory(containerId)}/tty`)) ?? '',
     );
-    const leader = terminalInfo === undefined ? undefined : await world.processes.referenceOf(terminalInfo.pid);
+    const leader =
+      terminalInfo === undefined ? undefined : await world.processes.referenceOf(terminalInfo.pid);
     // The pid cannot be reused while the shim still waits for the process.
     if (leader === undefined || !(await world.processes.isAlive(shim))) return;
     await world.processes.signal(leader, 'SIGKILL', { group: true });
@@ -313,7 +318,9 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const runningContainers = this.#inventory.runningContainers().filter(([id]) => isContainerRequested(request, id));
+    const runningContainers = this.#inventory
+      .runningContainers()
+      .filter(([id]) => isContainerRequested(request, id));
     return readProcessStats(runningContainers, (id, file) => this.#findRootPids(id, file), request);
   }
 
@@ -359,9 +366,11 @@ export class ProcessRuntime implements ContainerRuntime {
     const { world } = this.#options;
     const directory = this.#inventory.containerDirectory(id);
     const report = await readText(world, `${directory}/tty`);
-    return [shim?.pid, parseTerminalReport(report ?? '')?.pid, ...(await listExecPids(world, directory))].filter(
-      (pid) => pid !== undefined,
-    );
+    return [
+      shim?.pid,
+      parseTerminalReport(report ?? '')?.pid,
+      ...(await listExecPids(world, directory)),
+    ].filter((pid) => pid !== undefined);
   }
 
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {
@@ -397,11 +406,18 @@ export class ProcessRuntime implements ContainerRuntime {
       await world.processes.signal(shim, 'SIGKILL', { group: true });
     await killExecs(world, this.#inventory.containerDirectory(id));
     await waitForLogDrain(world, this.#inventory.containerDirectory(id));
-    const interrupted = await world.disk.exists(`${this.#inventory.containerDirectory(id)}/${interruptedFile}`);
+    const interrupted = await world.disk.exists(
+      `${this.#inventory.containerDirectory(id)}/${interruptedFile}`,
+    );
     const currentFile = this.#inventory.findContainer(id) ?? file;
     if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
-    const exitedFile: ContainerFile = { ...currentFile, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
+    const exitedFile: ContainerFile = {
+      ...currentFile,
+      exitCode,
+      finishedAtMs: world.clock.nowMs(),
+      interrupted,
+    };
     await this.#inventory.saveContainer(id, exitedFile);
     return exitedFile;
   }

@@ -53,7 +53,10 @@ export async function readProcessStats(
  * Returns the resource use of a container's processes: those in the sessions of its leaders (its shim, and
  * the command at its terminal), and all their descendants. Shared pages count once per process.
  */
-export function processUsageOf(allProcesses: readonly ProcessRow[], leaders: readonly number[]): ProcessUsage {
+export function processUsageOf(
+  allProcesses: readonly ProcessRow[],
+  leaders: readonly number[],
+): ProcessUsage {
   const containerProcesses = processTreeOf(allProcesses, leaders);
   const sum = (valueOfRow: (row: ProcessRow) => number) =>
     containerProcesses.reduce((total, row) => total + valueOfRow(row), 0);
@@ -72,7 +75,9 @@ export function processTreeOf(allProcesses: readonly ProcessRow[], leaders: read
     else siblings.push(row);
   }
   const containerProcesses = new Map<number, ProcessRow>();
-  const pendingRows = allProcesses.filter(({ pid, session }) => leaders.includes(pid) || leaders.includes(session));
+  const pendingRows = allProcesses.filter(
+    ({ pid, session }) => leaders.includes(pid) || leaders.includes(session),
+  );
   for (let row = pendingRows.pop(); row !== undefined; row = pendingRows.pop()) {
     if (containerProcesses.has(row.pid)) continue;
     containerProcesses.set(row.pid, row);

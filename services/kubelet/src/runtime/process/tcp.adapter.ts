@@ -8,7 +8,8 @@ const connectTimeoutMs = 10_000;
 export async function connectTcp(host: string, port: number): Promise<TcpStreams> {
   const socket = connect({ host, port, allowHalfOpen: true, noDelay: true });
   await new Promise<void>((resolve, reject) => {
-    const fail = (reason: string) => reject(new RuntimeError(`failed to connect to ${host}:${port}: ${reason}`));
+    const fail = (reason: string) =>
+      reject(new RuntimeError(`failed to connect to ${host}:${port}: ${reason}`));
     socket.setTimeout(connectTimeoutMs, () => {
       socket.destroy();
       fail('i/o timeout');

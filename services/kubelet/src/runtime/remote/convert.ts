@@ -151,7 +151,10 @@ function toLinuxConfig(
     resources: toResources(resources),
     securityContext: {
       privileged,
-      capabilities: { addCapabilities: security.addCapabilities, dropCapabilities: security.dropCapabilities },
+      capabilities: {
+        addCapabilities: security.addCapabilities,
+        dropCapabilities: security.dropCapabilities,
+      },
       namespaceOptions: {
         ...toNamespaceOptions(sandbox),
         ...(targetId === undefined ? {} : ({ pid: 'TARGET', targetId } as const)),

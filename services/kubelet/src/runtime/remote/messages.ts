@@ -2,16 +2,16 @@ import {
   bool,
   bytes,
   choice,
-  packedReader,
   int,
   int64,
+  intList,
   type Message,
   type MessageInput,
-  messageList,
-  intList,
-  textList,
   message,
+  messageList,
+  packedReader,
   text,
+  textList,
 } from '@kubelab/wire/protobuf';
 
 /*
@@ -381,8 +381,18 @@ export const criMethods = {
     message({ image: packedReader(1, () => imageSpec) }),
     message({ image: packedReader(1, () => image) }),
   ),
-  listImages: defineMethod('ImageService', 'ListImages', message({}), message({ images: messageList(1, () => image) })),
-  removeImage: defineMethod('ImageService', 'RemoveImage', message({ image: packedReader(1, () => imageSpec) }), emptyMessage),
+  listImages: defineMethod(
+    'ImageService',
+    'ListImages',
+    message({}),
+    message({ images: messageList(1, () => image) }),
+  ),
+  removeImage: defineMethod(
+    'ImageService',
+    'RemoveImage',
+    message({ image: packedReader(1, () => imageSpec) }),
+    emptyMessage,
+  ),
   pullImage: defineMethod(
     'ImageService',
     'PullImage',

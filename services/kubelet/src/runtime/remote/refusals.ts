@@ -19,7 +19,9 @@ export async function findContainerProblem(
 ): Promise<string | undefined> {
   const { unsupported = [], strictGroups = false } = linux?.securityContext ?? {};
   if (unsupported.length > 0) return `not supported: ${unsupported.join(', ')}`;
-  const versionProblem = mounts.some(({ image }) => image) ? findImageVolumeProblem(mounts, await getVersion()) : undefined;
+  const versionProblem = mounts.some(({ image }) => image)
+    ? findImageVolumeProblem(mounts, await getVersion())
+    : undefined;
   if (versionProblem !== undefined) return versionProblem;
   const needsRecursiveReadOnly = mounts.some(({ recursiveReadOnly }) => recursiveReadOnly === true);
   if (!strictGroups && !needsRecursiveReadOnly) return undefined;
@@ -46,6 +48,7 @@ function findImageVolumeProblem(mounts: ContainerConfig['mounts'], runtime: stri
   const [name = '', version = ''] = runtime.split(/:\/\/v?/);
   const hasSubPath = mounts.some(({ image }) => image?.subPath);
   const requiredVersion = imageVolumeMinVersions.get(name)?.[hasSubPath ? 'subPath' : 'whole'];
-  if (requiredVersion === undefined || version.localeCompare(requiredVersion, 'en', { numeric: true }) >= 0) return undefined;
+  if (requiredVersion === undefined || version.localeCompare(requiredVersion, 'en', { numeric: true }) >= 0)
+    return undefined;
   return `image volumes${hasSubPath ? ' with a subPath' : ''} need ${name} ${requiredVersion}; this node has ${version}`;
 }

@@ -13,7 +13,12 @@ import {
   RuntimeError,
   type TcpStreams,
 } from '../cri.js';
-import { type ContainerStats, isContainerRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
+import {
+  type ContainerStats,
+  isContainerRequested,
+  type PodSandboxStats,
+  type StatsRequest,
+} from '../cri-stats.js';
 import { removeWithMounts } from '../mounts.adapter.js';
 import { buildPodFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
@@ -23,8 +28,8 @@ import { detectCgroupParent } from './cgroup-parent.js';
 import { toContainerStatus } from './container-status.js';
 import {
   configAnnotation,
-  inputsAnnotation,
   formatInputs,
+  inputsAnnotation,
   labelKeys,
   toContainerConfig,
   toMs,
@@ -46,7 +51,7 @@ import {
 import { prepareContainerMounts } from './mounts.js';
 import { networkNamespaceOf } from './network-namespace.js';
 import { findContainerProblem } from './refusals.js';
-import { listPodStats, toSandboxStats, toContainerStats } from './stats.js';
+import { listPodStats, toContainerStats, toSandboxStats } from './stats.js';
 import { openCommand, openPort } from './streams.adapter.js';
 import { subPathsFolder } from './sub-path.adapter.js';
 import { UnusedImages } from './unused-images.js';
@@ -119,7 +124,8 @@ export class RemoteRuntime implements ContainerRuntime {
     const failedConditions = (status?.conditions ?? []).filter(
       ({ type, status }) => !status && requiredConditions.has(type),
     );
-    const problem = failedConditions.map(({ type, message }) => `${type}: ${message}`).join('; ') || undefined;
+    const problem =
+      failedConditions.map(({ type, message }) => `${type}: ${message}`).join('; ') || undefined;
     return { problem, handlers: runtimeHandlers };
   }
 
@@ -135,7 +141,8 @@ export class RemoteRuntime implements ContainerRuntime {
     await world.disk.makeDirectory(`${directory}/containers`);
     // The previous sandbox has stopped, for example in a reboot. Its containers are kept, because restart
     // counts continue from them.
-    if (cachedPod !== undefined) await this.#call(criMethods.stopPodSandbox, { podSandboxId: cachedPod.remoteId });
+    if (cachedPod !== undefined)
+      await this.#call(criMethods.stopPodSandbox, { podSandboxId: cachedPod.remoteId });
     const placement = {
       node: dataDirectory,
       logDirectory: directory,
@@ -193,7 +200,9 @@ export class RemoteRuntime implements ContainerRuntime {
       const { uid = '', attempt = 0 } = sandbox.metadata ?? {};
       if (attempt >= (latestByUid.get(uid)?.metadata?.attempt ?? 0)) latestByUid.set(uid, sandbox);
     }
-    const cachedPods = await Promise.all([...latestByUid].map(([uid, sandbox]) => this.#toCachedPod(uid, sandbox)));
+    const cachedPods = await Promise.all(
+      [...latestByUid].map(([uid, sandbox]) => this.#toCachedPod(uid, sandbox)),
+    );
     this.#pods = new Map(cachedPods.map((pod) => [pod.sandbox.uid, pod]));
     return cachedPods.map(({ sandbox }) => sandbox);
   }
@@ -206,7 +215,10 @@ export class RemoteRuntime implements ContainerRuntime {
     const cachedPod = this.#pods.get(uid);
     if (cachedPod?.remoteId === id) return { ...cachedPod, isReady };
     const config: PodSandboxConfig = JSON.parse(fromPairs(annotations)[configAnnotation] ?? '{}');
-    const { status, info } = await this.#call(criMethods.podSandboxStatus, { podSandboxId: id, verbose: true });
+    const { status, info } = await this.#call(criMethods.podSandboxStatus, {
+      podSandboxId: id,
+      verbose: true,
+    });
     const ip = status?.network?.ip ?? '';
     const sandbox = {
       ...config,
@@ -233,7 +245,13 @@ export class RemoteRuntime implements ContainerRuntime {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const directory = this.#containerDirectory(id);
     await createLog(world, directory);
-    const mounts = await prepareContainerMounts(world, sandbox, config, this.#subPathsDirectory(id), inspectImage);
+    const mounts = await prepareContainerMounts(
+      world,
+      sandbox,
+      config,
+      this.#subPathsDirectory(id),
+      inspectImage,
+    );
     const logPath = `containers/${config.name}_${config.attempt}/${logLinkName}`;
     const placement = { node, logDirectory: sandbox.directory, attempt: sandbox.attempt ?? 0 };
     const { containerId } = await this.#call(criMethods.createContainer, {
@@ -275,11 +293,16 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async UpdateContainerResources(containerId: string, resources: LinuxContainerResources): Promise<void> {
     const linux = toResources(resources);
-    await this.#call(criMethods.updateContainerResources, { containerId: this.#requireRemoteId(containerId), linux });
+    await this.#call(criMethods.updateContainerResources, {
+      containerId: this.#requireRemoteId(containerId),
+      linux,
+    });
   }
 
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
-    const { containers } = await this.#call(criMethods.listContainers, { filter: this.#nodeFilter(podSandboxId) });
+    const { containers } = await this.#call(criMethods.listContainers, {
+      filter: this.#nodeFilter(podSandboxId),
+    });
     if (podSandboxId === undefined) this.#forgetUnlisted(containers);
     const listedContainers = containers.map((container) => [kubeletIdOf(container), container] as const);
     for (const [id, container] of listedContainers)
@@ -287,7 +310,9 @@ export class RemoteRuntime implements ContainerRuntime {
         remoteId: container.id,
         inputs: fromPairs(container.annotations)[inputsAnnotation] ?? '',
       });
-    const statuses = await Promise.all(listedContainers.map(([id, container]) => this.#readStatus(id, container)));
+    const statuses = await Promise.all(
+      listedContainers.map(([id, container]) => this.#readStatus(id, container)),
+    );
     return statuses.filter((status) => status !== undefined);
   }
 
@@ -302,7 +327,12 @@ export class RemoteRuntime implements ContainerRuntime {
   async #readStatus(id: string, container: Container): Promise<ContainerStatus | undefined> {
     const remoteStatus = await this.#cachedStatus(container);
     if (remoteStatus === undefined) return undefined;
-    return toContainerStatus(this.#options.world, { id, directory: this.#containerDirectory(id) }, container, remoteStatus);
+    return toContainerStatus(
+      this.#options.world,
+      { id, directory: this.#containerDirectory(id) },
+      container,
+      remoteStatus,
+    );
   }
 
   /** Requests the details of a container only after its state has changed. */
@@ -382,7 +412,10 @@ export class RemoteRuntime implements ContainerRuntime {
     const inputs = this.#containers.get(containerId)?.inputs ?? '';
     const tty = inputs.includes('tty');
     const streamOptions = { stdin: inputs.includes('stdin'), stdout: true, stderr: !tty, tty };
-    const { url } = await this.#call(criMethods.attach, { containerId: this.#requireRemoteId(containerId), ...streamOptions });
+    const { url } = await this.#call(criMethods.attach, {
+      containerId: this.#requireRemoteId(containerId),
+      ...streamOptions,
+    });
     return openCommand(url, streamOptions);
   }
 

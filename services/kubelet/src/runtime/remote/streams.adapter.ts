@@ -37,7 +37,8 @@ export async function openCommand(
 export async function openPort(url: string, port: number): Promise<TcpStreams> {
   const connection = await connect(url, 'portforward.k8s.io');
   const headers = { port: String(port), requestid: '0' };
-  const openStream = (streamtype: string) => connection.open(new Map(Object.entries({ ...headers, streamtype })));
+  const openStream = (streamtype: string) =>
+    connection.open(new Map(Object.entries({ ...headers, streamtype })));
   const errorStream = await openStream('error');
   await errorStream.end();
   const dataStream = await openStream('data');

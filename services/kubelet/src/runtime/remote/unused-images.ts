@@ -22,10 +22,14 @@ export class UnusedImages {
   readonly #lastUsedAtMs = new Map<string, number>();
 
   /**
-   * Returns the images that may be removed, least recently used first. `usedReferences` has the ids and names of the
-   * images of all containers.
+   * Returns the images that may be removed, least recently used first. `usedReferences` has the ids and names
+   * of the images of all containers.
    */
-  selectForRemoval(images: readonly RemoteImage[], usedReferences: ReadonlySet<string>, nowMs: number): RemoteImage[] {
+  selectForRemoval(
+    images: readonly RemoteImage[],
+    usedReferences: ReadonlySet<string>,
+    nowMs: number,
+  ): RemoteImage[] {
     const existingIds = new Set(images.map(({ id }) => id));
     for (const id of this.#lastUsedAtMs.keys()) if (!existingIds.has(id)) this.#lastUsedAtMs.delete(id);
     for (const { id, repoTags } of images) {

@@ -48,7 +48,8 @@ export class FlowTracker {
       if (!isExternalConnection(socket, serverPorts)) continue;
       const previousConnection = previousConnections.get(socket.cookie);
       // A connection keeps its direction when its listener closes.
-      const direction = previousConnection?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
+      const direction =
+        previousConnection?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
       const periodMs = hasSkippedScans && previousConnection === undefined ? 0 : sampleTime.periodMs;
       const flow = flowOf(socket, { direction, previousConnection, periodMs, timeMs: sampleTime.timeMs });
       const key = `${direction} ${flow.peerAddress} ${flow.port}`;
@@ -116,13 +117,19 @@ function flowOf(
   };
 }
 
-function isStalled({ state, retries, sinceAckMs }: KernelSocket, previousSocket: KernelSocket | undefined): boolean {
+function isStalled(
+  { state, retries, sinceAckMs }: KernelSocket,
+  previousSocket: KernelSocket | undefined,
+): boolean {
   // The first SYN is repeated after a second.
   if (state === 'connecting') return retries > 0;
   if (retries === 0 || sinceAckMs < stallMsMin) return false;
   // One outstanding retry may just be a probe in flight, so require a second retry or a second reading.
   return (
-    retries > 1 || (previousSocket !== undefined && previousSocket.retries > 0 && sinceAckMs > previousSocket.sinceAckMs + stallMsMin)
+    retries > 1 ||
+    (previousSocket !== undefined &&
+      previousSocket.retries > 0 &&
+      sinceAckMs > previousSocket.sinceAckMs + stallMsMin)
   );
 }
 

@@ -66,7 +66,9 @@ export class NetworkReader {
 
   async #readUdp(): Promise<SocketLists['udp']> {
     try {
-      return (await Promise.all(udpRequests.map((request) => this.#socketTable.list(request, this.#namespacePath)))).flat();
+      return (
+        await Promise.all(udpRequests.map((request) => this.#socketTable.list(request, this.#namespacePath)))
+      ).flat();
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return undefined;
       throw error;

@@ -24,7 +24,10 @@ export class SharedNetwork {
   #previousCookies = new Set<number>();
 
   /** Returns the sockets of each readable pod by its sandbox ID. */
-  async groupByPod(nodeSockets: SocketLists, pods: readonly SharedNetworkPod[]): Promise<Map<string, SocketLists>> {
+  async groupByPod(
+    nodeSockets: SocketLists,
+    pods: readonly SharedNetworkPod[],
+  ): Promise<Map<string, SocketLists>> {
     const sockets = [...nodeSockets.tcp, ...(nodeSockets.udp ?? [])].filter(({ inode }) => inode !== 0);
     const isNew = ({ cookie }: KernelSocket) => !this.#searchedCookies.has(cookie);
     const needsSearch =
@@ -34,7 +37,8 @@ export class SharedNetwork {
     if (needsSearch) await this.#findSocketOwners(pods);
     const socketsByPod = new Map<string, { tcp: KernelSocket[]; udp: KernelSocket[] | undefined }>();
     for (const { sandbox } of pods) {
-      if (!this.#unreadablePodIds.has(sandbox.id)) socketsByPod.set(sandbox.id, { tcp: [], udp: nodeSockets.udp && [] });
+      if (!this.#unreadablePodIds.has(sandbox.id))
+        socketsByPod.set(sandbox.id, { tcp: [], udp: nodeSockets.udp && [] });
     }
     for (const protocol of ['tcp', 'udp'] as const) {
       for (const socket of nodeSockets[protocol] ?? [])

@@ -44,7 +44,8 @@ export class SocketSampler {
 
   start(): void {
     const { telemetry, runtime } = this.#dependencies;
-    if (telemetry.journal.isEnabled && runtime.ListSocketSources !== undefined) this.#schedule(socketSampleMs);
+    if (telemetry.journal.isEnabled && runtime.ListSocketSources !== undefined)
+      this.#schedule(socketSampleMs);
   }
 
   stop(): void {
@@ -70,7 +71,13 @@ export class SocketSampler {
       this.#trackers.set(id, tracker);
       const addresses = hostNetwork ? [] : [ip, ...additionalIps];
       const lacksUdp = socketLists.udp === undefined || undefined;
-      return { pod: `${namespace}/${name}`, uid, addresses, lacksUdp, ...tracker.addReading(socketLists, sampleTime) };
+      return {
+        pod: `${namespace}/${name}`,
+        uid,
+        addresses,
+        lacksUdp,
+        ...tracker.addReading(socketLists, sampleTime),
+      };
     });
     return { node: nodeName, ...sampleTime, pods };
   }
@@ -105,7 +112,10 @@ export class SocketSampler {
     const socketsByPod =
       sharedNetworkPods.length === 0
         ? new Map<string, SocketLists>()
-        : await this.#sharedNetwork.groupByPod(await this.#nodeReader.read({ scan: true }), sharedNetworkPods);
+        : await this.#sharedNetwork.groupByPod(
+            await this.#nodeReader.read({ scan: true }),
+            sharedNetworkPods,
+          );
     const namespaces = sources
       .filter((source) => 'namespacePath' in source)
       .map(({ sandbox: { id }, namespacePath: path }) => ({

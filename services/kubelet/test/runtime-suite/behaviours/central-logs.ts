@@ -30,7 +30,9 @@ export const centralLogs: readonly Behaviour[] = [
       let disconnect = connect();
       try {
         await waitForLine('o caf\xe9 au lait');
-        const ephemeralContainers = [{ image: 'busybox', ...scriptContainer('echo debug', { name: 'debugger' }) }];
+        const ephemeralContainers = [
+          { image: 'busybox', ...scriptContainer('echo debug', { name: 'debugger' }) },
+        ];
         node.api.changePod(pod.name, (currentPod) => ({
           ...currentPod,
           spec: { containers: [], ...currentPod.spec, ephemeralContainers },

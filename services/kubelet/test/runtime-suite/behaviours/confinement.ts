@@ -17,7 +17,8 @@ export const confinement: readonly Behaviour[] = [
       process: /hostUsers: false requires a user namespace/,
       cri: /hostUsers: false is not supported/,
     },
-    createRejectedPod: (node, name) => createPod(node, name, { hostUsers: false, containers: [scriptContainer('true')] }),
+    createRejectedPod: (node, name) =>
+      createPod(node, name, { hostUsers: false, containers: [scriptContainer('true')] }),
     run: async (node) => {
       const checkScript = [
         'set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new',
@@ -96,7 +97,8 @@ export const confinement: readonly Behaviour[] = [
   {
     name: 'a Localhost seccomp profile is loaded from the node’s file',
     rejectedBy: { process: /seccomp profile "strict.json" is not supported/ },
-    createRejectedPod: (node, name) => createPod(node, name, { containers: [scriptContainer('true', strictProfile)] }),
+    createRejectedPod: (node, name) =>
+      createPod(node, name, { containers: [scriptContainer('true', strictProfile)] }),
     run: async (node) => {
       // Makes mkdir fail with errno 30 (EROFS).
       const denyMkdirRule = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };

@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
 import type { KubeObject } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, scriptContainer, TestPod, readText, uniqueName, world } from '../harness.js';
+import { readText, scriptContainer, type TestNode, TestPod, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
 
-function putConfig(node: TestNode, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
+function putConfig(
+  node: TestNode,
+  kind: 'configmaps' | 'secrets',
+  name: string,
+  values: Record<string, string>,
+): void {
   const object: KubeObject & { data: Record<string, string> } = {
     apiVersion: 'v1',
     kind: kind === 'secrets' ? 'Secret' : 'ConfigMap',
@@ -27,7 +32,10 @@ export const fileBehaviours: readonly Behaviour[] = [
     name: 'command and args replace those of the image, whose environment stays',
     run: async (node) => {
       const createGreetingPod = (name: string, overrides: object) =>
-        createPod(node, name, { ...neverRestart, containers: [{ name: 'main', image: 'greeting', ...overrides }] });
+        createPod(node, name, {
+          ...neverRestart,
+          containers: [{ name: 'main', image: 'greeting', ...overrides }],
+        });
       const argsPod = createGreetingPod('args', {
         args: ['a b', '$(X)', '$$(X)'],
         env: [{ name: 'X', value: 'one' }],
@@ -102,7 +110,11 @@ export const fileBehaviours: readonly Behaviour[] = [
       await pod.delete();
       await world.timers.sleep(100);
       await pod.until('gone', () => true);
-      for (let attempt = 0; attempt < 100 && (await world.disk.exists(sandbox?.directory ?? '/')); attempt += 1)
+      for (
+        let attempt = 0;
+        attempt < 100 && (await world.disk.exists(sandbox?.directory ?? '/'));
+        attempt += 1
+      )
         await world.timers.sleep(50);
       assert.ok(!(await world.disk.exists(sandbox?.directory ?? '/')), 'nothing of it is on disk');
     },
@@ -123,7 +135,8 @@ export const fileBehaviours: readonly Behaviour[] = [
       assert.equal(await pod.output(), 'kept\ntmpfs\n');
       const volumeExists = async () =>
         (await world.disk.list('/dev/shm')).includes(`kubelab-uid-${pod.name}`);
-      for (let attempt = 0; attempt < 100 && (await volumeExists()); attempt += 1) await world.timers.sleep(50);
+      for (let attempt = 0; attempt < 100 && (await volumeExists()); attempt += 1)
+        await world.timers.sleep(50);
       assert.ok(!(await volumeExists()), 'a finished pod holds no memory');
     },
   },
@@ -189,7 +202,10 @@ export const fileBehaviours: readonly Behaviour[] = [
         ],
       });
       assert.equal((await pod.untilTerminated()).exitCode, 0);
-      assert.equal(new TextDecoder().decode(await world.disk.readFile(`${hostDirectory}/answer`)), 'from the host');
+      assert.equal(
+        new TextDecoder().decode(await world.disk.readFile(`${hostDirectory}/answer`)),
+        'from the host',
+      );
     },
   },
   {
@@ -205,7 +221,9 @@ export const fileBehaviours: readonly Behaviour[] = [
           { name: 'stays', command: ['ln', '-s', '.', '/data/in'], volumeMounts: [mount] },
         ],
         containers: [
-          scriptContainer('exec sleep 60', { volumeMounts: [{ ...mount, mountPath: '/in', subPath: 'in/new' }] }),
+          scriptContainer('exec sleep 60', {
+            volumeMounts: [{ ...mount, mountPath: '/in', subPath: 'in/new' }],
+          }),
           {
             ...scriptContainer('exec sleep 60', {
               volumeMounts: [{ ...mount, mountPath: '/out', subPath: 'out/new' }],
@@ -226,7 +244,9 @@ export const fileBehaviours: readonly Behaviour[] = [
   },
   {
     name: 'mounted paths work everywhere, also within scripts and programs',
-    unsupportedBy: { process: 'only in arguments that begin with a mount path; KUBELAB_MOUNTS lists all mounts' },
+    unsupportedBy: {
+      process: 'only in arguments that begin with a mount path; KUBELAB_MOUNTS lists all mounts',
+    },
     run: async (node) => {
       const pod = createPod(node, 'mounted', {
         ...neverRestart,
@@ -272,7 +292,9 @@ export const fileBehaviours: readonly Behaviour[] = [
       assert.match(await pod.output(), /last/);
       const reopeningPod = createPod(node, 'logs-again', {
         ...neverRestart,
-        containers: [scriptContainer('echo one; echo two >/dev/stdout; echo three >>/dev/stdout; printf four')],
+        containers: [
+          scriptContainer('echo one; echo two >/dev/stdout; echo three >>/dev/stdout; printf four'),
+        ],
       });
       assert.equal(await reopeningPod.output(), 'one\ntwo\nthree\nfour');
     },
@@ -342,7 +364,10 @@ export const fileBehaviours: readonly Behaviour[] = [
       const pod = createPod(node, 'attach', {
         ...neverRestart,
         containers: [
-          scriptContainer('while read line; do echo "<$line>"; done; echo end', { stdin: true, stdinOnce: true }),
+          scriptContainer('while read line; do echo "<$line>"; done; echo end', {
+            stdin: true,
+            stdinOnce: true,
+          }),
         ],
       });
       await pod.untilReady();
@@ -359,7 +384,9 @@ export const fileBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'tty', {
         ...neverRestart,
-        containers: [scriptContainer('test -t 0 && test -t 1 && echo $TERM; exit 6', { tty: true, stdin: true })],
+        containers: [
+          scriptContainer('test -t 0 && test -t 1 && echo $TERM; exit 6', { tty: true, stdin: true }),
+        ],
       });
       assert.match(await pod.output(), /xterm/);
       assert.equal((await pod.untilTerminated()).exitCode, 6);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Container } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, scriptContainer, TestPod, readText } from '../harness.js';
+import { readText, scriptContainer, type TestNode, TestPod } from '../harness.js';
 
 /** The runtimes that skip most of these tests, with the reason. */
 const unsupportedBy = { process: 'processes have no OCI images' };
@@ -37,15 +37,27 @@ export const imageSettings: readonly Behaviour[] = [
         ],
       });
       const scriptText = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
-      const pod = createImageVolumePod(node, 'of-image', 'app', scriptContainer(scriptText, mountsWithSubPath('/part', 'opt/data')));
+      const pod = createImageVolumePod(
+        node,
+        'of-image',
+        'app',
+        scriptContainer(scriptText, mountsWithSubPath('/part', 'opt/data')),
+      );
       assert.match(await pod.output(), /^(of the image\n){2}.*Read-only file system\n.* ro,.*nodev/);
       for (const [name, reference, overrides, expectedEvent] of [
-        ['image-lacks', 'app', mountsWithSubPath('/part', 'var/run'), /"var\/run" is not a folder of the image/],
+        [
+          'image-lacks',
+          'app',
+          mountsWithSubPath('/part', 'var/run'),
+          /"var\/run" is not a folder of the image/,
+        ],
         ['image-absent', 'absent', {}, /Failed to pull image "absent"/],
         ['image-nested', 'app', mountsWithSubPath('/image/new', 'data'), /Failed .*\/image\/new|read-only/i],
       ] as const) {
         const failingPod = createImageVolumePod(node, name, reference, scriptContainer('true', overrides));
-        await failingPod.until(String(expectedEvent), () => expectedEvent.test(failingPod.events().join('\n')));
+        await failingPod.until(String(expectedEvent), () =>
+          expectedEvent.test(failingPod.events().join('\n')),
+        );
       }
     },
   },
@@ -67,7 +79,9 @@ export const imageSettings: readonly Behaviour[] = [
     run: async (node) => {
       const printIdsScript = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
       const identityOf = async (name: string, securityContext: object) => {
-        const output = await createAppPod(node, name, scriptContainer(printIdsScript), { securityContext }).output();
+        const output = await createAppPod(node, name, scriptContainer(printIdsScript), {
+          securityContext,
+        }).output();
         return `${output.split('\n')[0]}; ${/^Groups:\s*(.*?)\s*$/m.exec(output)?.[1]}`;
       };
       const identities = await Promise.all([
@@ -122,7 +136,9 @@ export const imageSettings: readonly Behaviour[] = [
       const volumeMounts = [{ name: 'about', mountPath: '/var/run/about' }];
       const scriptText = 'test -f /run/resolver/resolv.conf && cat /run/missing/about/name';
       assert.equal(
-        await createAppPod(node, 'dangling', scriptContainer(scriptText, { volumeMounts }), { volumes }).output(),
+        await createAppPod(node, 'dangling', scriptContainer(scriptText, { volumeMounts }), {
+          volumes,
+        }).output(),
         'dangling',
       );
     },
@@ -153,14 +169,26 @@ export const imageSettings: readonly Behaviour[] = [
     name: 'the command is executed as it is: its path may contain =, and a script needs #!',
     unsupportedBy,
     run: async (node) => {
-      const equalsSignPod = createAppPod(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
-      const noShebangPod = createAppPod(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
+      const equalsSignPod = createAppPod(node, 'odd-path', {
+        name: 'main',
+        command: ['/opt/k=v/run', 'echo', 'x'],
+      });
+      const noShebangPod = createAppPod(node, 'no-interpreter', {
+        name: 'main',
+        command: ['/opt/no-interpreter'],
+      });
       const directoryPod = createAppPod(node, 'folder-command', { name: 'main', command: ['/opt'] });
       const missingPathPod = createAppPod(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
       assert.equal(await equalsSignPod.output(), 'script echo x\n');
       assert.match(await noShebangPod.output(), /exec format error/i);
-      assert.ok([1, 255].includes((await noShebangPod.untilTerminated()).exitCode), 'runc has 255 from version 1.2 on');
-      assert.match((await directoryPod.untilTerminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
+      assert.ok(
+        [1, 255].includes((await noShebangPod.untilTerminated()).exitCode),
+        'runc has 255 from version 1.2 on',
+      );
+      assert.match(
+        (await directoryPod.untilTerminated()).message ?? '',
+        /exec: .*(permission denied|is a directory)/,
+      );
       assert.match(
         (await missingPathPod.untilTerminated()).message ?? '',
         /stat \/opt\/absent: no such file or directory/,
@@ -177,7 +205,11 @@ export const imageSettings: readonly Behaviour[] = [
         'streams',
         scriptContainer('echo up >/dev/stderr; exec sleep 60', { readinessProbe }),
       );
-      const ttyPod = createAppPod(node, 'streams-tty', scriptContainer('echo $(tty) >/dev/stderr', { tty: true }));
+      const ttyPod = createAppPod(
+        node,
+        'streams-tty',
+        scriptContainer('echo $(tty) >/dev/stderr', { tty: true }),
+      );
       await pod.untilLogged('up');
       await pod.untilReady();
       const pipedSession = await pod.startExec(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readlink } from 'node:fs/promises';
 import { get } from 'node:http';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, scriptContainer, TestPod, readText, uniqueName, world } from '../harness.js';
+import { readText, scriptContainer, type TestNode, TestPod, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -315,7 +315,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         containers: [scriptContainer('true')],
       });
       const waitingState = await pod.until(
-        "waiting",
+        'waiting',
         () => pod.status()?.state?.waiting?.message !== undefined && pod.status()?.state?.waiting,
       );
       assert.equal(waitingState.reason, 'CreateContainerConfigError');
@@ -331,7 +331,10 @@ export const isolationBehaviours: readonly Behaviour[] = [
       const withCapabilities = (add: string[], drop: string[]) => ({
         securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
       });
-      const defaultCapsPod = createPod(node, 'caps-usual', { ...neverRestart, containers: [scriptContainer(text)] });
+      const defaultCapsPod = createPod(node, 'caps-usual', {
+        ...neverRestart,
+        containers: [scriptContainer(text)],
+      });
       const noCapsPod = createPod(node, 'caps-none', {
         ...neverRestart,
         containers: [scriptContainer(text, withCapabilities([], ['ALL']))],
@@ -342,7 +345,10 @@ export const isolationBehaviours: readonly Behaviour[] = [
       });
       // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
       const defaultMask = node.runtimeName === 'cri' ? 'a80425fb' : 'a00425fb';
-      assert.match(await defaultCapsPod.output(), new RegExp(`CapBnd:\\t00000000${defaultMask}\\nNoNewPrivs:\\t0`));
+      assert.match(
+        await defaultCapsPod.output(),
+        new RegExp(`CapBnd:\\t00000000${defaultMask}\\nNoNewPrivs:\\t0`),
+      );
       assert.match(await noCapsPod.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
       assert.match(await oneCapPod.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
     },
@@ -369,7 +375,9 @@ export const isolationBehaviours: readonly Behaviour[] = [
     name: 'usage of CPU and memory is measured',
     run: async (node) => {
       const pod = createPod(node, 'usage', {
-        containers: [scriptContainer('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60')],
+        containers: [
+          scriptContainer('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60'),
+        ],
       });
       await pod.untilLogged('done');
       await pod.untilReady();

@@ -43,14 +43,20 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       // containerd records the start time late, so without the sleep a container could finish before its
       // start.
       const pods = exitCodes.map((code) =>
-        createTestPod(node, `exits-${code}`, { ...neverRestart, containers: [scriptContainer(`sleep 0.5; exit ${code}`)] }),
+        createTestPod(node, `exits-${code}`, {
+          ...neverRestart,
+          containers: [scriptContainer(`sleep 0.5; exit ${code}`)],
+        }),
       );
       for (const [index, pod] of pods.entries()) {
         const { exitCode, reason, startedAt, finishedAt } = await pod.untilTerminated();
         assert.equal(exitCode, exitCodes[index]);
         assert.equal(reason, exitCode === 0 ? 'Completed' : 'Error');
         assert.ok(startedAt !== undefined && finishedAt !== undefined && startedAt <= finishedAt);
-        await pod.until("reached its final phase", () => pod.pod?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'));
+        await pod.until(
+          'reached its final phase',
+          () => pod.pod?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'),
+        );
       }
     },
   },
@@ -86,7 +92,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const pod = createTestPod(node, 'always', { containers: [scriptContainer('echo run; exit 4')] });
       await pod.until('waits', () => pod.status()?.state?.waiting?.reason === 'CrashLoopBackOff');
       await pod.until('told', () => pod.events().some((event) => event.startsWith('BackOff')));
-      await pod.until("restarted", () => (pod.status()?.restartCount ?? 0) >= 1);
+      await pod.until('restarted', () => (pod.status()?.restartCount ?? 0) >= 1);
       assert.equal(pod.status()?.lastState?.terminated?.exitCode, 4);
       assert.equal(await pod.log('main', (pod.status()?.restartCount ?? 1) - 1), 'run\n');
       await pod.delete();
@@ -95,7 +101,10 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'init containers run one after the other before all others',
     run: async (node) => {
-      const makeInitContainer = (name: string, text: string) => ({ ...scriptContainer(text, inDataVolume), name });
+      const makeInitContainer = (name: string, text: string) => ({
+        ...scriptContainer(text, inDataVolume),
+        name,
+      });
       const pod = createTestPod(node, 'init', {
         ...withDataVolume,
         ...neverRestart,
@@ -209,7 +218,10 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         containers: [
           scriptContainer('trap "cat hooks; exit 5" TERM; while :; do sleep 0.05; done', {
             ...inDataVolume,
-            lifecycle: { postStart: execAction('echo post >>hooks'), preStop: execAction('echo pre >>hooks') },
+            lifecycle: {
+              postStart: execAction('echo post >>hooks'),
+              preStop: execAction('echo pre >>hooks'),
+            },
           }),
         ],
       });
@@ -286,7 +298,9 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a missing program: RunContainerError with runc’s text',
     run: async (node) => {
-      const pod = createTestPod(node, 'absent', { containers: [{ name: 'main', command: ['no-such-program'] }] });
+      const pod = createTestPod(node, 'absent', {
+        containers: [{ name: 'main', command: ['no-such-program'] }],
+      });
       // Search all reported statuses, because CrashLoopBackOff soon replaces RunContainerError.
       const waitingState = await pod.until('waits', () =>
         pod
@@ -294,7 +308,10 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
           .map(({ state }) => state?.waiting)
           .find((state) => state?.reason === 'RunContainerError'),
       );
-      assert.match(waitingState.message ?? '', /exec: "no-such-program": executable file not found in \$PATH/);
+      assert.match(
+        waitingState.message ?? '',
+        /exec: "no-such-program": executable file not found in \$PATH/,
+      );
       await pod.delete(0);
     },
   },

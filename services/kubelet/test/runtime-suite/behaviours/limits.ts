@@ -93,7 +93,8 @@ export const limitBehaviours: readonly Behaviour[] = [
         const metricValue = await scrapeCadvisor(node, 'cpu');
         assert.deepEqual([metricValue('spec_cpu_quota'), metricValue('spec_cpu_period')], [5_000, 100_000]);
         assert.ok(
-          metricValue('cpu_cfs_throttled_periods_total') > 0 && metricValue('cpu_cfs_throttled_seconds_total') > 0,
+          metricValue('cpu_cfs_throttled_periods_total') > 0 &&
+            metricValue('cpu_cfs_throttled_seconds_total') > 0,
         );
       }
       await pod.delete(0);

@@ -20,7 +20,9 @@ export const processBehaviours: readonly Behaviour[] = [
       });
       const invalidPathPod = createPod(node, 'no-folder', {
         ...neverRestart,
-        containers: [scriptContainer('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
+        containers: [
+          scriptContainer('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } }),
+        ],
       });
       assert.equal(await unusualPathPod.output(), `${unusualPath}\n`);
       const { reason, message = '' } = await invalidPathPod.untilTerminated();
@@ -33,7 +35,9 @@ export const processBehaviours: readonly Behaviour[] = [
     unsupportedBy: { process: hostProcessReason },
     run: async (node) => {
       const env = [{ name: 'LD_PRELOAD', value: '/no/library.so' }];
-      const pod = createPod(node, 'preload', { containers: [{ name: 'main', command: ['sleep', '60'], env }] });
+      const pod = createPod(node, 'preload', {
+        containers: [{ name: 'main', command: ['sleep', '60'], env }],
+      });
       await pod.untilReady();
       const lines = (await pod.exec('echo', 'hi')).trim().split('\n');
       // Only `echo` itself may warn about the missing library, which it does if it is dynamically linked.
@@ -51,7 +55,9 @@ export const processBehaviours: readonly Behaviour[] = [
       const checkScript = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
       // The fourth descriptor is the folder that `ls` reads.
       const expectedOutput = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
-      const pod = createPod(node, 'start-state', { containers: [scriptContainer(`${checkScript}; exec sleep 60`)] });
+      const pod = createPod(node, 'start-state', {
+        containers: [scriptContainer(`${checkScript}; exec sleep 60`)],
+      });
       assert.match(await pod.untilLogged('SigIgn'), expectedOutput);
       await pod.untilReady();
       assert.match(await pod.exec('sh', '-c', checkScript), expectedOutput);
@@ -92,7 +98,10 @@ export const processBehaviours: readonly Behaviour[] = [
     unsupportedBy: { process: hostProcessReason },
     run: async (node) => {
       const scriptText = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
-      const pod = createPod(node, 'reopened', { ...neverRestart, containers: [scriptContainer(scriptText, { tty: true })] });
+      const pod = createPod(node, 'reopened', {
+        ...neverRestart,
+        containers: [scriptContainer(scriptText, { tty: true })],
+      });
       assert.match(await pod.output(), /^again/);
     },
   },
@@ -154,7 +163,9 @@ export const processBehaviours: readonly Behaviour[] = [
           ...neverRestart,
           securityContext: { sysctls: [sysctl] },
           containers: [
-            scriptContainer('cat /proc/sys/kernel/shm_rmid_forced', { securityContext: { privileged: true } }),
+            scriptContainer('cat /proc/sys/kernel/shm_rmid_forced', {
+              securityContext: { privileged: true },
+            }),
           ],
         });
       const slashPod = createSysctlPod('sysctl-slash', { name: 'kernel/shm_rmid_forced', value: '1' });

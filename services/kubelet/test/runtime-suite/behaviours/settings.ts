@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, scriptContainer, TestPod } from '../harness.js';
+import { scriptContainer, type TestNode, TestPod } from '../harness.js';
 import { createBoundPvc } from './volume-ownership.js';
 
 const neverRestart = { restartPolicy: 'Never' };
@@ -61,7 +61,10 @@ export const podSettingBehaviours: readonly Behaviour[] = [
         ...neverRestart,
         resources: { limits: { memory: '200Mi' } },
         initContainers: [
-          scriptContainer('true', { name: 'init', resources: { limits: { cpu: '4001m' }, requests: { cpu: '1m' } } }),
+          scriptContainer('true', {
+            name: 'init',
+            resources: { limits: { cpu: '4001m' }, requests: { cpu: '1m' } },
+          }),
         ],
         containers: [
           { name: 'main', command: ['env'], env, envFrom: [{ configMapRef: { name: 'digits' } }] },
@@ -93,7 +96,9 @@ export const podSettingBehaviours: readonly Behaviour[] = [
       const pod = createPod(node, 'read-only-claim', {
         ...neverRestart,
         volumes: [{ name: 'data', persistentVolumeClaim: { ...persistentVolumeClaim, readOnly: true } }],
-        containers: [scriptContainer('touch /data/x', { volumeMounts: [{ name: 'data', mountPath: 'data' }] })],
+        containers: [
+          scriptContainer('touch /data/x', { volumeMounts: [{ name: 'data', mountPath: 'data' }] }),
+        ],
       });
       assert.match(await pod.output(), /Read-only file system/);
     },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, stat, symlink, writeFile } from 'node:fs/promises';
 import { localProvisioner, type PodSpec, provisionedByAnnotation, type Volume } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, scriptContainer, TestPod } from '../harness.js';
+import { scriptContainer, type TestNode, TestPod } from '../harness.js';
 
 /** The runtimes that skip these tests, with the reason. */
 const unsupportedBy = { process: 'everything runs as the kubelet’s user' };
@@ -60,7 +60,10 @@ export const volumeOwnership: readonly Behaviour[] = [
         readPermissions('token-any', {}),
         readPermissions('token-user', { securityContext: { runAsUser: 1000 } }),
         readPermissions('token-group', { securityContext: { fsGroup: 2000 } }),
-        readPermissions('token-users', { securityContext: { runAsUser: 1000 }, initContainers: [otherUserContainer] }),
+        readPermissions('token-users', {
+          securityContext: { runAsUser: 1000 },
+          initContainers: [otherUserContainer],
+        }),
       ]);
       assert.deepEqual(output, ['0 0 644\n', '1000 0 600\n', '0 2000 640\n', '0 0 644\n']);
     },

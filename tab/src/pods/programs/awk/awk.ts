@@ -2,8 +2,8 @@ import type { Task } from '../../system/contract.js';
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { linesOf } from '../../system/pipe.js';
-import { readInputs, resolvePath, readFile } from '../../system/task.js';
-import { type Jump, AwkInterpreter } from './interpreter.js';
+import { readFile, readInputs, resolvePath } from '../../system/task.js';
+import { AwkInterpreter, type Jump } from './interpreter.js';
 import { parseAwk } from './parse.js';
 import { requireSupportedName } from './source.js';
 import type { Rule } from './syntax.js';
@@ -28,7 +28,8 @@ export async function awk(task: Task, args: readonly string[]): Promise<number> 
   const interpreter = new AwkInterpreter(task.stdout);
   applyOptions(interpreter, options);
   const hasExited = interpreter.runAll(begin) === 'exit';
-  if (!hasExited && rules.length + end.length > 0) await processInput(task, options.positionals, interpreter, rules);
+  if (!hasExited && rules.length + end.length > 0)
+    await processInput(task, options.positionals, interpreter, rules);
   interpreter.runAll(end);
   return interpreter.exitCode;
 }
@@ -73,7 +74,8 @@ async function processInput(
 function applyRules(interpreter: AwkInterpreter, rules: readonly Rule[], activeRangeRules: Set<Rule>): Jump {
   for (const rule of rules) {
     const { pattern, endPattern, action } = rule;
-    if (pattern !== undefined && !activeRangeRules.has(rule) && !interpreter.evaluateCondition(pattern)) continue;
+    if (pattern !== undefined && !activeRangeRules.has(rule) && !interpreter.evaluateCondition(pattern))
+      continue;
     if (endPattern === undefined || interpreter.evaluateCondition(endPattern)) activeRangeRules.delete(rule);
     else activeRangeRules.add(rule);
     const jump = interpreter.run(action);

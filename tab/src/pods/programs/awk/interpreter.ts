@@ -2,7 +2,7 @@ import { checkLength, ProgramError, UnsupportedError } from '../../system/errors
 import { applyFunction, applyOperator, substitute } from './functions.js';
 import { AwkMemory, type Reference } from './memory.js';
 import { type Expression, isTarget, type Statement, type Target, wholeRecord } from './syntax.js';
-import { compileRegex, parseInputValue, isTrue, splitText, toNumber, toText, type Value } from './values.js';
+import { compileRegex, isTrue, parseInputValue, splitText, toNumber, toText, type Value } from './values.js';
 
 /**
  * The limit of steps for the whole run. A timeout cannot work, because simulated time does not advance while
@@ -48,10 +48,14 @@ export class AwkInterpreter {
         this.#evaluate(statement.expression);
         return undefined;
       case 'print':
-        this.#write(memory.trackSize(this.#evaluateAndJoin(statement.args, 'OFS') + memory.variableText('ORS')));
+        this.#write(
+          memory.trackSize(this.#evaluateAndJoin(statement.args, 'OFS') + memory.variableText('ORS')),
+        );
         return undefined;
       case 'printf':
-        this.#write(memory.trackSize(this.#evaluateText({ kind: 'call', name: 'sprintf', args: statement.args })));
+        this.#write(
+          memory.trackSize(this.#evaluateText({ kind: 'call', name: 'sprintf', args: statement.args })),
+        );
         return undefined;
       case 'if':
         return this.run(this.evaluateCondition(statement.condition) ? statement.body : statement.otherwise);
@@ -110,9 +114,13 @@ export class AwkInterpreter {
       case 'binary':
         return this.#evaluateBinary(expression);
       case 'in':
-        return Number(this.memory.array(expression.array).has(this.#evaluateAndJoin(expression.subscripts, 'SUBSEP')));
+        return Number(
+          this.memory.array(expression.array).has(this.#evaluateAndJoin(expression.subscripts, 'SUBSEP')),
+        );
       case 'conditional':
-        return this.#evaluate(this.evaluateCondition(expression.condition) ? expression.ifTrue : expression.ifFalse);
+        return this.#evaluate(
+          this.evaluateCondition(expression.condition) ? expression.ifTrue : expression.ifFalse,
+        );
       case 'assignment': {
         const { operator } = expression;
         const target = this.#resolveTarget(expression.target);

@@ -41,7 +41,8 @@ export class AwkMemory {
 
   field(position: Value): Reference {
     const index = toFieldIndex(position);
-    if (index === 0) return { get: () => this.#record, set: (value) => this.setRecord(this.trackSize(value)) };
+    if (index === 0)
+      return { get: () => this.#record, set: (value) => this.setRecord(this.trackSize(value)) };
     return {
       get: () => (index > this.#fields.length ? '' : this.#fields[index - 1]),
       set: (value) => {
@@ -95,7 +96,9 @@ export class AwkMemory {
     const separator = this.variableText('OFS');
     const [first = '', ...otherFields] = this.#fields.map(toText);
     this.#record = parseInputValue(
-      this.trackSize(otherFields.reduce((joinedText, text) => checkLength(joinedText + separator + text), first)),
+      this.trackSize(
+        otherFields.reduce((joinedText, text) => checkLength(joinedText + separator + text), first),
+      ),
     );
   }
 }

@@ -12,7 +12,8 @@ import { compileRegex, unescapeString } from './values.js';
 
 const regexLiteral = /\/(\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]\\\n])*\]|[^/\\\n[])*\//y;
 
-const bareAssignmentError = (place: string) => new UnsupportedError(`an assignment ${place} without parentheses`);
+const bareAssignmentError = (place: string) =>
+  new UnsupportedError(`an assignment ${place} without parentheses`);
 
 /**
  * A recursive-descent parser for awk expressions. Each method parses one level of precedence, from the lowest
@@ -54,7 +55,9 @@ export class ExpressionParser {
 
   parseExpression(): Expression {
     return this.#source.parseNested(() => {
-      const condition = this.#parseLogical(/\|\|/y, () => this.#parseLogical(/&&/y, () => this.#parseMembership()));
+      const condition = this.#parseLogical(/\|\|/y, () =>
+        this.#parseLogical(/&&/y, () => this.#parseMembership()),
+      );
       if (!this.#source.acceptToken(/\?/y)) return condition;
       const ifTrue = this.parseExpression();
       this.#source.expect(/:/y);
@@ -86,7 +89,9 @@ export class ExpressionParser {
   #parseComparison(): Expression {
     const left = this.#parseConcatenation();
     const operator = this.#source.takeToken(this.#isInPrintArguments ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
-    return operator === undefined ? left : { kind: 'binary', operator, left, right: this.#parseConcatenation() };
+    return operator === undefined
+      ? left
+      : { kind: 'binary', operator, left, right: this.#parseConcatenation() };
   }
 
   #parseConcatenation(): Expression {
@@ -171,13 +176,17 @@ export class ExpressionParser {
   }
 
   #parseField(): Target {
-    return { kind: 'field', index: this.#source.acceptToken(/(?=\+\+|--)/y) ? this.#parseAssignment() : this.#parsePrimary() };
+    return {
+      kind: 'field',
+      index: this.#source.acceptToken(/(?=\+\+|--)/y) ? this.#parseAssignment() : this.#parsePrimary(),
+    };
   }
 
   #parseCall(name: FunctionName): Expression {
     const source = this.#source;
     source.position += name.length;
-    const args = source.acceptToken(/\( *\)/y) || !source.acceptToken(/\(/y) ? [] : this.parseListUntil(/\)/y);
+    const args =
+      source.acceptToken(/\( *\)/y) || !source.acceptToken(/\(/y) ? [] : this.parseListUntil(/\)/y);
     const [argsMin, argsMax] = argumentCounts[name];
     if (args.length < argsMin || args.length > argsMax) {
       throw new ProgramError(`wrong number of arguments for ${name}`, 2);

@@ -57,7 +57,8 @@ class Parser {
     const source = this.#source;
     const statements: Statement[] = [];
     source.expect(/\{/y);
-    for (source.skipNewlines(); !source.acceptToken(/\}/y); source.skipNewlines()) statements.push(this.#parseStatement());
+    for (source.skipNewlines(); !source.acceptToken(/\}/y); source.skipNewlines())
+      statements.push(this.#parseStatement());
     return { kind: 'block', statements };
   }
 
@@ -71,7 +72,12 @@ class Parser {
       if (source.acceptToken(/if\b/y)) return this.#parseIf();
       if (source.acceptToken(/for\b/y)) return this.#parseFor();
       if (source.acceptToken(/while\b/y)) {
-        return { kind: 'while', condition: this.#parseCondition(), body: this.#parseLoopBody(), step: emptyStatement };
+        return {
+          kind: 'while',
+          condition: this.#parseCondition(),
+          body: this.#parseLoopBody(),
+          step: emptyStatement,
+        };
       }
       const statement = this.#parseSimpleStatement();
       source.expect(/;|(?=[}\n])/y);
@@ -85,7 +91,9 @@ class Parser {
     switch (keyword) {
       case 'print':
       case 'printf': {
-        const args = source.acceptToken(/(?=$|[;}\n>|])/y) ? [] : this.#expressionParser.parsePrintArguments();
+        const args = source.acceptToken(/(?=$|[;}\n>|])/y)
+          ? []
+          : this.#expressionParser.parsePrintArguments();
         if (source.acceptToken(/>/y)) throw new UnsupportedError('output redirection');
         if (args.length > 0) return { kind: keyword, args };
         if (keyword === 'printf') throw source.syntaxError();
@@ -155,7 +163,10 @@ class Parser {
     const initializer: Statement = { kind: 'expression', expression: parseClause(/;/y) };
     const condition = parseClause(/;/y);
     const step: Statement = { kind: 'expression', expression: parseClause(/\)/y) };
-    return { kind: 'block', statements: [initializer, { kind: 'while', condition, body: this.#parseLoopBody(), step }] };
+    return {
+      kind: 'block',
+      statements: [initializer, { kind: 'while', condition, body: this.#parseLoopBody(), step }],
+    };
   }
 
   #parseLoopBody(): Statement {

@@ -55,12 +55,21 @@ export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: 
     name,
     derSequence(...validity.map(encodeTime)),
     name,
-    derSequence(encodeAlgorithm(oids.rsa), derBitString(derSequence(derInteger(key.modulus), derInteger(publicExponent)))),
-    encodeDer('extensions', derSequence(encodeExtension(oids.basicConstraints, trueValue), altNamesExtension)),
+    derSequence(
+      encodeAlgorithm(oids.rsa),
+      derBitString(derSequence(derInteger(key.modulus), derInteger(publicExponent))),
+    ),
+    encodeDer(
+      'extensions',
+      derSequence(encodeExtension(oids.basicConstraints, trueValue), altNamesExtension),
+    ),
   );
   const digest = createHash('sha256').update(Buffer.from(content, 'hex')).digest('hex');
   const signature = sign(key, derSequence(encodeAlgorithm(oids.sha256), encodeDer('octets', digest)));
-  return encodePem('CERTIFICATE', derSequence(content, encodeAlgorithm(oids.rsaWithSha256), derBitString(signature)));
+  return encodePem(
+    'CERTIFICATE',
+    derSequence(content, encodeAlgorithm(oids.rsaWithSha256), derBitString(signature)),
+  );
 }
 
 function encodeAttribute(text: string): string {
@@ -68,12 +77,17 @@ function encodeAttribute(text: string): string {
   const oid = attributeOids.get(name);
   if (oid === undefined || !value)
     throw new ProgramError(`-subj takes /NAME=VALUE, with the names ${[...attributeOids.keys()].join(' ')}`);
-  return encodeDer('set', derSequence(encodeDer('oid', oid), encodeDer(name === 'C' ? 'printable' : 'utf8', hexOf(value))));
+  return encodeDer(
+    'set',
+    derSequence(encodeDer('oid', oid), encodeDer(name === 'C' ? 'printable' : 'utf8', hexOf(value))),
+  );
 }
 
 function encodeTime(date: Date): string {
   const text = date.toISOString().replace(/[-:T]|\.\d+/g, '');
-  return date.getUTCFullYear() < 2050 ? encodeDer('shortTime', hexOf(text.slice(2))) : encodeDer('longTime', hexOf(text));
+  return date.getUTCFullYear() < 2050
+    ? encodeDer('shortTime', hexOf(text.slice(2)))
+    : encodeDer('longTime', hexOf(text));
 }
 
 function encodeDer(tag: keyof typeof tags, content: string): string {
@@ -98,4 +112,5 @@ const derSequence = (...values: string[]) => encodeDer('sequence', values.join('
 const derInteger = (value: bigint) => encodeDer('integer', hexBytesOf(value).replace(/^[89a-f]/, '00$&'));
 const derBitString = (value: string) => encodeDer('bits', `00${value}`);
 const encodeAlgorithm = (oid: string) => derSequence(encodeDer('oid', oid), nullValue);
-const encodeExtension = (oid: string, items: string) => derSequence(encodeDer('oid', oid), encodeDer('octets', derSequence(items)));
+const encodeExtension = (oid: string, items: string) =>
+  derSequence(encodeDer('oid', oid), encodeDer('octets', derSequence(items)));

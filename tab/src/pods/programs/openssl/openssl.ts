@@ -4,7 +4,7 @@
 import type { Program } from '../../system/contract.js';
 import { ProgramError } from '../../system/errors.js';
 import { Options, parseNumber } from '../../system/options.js';
-import { resolvePath, printLines } from '../../system/task.js';
+import { printLines, resolvePath } from '../../system/task.js';
 import { createCertificatePem, encodeKeyPem } from './certificate.js';
 import { generateKey } from './rsa.js';
 
@@ -43,7 +43,11 @@ const selfSign: Program = (task, args) => {
   const [keyFile = 'privkey.pem', certificateFile] = [options.text('keyout'), options.text('out')];
   files.write(resolvePath(task, keyFile), encodeKeyPem(key));
   if (certificateFile === undefined) task.stdout(certificate);
-  else files.write(resolvePath(task, certificateFile), certificateFile === keyFile ? encodeKeyPem(key) + certificate : certificate);
+  else
+    files.write(
+      resolvePath(task, certificateFile),
+      certificateFile === keyFile ? encodeKeyPem(key) + certificate : certificate,
+    );
   task.stderr('This key is predictable. Use it only in this simulated cluster.\n');
   return 0;
 };

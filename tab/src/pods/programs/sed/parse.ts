@@ -44,7 +44,8 @@ class Parser {
   #parseCommand(depth: number): Command {
     const scanner = this.#scanner;
     const startAddress = this.#parseAddress();
-    const endAddress = startAddress !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#parseEndAddress() : undefined;
+    const endAddress =
+      startAddress !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#parseEndAddress() : undefined;
     if (startAddress?.kind === 'line' && startAddress.number === 0 && endAddress?.kind !== 'match') {
       throw new ProgramError('invalid usage of line address 0');
     }

@@ -12,7 +12,8 @@ const missingFileCode = 2;
 /** The `sed` command of the simulated shell. It supports a subset of GNU sed. */
 export async function sed(task: Task, args: readonly string[]): Promise<number> {
   const backupSuffix = args.map((word) => inPlaceWithSuffix.exec(word)?.[2]).findLast(Boolean);
-  if (backupSuffix !== undefined && /[*/]/.test(backupSuffix)) throw new UnsupportedError('* and / in the suffix of -i');
+  if (backupSuffix !== undefined && /[*/]/.test(backupSuffix))
+    throw new UnsupportedError('* and / in the suffix of -i');
   const options = new Options(
     args.map((word) => word.replace(inPlaceWithSuffix, '$1')),
     'n|quiet|silent E|r|regexp-extended i|in-place e|expression=',
@@ -27,7 +28,10 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
     (name) => name !== '-' && files.read(resolvePath(task, name)) === undefined,
   );
   for (const name of missingFiles) task.stderr(`sed: can't read ${name}: No such file or directory\n`);
-  const fileNames = options.positionals.length === 0 ? ['-'] : options.positionals.filter((name) => !missingFiles.includes(name));
+  const fileNames =
+    options.positionals.length === 0
+      ? ['-']
+      : options.positionals.filter((name) => !missingFiles.includes(name));
   const runScript = (inputs: readonly string[], write: (text: string) => void) =>
     new Editor({ commands, lines: readLines(task, inputs), write, isQuiet: options.has('n') }).run();
   if (options.has('i')) {

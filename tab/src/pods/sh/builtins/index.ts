@@ -1,8 +1,8 @@
 import type { Task } from '../../system/contract.js';
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { resolvePath, printLines, findProgram, readFile, runProgram } from '../../system/task.js';
-import { setDefinition, Jump, type ShellState } from '../state.js';
+import { findProgram, printLines, readFile, resolvePath, runProgram } from '../../system/task.js';
+import { Jump, type ShellState, setDefinition } from '../state.js';
 import type { Builtin } from './contract.js';
 import { jobBuiltins } from './job-control.js';
 import { read } from './read.js';
@@ -63,11 +63,17 @@ const unalias: Builtin = (_task, args, { state }) => {
 };
 
 /** Returns what `type` and `command -v` print about a name. */
-function describeCommand(task: Task, state: ShellState, name: string): { typeOutput: string; commandOutput: string } | undefined {
+function describeCommand(
+  task: Task,
+  state: ShellState,
+  name: string,
+): { typeOutput: string; commandOutput: string } | undefined {
   const aliasText = state.aliases.get(name);
-  if (aliasText !== undefined) return { typeOutput: `an alias for ${aliasText}`, commandOutput: `alias ${name}='${aliasText}'` };
+  if (aliasText !== undefined)
+    return { typeOutput: `an alias for ${aliasText}`, commandOutput: `alias ${name}='${aliasText}'` };
   if (state.functions.has(name)) return { typeOutput: 'a shell function', commandOutput: name };
-  if (builtins.has(name) || builtinPrograms.includes(name)) return { typeOutput: 'a shell builtin', commandOutput: name };
+  if (builtins.has(name) || builtinPrograms.includes(name))
+    return { typeOutput: 'a shell builtin', commandOutput: name };
   if (findProgram(task, name) === undefined) return undefined;
   const path = name.includes('/') ? name : `/bin/${name}`;
   return { typeOutput: path, commandOutput: path };
@@ -86,8 +92,11 @@ const command: Builtin = (task, args, shell) => {
   const options = new Options(args, 'v', { endAtWord: true });
   const [name, ...commandArgs] = options.positionals;
   if (name === undefined) return 0;
-  if (!options.has('v')) return builtins.get(name)?.(task, commandArgs, shell) ?? runProgram(task, options.positionals);
-  const lines = options.positionals.flatMap((word) => describeCommand(task, shell.state, word)?.commandOutput ?? []);
+  if (!options.has('v'))
+    return builtins.get(name)?.(task, commandArgs, shell) ?? runProgram(task, options.positionals);
+  const lines = options.positionals.flatMap(
+    (word) => describeCommand(task, shell.state, word)?.commandOutput ?? [],
+  );
   return lines.length > 0 ? printLines(task, lines) : 1;
 };
 

@@ -2,7 +2,7 @@
 
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { requireContainer, fork, notFoundCode, onAbort, printLines, runProgram } from '../../system/task.js';
+import { fork, notFoundCode, onAbort, printLines, requireContainer, runProgram } from '../../system/task.js';
 import type { Builtin } from './contract.js';
 
 const jobs: Builtin = (task, args, { state }) => {
@@ -16,7 +16,8 @@ const jobs: Builtin = (task, args, { state }) => {
 const wait: Builtin = (task, args, { state }) => {
   const { positionals } = new Options(args, '');
   return fork(task, 'wait', async () => {
-    if (positionals.length === 0) return Promise.all(state.jobs.runningJobs.map(({ exited }) => exited)).then(() => 0);
+    if (positionals.length === 0)
+      return Promise.all(state.jobs.runningJobs.map(({ exited }) => exited)).then(() => 0);
     const exitCodes = await Promise.all(positionals.map((jobSpec) => state.jobs.waitFor(jobSpec)));
     return exitCodes.at(-1) ?? notFoundCode;
   });

@@ -11,7 +11,8 @@ export const read: Builtin = async (task, args) => {
   const options = new Options(args, 'r p=', { endAtWord: true });
   const variableNames = options.positionals;
   const invalidName = variableNames.find((name) => !/^[A-Za-z_]\w*$/.test(name));
-  if (invalidName !== undefined) throw new ProgramError(`read: '${invalidName}' is not a valid variable name`);
+  if (invalidName !== undefined)
+    throw new ProgramError(`read: '${invalidName}' is not a valid variable name`);
   if (options.has('p')) task.stderr(options.text('p') ?? '');
   const { pieces, isComplete } = await rejectIfKilled(task.signal, readLine(task, options.has('r')));
   if (variableNames.length === 0) setDefinition(task.env, 'REPLY', joinPieces(pieces));
@@ -19,7 +20,8 @@ export const read: Builtin = async (task, args) => {
   const fields = splitFields(pieces, separators);
   for (const [index, name] of variableNames.entries()) {
     const field = fields[index];
-    const takesRest = field !== undefined && index === variableNames.length - 1 && fields.length > variableNames.length;
+    const takesRest =
+      field !== undefined && index === variableNames.length - 1 && fields.length > variableNames.length;
     const value = takesRest
       ? trimEnd(joinPieces(pieces).slice(field.start), separators)
       : joinPieces(field?.pieces ?? []);

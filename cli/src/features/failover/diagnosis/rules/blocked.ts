@@ -3,17 +3,28 @@
  * `row` is the failed test case.
  */
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { addReplica, specChange, hostnameKey, spreadReplicas } from '../remedies.js';
+import { addReplica, hostnameKey, specChange, spreadReplicas } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
+import {
+  eventsOf,
+  findOutages,
+  isInUse,
+  isTargeted,
+  nameOf,
+  periodsWhere,
+  podsOf,
+  stateAt,
+} from '../timeline.js';
 import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../workload-settings.js';
-import { stateAt, eventsOf, isTargeted, isInUse, nameOf, findOutages, periodsWhere, podsOf } from '../timeline.js';
 
 const pendingMsMin = 10_000;
 
 export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
   const fault = row.result.faults.at(-1);
   if (row.result.name !== 'drain' || !violates(row.result, 'completes')) return [];
-  const pod = podsOf(row, workload).find((item) => isTargeted(fault, item) && !item.changes.at(-1)?.isTerminating);
+  const pod = podsOf(row, workload).find(
+    (item) => isTargeted(fault, item) && !item.changes.at(-1)?.isTerminating,
+  );
   const budgets = budgetsOf(row, workload);
   if (pod === undefined || workload.kind === 'DaemonSet') return [];
   const baseFinding = { id: 'budget-blocks-drain', certainty: 'observed', workload } as const;
@@ -31,7 +42,10 @@ export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[
         ...baseFinding,
         evidence: `${notEvictedText} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
         advice: `Set maxUnavailable: 1 in the budget. ${replicaRemedy?.advice ?? ''}`.trim(),
-        changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 }), ...(replicaRemedy?.changes ?? [])],
+        changes: [
+          specChange(budget, { minAvailable: null, maxUnavailable: 1 }),
+          ...(replicaRemedy?.changes ?? []),
+        ],
       };
     });
 }
@@ -55,7 +69,8 @@ export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Findin
   const maxUnavailable = workload.strategy?.rollingUpdate?.maxUnavailable ?? 1;
   if (fault === undefined || row.result.name !== 'rolling-restart' || !violates(row.result, 'completes'))
     return [];
-  if (resolveIntOrPercent(maxUnavailable, workload) >= 1 || !pods.some((pod) => isTargeted(fault, pod))) return [];
+  if (resolveIntOrPercent(maxUnavailable, workload) >= 1 || !pods.some((pod) => isTargeted(fault, pod)))
+    return [];
   const [blockingMessage] = [
     ...pods.flatMap(({ changes }) => stateAt(changes, fault.toMs)?.unschedulable ?? []),
     ...[

@@ -5,17 +5,17 @@
 import { humanDuration } from '@kubelab/chaos';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { statefulReason } from '../workload-settings.js';
 import {
-  stateAt,
   isAvailable,
   isTargeted,
   isUnresponsive,
-  quoteLoggedError,
   periodsWhere,
   podsOf,
+  quoteLoggedError,
   servicesOf,
+  stateAt,
 } from '../timeline.js';
+import { statefulReason } from '../workload-settings.js';
 
 const hangMsMin = 20_000;
 const persistentMsMin = 8_000;
@@ -56,7 +56,8 @@ export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Find
     const baseFinding = { certainty: 'likely', workload, explainedSymptoms } as const;
     const callerKeys = servicesOf(row, workload).flatMap(({ callers }) => callers);
     const callers = row.pods.filter((pod) => callerKeys.includes(pod.key) && !pods.includes(pod));
-    const logExcerpt = [...callers, ...pods].map((pod) => quoteLoggedError(pod, errorPeriod)).find(Boolean) ?? '';
+    const logExcerpt =
+      [...callers, ...pods].map((pod) => quoteLoggedError(pod, errorPeriod)).find(Boolean) ?? '';
     const availableCount = pods.filter((pod) =>
       isAvailable(row, pod, (errorPeriod.fromMs + errorPeriod.toMs) / 2),
     ).length;
@@ -64,7 +65,9 @@ export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Find
       const quorumNote =
         availableCount * 2 <= workload.replicas ? ' The remaining replicas were no majority.' : '';
       const advice = 'Check that another replica is promoted automatically, and that callers switch to it.';
-      return [{ ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorumNote}${logExcerpt}`, advice }];
+      return [
+        { ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorumNote}${logExcerpt}`, advice },
+      ];
     }
     const advice = `After an error or a timeout, the callers of ${workload.name} must close the connection, resolve the name again and reconnect.`;
     return [{ ...baseFinding, id: 'no-reconnect', evidence: `${evidence}${logExcerpt}`, advice }];

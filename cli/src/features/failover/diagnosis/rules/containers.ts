@@ -7,18 +7,18 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
 import { addReadinessProbe, containerChange, replaceHandler } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { describeProbe, findServingContainer } from '../workload-settings.js';
 import {
-  stateAt,
   canServe,
   eventsOf,
-  isTargeted,
-  quoteLoggedError,
-  nameOf,
   findOutages,
+  isTargeted,
+  nameOf,
   podsOf,
   propagationMs,
+  quoteLoggedError,
+  stateAt,
 } from '../timeline.js';
+import { describeProbe, findServingContainer } from '../workload-settings.js';
 
 const probeKillPattern = /^Killing: Container (\S+) failed (liveness|startup) probe/;
 /** Exit codes after SIGKILL and after a node's restart, which the faults themselves cause. */
@@ -69,8 +69,13 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Find
     const advice = isTargeted(fault, pod)
       ? 'Make the program start after an unclean shutdown, for example by discarding stale lock files.'
       : 'Fix the error in its log. If a dependency is unavailable, retry instead of exiting.';
-    const readyAtMs = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs)?.timeMs;
-    const period = { fromMs: firstExit.timeMs - propagationMs, toMs: (readyAtMs ?? lastExitEvent.timeMs) + propagationMs };
+    const readyAtMs = pod.changes.find(
+      ({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs,
+    )?.timeMs;
+    const period = {
+      fromMs: firstExit.timeMs - propagationMs,
+      toMs: (readyAtMs ?? lastExitEvent.timeMs) + propagationMs,
+    };
     // While another workload is down, that outage is the better explanation of the client's errors.
     const isOnlyOutage = row.workloads.every(
       (other) => other === workload || findOutages(row, other).length === 0,
@@ -107,7 +112,9 @@ function findProbeKill(row: Row, { spec }: WorkloadRecord, pod: PodRecord): Prob
   if (event !== undefined && killedContainer !== undefined) return { pod, container: killedContainer, event };
   if (row.result.faults.some((fault) => isTargeted(fault, pod))) return undefined;
   for (const container of spec.containers.filter(({ livenessProbe: probe }) => probe && !probe.tcpSocket)) {
-    const initialStatus = stateAt(pod.changes, row.startMs)?.containers.find(({ name }) => name === container.name);
+    const initialStatus = stateAt(pod.changes, row.startMs)?.containers.find(
+      ({ name }) => name === container.name,
+    );
     const restart = pod.changes.find(({ containers }) =>
       containers.some(
         ({ name, restarts, lastExit }) =>
@@ -195,13 +202,15 @@ function reportBystanderKill(
     event.timeMs,
     ...killedPods.flatMap((item) => eventsOf(row, item, probeKillPattern)[0]?.timeMs ?? []),
   );
-  const wasServing = (successRate(row, { fromMs: firstKillAtMs - 3_000, toMs: firstKillAtMs - 500 }) ?? 0) >= 0.9;
+  const wasServing =
+    (successRate(row, { fromMs: firstKillAtMs - 3_000, toMs: firstKillAtMs - 500 }) ?? 0) >= 0.9;
   const probe = replaceHandler(livenessProbe, { tcpSocket: { port } });
   return [
     {
       id: 'liveness-checks-dependency',
       // If a peer failed, the probe may also have failed under the additional load.
-      certainty: isConfirmed && hasErrorStatus && killedPods.length >= workload.replicas ? 'observed' : 'likely',
+      certainty:
+        isConfirmed && hasErrorStatus && killedPods.length >= workload.replicas ? 'observed' : 'likely',
       workload,
       explainedSymptoms: wasServing ? symptomsSince(row, firstKillAtMs) : undefined,
       evidence: `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. Its liveness probe is ${describeProbe(livenessProbe)}.${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
@@ -217,7 +226,10 @@ export function detectStuckContainer(row: Row, workload: WorkloadRecord): Findin
   const usesPort = pods.some(({ sockets }) => sockets.some(({ listening }) => listening.includes(port ?? 0)));
   return pods.flatMap((pod): Finding[] => {
     const lastChange = pod.changes.at(-1);
-    const period = { fromMs: containerStartTime(pod, container.name, row.result.toMs), toMs: row.result.toMs };
+    const period = {
+      fromMs: containerStartTime(pod, container.name, row.result.toMs),
+      toMs: row.result.toMs,
+    };
     const isRunning = lastChange?.containers.some(
       ({ name, state }) => name === container.name && state === 'Running',
     );
@@ -236,7 +248,8 @@ export function detectStuckContainer(row: Row, workload: WorkloadRecord): Findin
         id: 'stuck-after-restart',
         certainty: isPortClosed ? 'observed' : 'likely',
         workload,
-        explainedSymptoms: lastChange?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
+        explainedSymptoms:
+          lastChange?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
         evidence: `${humanDuration(period.toMs - period.fromMs)} after its start, ${nameOf(pod)} ${isPortClosed ? `did not listen on port ${port}` : 'was not ready'}.${quoteLoggedError(pod, period)}`,
         advice: `Check in its log what the program waits for. ${probeRemedy?.advice ?? ''}`.trim(),
         changes: probeRemedy?.changes,

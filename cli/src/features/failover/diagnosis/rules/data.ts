@@ -6,8 +6,8 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, type Row, violates } from '../row.js';
-import { hasPersistentVolume, statefulReason } from '../workload-settings.js';
 import { isTargeted, podsOf, propagationMs } from '../timeline.js';
+import { hasPersistentVolume, statefulReason } from '../workload-settings.js';
 
 /** Replication and flushing normally lag by less than this. */
 const lagMsMax = 10_000;
@@ -30,7 +30,8 @@ export function detectLostWrites(row: Row): Finding[] {
   const missingWrites = writes.filter(({ isLost }) => isLost);
   // Also gives up if this count differs from the report's, which happens when values in the saved log were
   // redacted.
-  if (missingWrites.length <= (limits.lostWrites ?? 0) || missingWrites.length !== figures?.lostWrites) return [];
+  if (missingWrites.length <= (limits.lostWrites ?? 0) || missingWrites.length !== figures?.lostWrites)
+    return [];
   const faultAfter = ({ timeMs }: Write): FaultPeriod | undefined =>
     faults.find(({ toMs }) => toMs + propagationMs >= timeMs) ?? faults.at(-1);
   const lastLostWrite = missingWrites.at(-1);
@@ -43,10 +44,12 @@ export function detectLostWrites(row: Row): Finding[] {
     .sort((a, b) => b - a);
   const [oldestAgeMs = 0, newestAgeMs = 0] = [agesMs[0], agesMs.at(-1)];
   const statefulWorkloads = row.workloads.filter(
-    (item) => statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isTargeted(fault, pod)),
+    (item) =>
+      statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isTargeted(fault, pod)),
   );
   const workload = statefulWorkloads.length === 1 ? statefulWorkloads[0] : undefined;
-  const formatOffset = (ms: number): string => `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
+  const formatOffset = (ms: number): string =>
+    `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
   const timingText = `The lost writes were acknowledged between ${formatOffset(oldestAgeMs)} and ${formatOffset(newestAgeMs)} the start of ${isTotalLoss || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
   const baseFinding = {
     certainty: 'likely',
@@ -58,7 +61,11 @@ export function detectLostWrites(row: Row): Finding[] {
     return [{ ...baseFinding, ...explainLostData(baseFinding.evidence, workload, fault, isTotalLoss) }];
   if (fault.healedMs !== undefined && newestAgeMs < -propagationMs && workload?.replicas !== 1)
     return [
-      { ...baseFinding, id: 'split-brain', advice: 'Acknowledge a write only after a majority has stored it.' },
+      {
+        ...baseFinding,
+        id: 'split-brain',
+        advice: 'Acknowledge a write only after a majority has stored it.',
+      },
     ];
   const advice = 'Acknowledge a write only after it is on disk and, with replicas, on another replica.';
   return [{ ...baseFinding, id: 'acknowledged-too-early', advice }];

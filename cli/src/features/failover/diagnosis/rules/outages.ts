@@ -6,28 +6,34 @@ import type { FaultPeriod, Period } from '../../contract.js';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
   addReplica,
-  specChange,
-  hostnameKey,
   findKnownRequest,
+  hostnameKey,
   setReadinessProbe,
+  specChange,
   spreadReplicas,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
-import { budgetsOf, describeProbe, resolveIntOrPercent, findServingContainer, statefulReason } from '../workload-settings.js';
 import {
-  stateAt,
   canServe,
   eventsOf,
-  isAvailable,
-  isTargeted,
-  isInUse,
-  nameOf,
   findOutages,
+  isAvailable,
+  isInUse,
+  isTargeted,
+  nameOf,
   periodsWhere,
   podsOf,
   propagationMs,
   servicesOf,
+  stateAt,
 } from '../timeline.js';
+import {
+  budgetsOf,
+  describeProbe,
+  findServingContainer,
+  resolveIntOrPercent,
+  statefulReason,
+} from '../workload-settings.js';
 import { budgetText } from './blocked.js';
 
 /** After an outage, the callers may need this long to become ready again. */
@@ -121,7 +127,10 @@ function successRateDuring(row: Row, outage: Outage): number {
         fromMs: fromMs + propagationMs,
         toMs: Math.min(toMs - marginMs, fromMs + 2 * propagationMs),
       };
-      return Math.max(successRate(row, earlyPeriod) ?? 0, successRate(row, { fromMs, toMs: toMs - marginMs }) ?? 0);
+      return Math.max(
+        successRate(row, earlyPeriod) ?? 0,
+        successRate(row, { fromMs, toMs: toMs - marginMs }) ?? 0,
+      );
     });
   return Math.min(1, ...rates);
 }
@@ -130,7 +139,12 @@ function explainOutage(row: Row, outage: Outage, certainty: Finding['certainty']
   const { workload } = outage;
   if (servicesOf(row, workload).length === 0 && outage.fault.node && !isInUse(row, workload)) return [];
   const explainedSymptoms = symptomsOf(row, outage);
-  return findOutageReasons(row, outage).map((reason) => ({ ...reason, certainty, workload, explainedSymptoms }));
+  return findOutageReasons(row, outage).map((reason) => ({
+    ...reason,
+    certainty,
+    workload,
+    explainedSymptoms,
+  }));
 }
 
 function findOutageReasons(row: Row, outage: Outage): OutageReason[] {
@@ -184,7 +198,9 @@ function rolloutReasons(row: Row, { workload, summary }: Outage): OutageReason[]
     {
       id: 'rollout-stops-all',
       evidence: `${summary} With ${setting}, all old pods stopped before a new one was ready.`,
-      advice: statefulEvidence ? `${advice}, but only if old and new pods can run together: ${statefulEvidence}.` : `${advice}.`,
+      advice: statefulEvidence
+        ? `${advice}, but only if old and new pods can run together: ${statefulEvidence}.`
+        : `${advice}.`,
       changes: statefulEvidence ? [] : [specChange(workload, { strategy })],
     },
   ];

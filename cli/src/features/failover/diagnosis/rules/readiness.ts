@@ -7,27 +7,27 @@ import { socketSampleMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
   addReadinessProbe,
-  fixEarlyReadiness,
-  specChange,
   containerChange,
   findKnownRequest,
+  fixEarlyReadiness,
   setReadinessProbe,
+  specChange,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { describeProbe, findServingContainer } from '../workload-settings.js';
 import {
-  stateAt,
   eventsOf,
   isEndpoint,
   isInUse,
   isUnresponsive,
-  quoteLoggedError,
   nameOf,
   periodsWhere,
   podsOf,
   propagationMs,
+  quoteLoggedError,
   servicesOf,
+  stateAt,
 } from '../timeline.js';
+import { describeProbe, findServingContainer } from '../workload-settings.js';
 
 /** A readiness probe that detects a failure within this time is not reported as too slow. */
 const fastProbeSeconds = 10;
@@ -139,7 +139,9 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       const firstOpenSample = pod.sockets.find(
         ({ timeMs, listening }) => timeMs > readyAtMs && listening.includes(port ?? 0),
       );
-      const wasPortClosed = firstOpenSample && stateAt(pod.sockets, firstOpenSample.timeMs - 1)?.listening.includes(port ?? 0) === false;
+      const wasPortClosed =
+        firstOpenSample &&
+        stateAt(pod.sockets, firstOpenSample.timeMs - 1)?.listening.includes(port ?? 0) === false;
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
       const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleMs - readyAtMs : 0;
       const period = { fromMs: readyAtMs, toMs: errorBurst.at(-1)?.toMs ?? readyAtMs };
@@ -147,7 +149,11 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + propagationMs))
         return [];
       const logExcerpt = quoteLoggedError(pod, period);
-      if (probe && !logExcerpt && (successRate(row, { fromMs: readyAtMs - 1_000, toMs: readyAtMs - 300 }) ?? 0) < 1)
+      if (
+        probe &&
+        !logExcerpt &&
+        (successRate(row, { fromMs: readyAtMs - 1_000, toMs: readyAtMs - 300 }) ?? 0) < 1
+      )
         return [];
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.

@@ -6,8 +6,8 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { containerChange, delayShutdown } from '../remedies.js';
 import { type Attempt, type Finding, type Row, symptomsIn } from '../row.js';
-import { graceSeconds, preStopSeconds, findServingContainer } from '../workload-settings.js';
 import { canServe, eventsOf, isInUse, nameOf, podsOf, propagationMs, servicesOf } from '../timeline.js';
+import { findServingContainer, graceSeconds, preStopSeconds } from '../workload-settings.js';
 
 /** The client may notice an exit this long before the pod's status shows it. */
 const statusDelayMs = 1_500;
@@ -32,7 +32,8 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
     const exit = pod.changes
       .flatMap(({ timeMs, containers }) => containers.map((item) => ({ timeMs, ...item })))
       .find(
-        ({ timeMs, name, state }) => timeMs >= deletedAtMs && name === container.name && state === 'Terminated',
+        ({ timeMs, name, state }) =>
+          timeMs >= deletedAtMs && name === container.name && state === 'Terminated',
       );
     const graceMs = graceSeconds(workload) * 1_000;
     const exitedAtMs = exit?.timeMs ?? pod.removedMs ?? row.result.toMs;
@@ -58,7 +59,8 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
       ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + delayMs - marginMs,
     );
     const errorsAtExit = routedErrors.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
-    const isRejected = ({ fromMs, result }: Attempt): boolean => fromMs >= deletedAtMs || result === 'refused';
+    const isRejected = ({ fromMs, result }: Attempt): boolean =>
+      fromMs >= deletedAtMs || result === 'refused';
     const shutdownDuration = humanDuration(exitedAtMs - deletedAtMs);
     const certainty = isInUse(row, workload) ? 'observed' : 'likely';
     const baseFinding = { certainty, workload, ...delayShutdown(row, workload, hasHookFailed) } as const;
@@ -73,7 +75,9 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
       (isQuickExit || errorsAtExit.length < routedErrors.length)
     ) {
       const isRefused = container.readinessProbe && routedErrors.some(({ result }) => result === 'refused');
-      const hookText = hasHookFailed ? 'Its preStop hook failed.' : 'Its preStop hook did not keep it serving.';
+      const hookText = hasHookFailed
+        ? 'Its preStop hook failed.'
+        : 'Its preStop hook did not keep it serving.';
       return {
         ...baseFinding,
         id: 'no-shutdown-delay',
@@ -100,7 +104,9 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
  * independently, each after its own preStop hook.
  */
 export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
-  const hooklessContainers = workload.spec.containers.filter(({ lifecycle }) => lifecycle?.preStop === undefined);
+  const hooklessContainers = workload.spec.containers.filter(
+    ({ lifecycle }) => lifecycle?.preStop === undefined,
+  );
   return findShutdowns(row, workload)
     .filter(({ delayMs }) => delayMs > 0 && hooklessContainers.length > 0)
     .map(({ pod, deletedAtMs, delayMs }) => {
@@ -125,7 +131,10 @@ export function detectLingeringConnections(row: Row, workload: WorkloadRecord): 
       id: 'connections-not-drained',
       certainty: 'likely',
       workload,
-      explainedSymptoms: symptomsIn(row, { fromMs: exitedAtMs - statusDelayMs, toMs: exitedAtMs + statusDelayMs }),
+      explainedSymptoms: symptomsIn(row, {
+        fromMs: exitedAtMs - statusDelayMs,
+        toMs: exitedAtMs + statusDelayMs,
+      }),
       evidence: `Requests failed when ${nameOf(pod)} ${wasKilled ? 'was killed' : 'exited'}, although it had been terminating for ${humanDuration(exitedAtMs - deletedAtMs)}.`,
       advice: `${wasKilled ? 'Make sure that the server gets SIGTERM and handles it. ' : ''}Close keep-alive connections between requests before exiting. Let callers resolve the name again and retry.`,
     }));

@@ -91,6 +91,8 @@ function anchorOf(title: string): string {
 /** Returns the paragraph that follows a heading of the glossary. */
 export function findDefinition({ sections }: Chapter, anchor: string | undefined): string | undefined {
   const blocks = sections.flatMap((section) => section.blocks);
-  const headingIndex = blocks.findIndex((block) => isToken(block, 'heading') && anchorOf(block.text) === anchor);
+  const headingIndex = blocks.findIndex(
+    (block) => isToken(block, 'heading') && anchorOf(block.text) === anchor,
+  );
   return headingIndex < 0 ? undefined : plainText(blocks.slice(headingIndex + 1, headingIndex + 2));
 }

@@ -56,7 +56,12 @@ export function buildSlides({ steps, lessons, result }: LabRun): LabSlide[] {
     if (reachedLesson.prediction === undefined && !steps.has(reachedLesson.step)) break;
     const endStep = lessons[index + 1]?.step;
     const isComplete = endStep !== undefined || result !== undefined;
-    slides.push({ kind: 'outcome', steps: stepsBetween(reachedLesson.step, endStep), isComplete, ...reachedLesson });
+    slides.push({
+      kind: 'outcome',
+      steps: stepsBetween(reachedLesson.step, endStep),
+      isComplete,
+      ...reachedLesson,
+    });
   }
   return slides;
 }
@@ -70,7 +75,10 @@ export interface StepRow {
 }
 
 /** Splits the steps into those to show and the routine checks that have passed. */
-export function buildStepRows(run: LabRun, stepNumbers: readonly number[]): { visibleRows: StepRow[]; collapsedRows: StepRow[] } {
+export function buildStepRows(
+  run: LabRun,
+  stepNumbers: readonly number[],
+): { visibleRows: StepRow[]; collapsedRows: StepRow[] } {
   const visibleRows: StepRow[] = [];
   const collapsedRows: StepRow[] = [];
   for (const [number, { state, text }] of run.steps) {

@@ -22,15 +22,20 @@ const partsByWord = new Map(
   }),
 );
 const instancePattern = /(?:node|apiserver|scheduler|controller-manager|etcd-raft|kube-proxy|dns)-\d+/;
-const partNamePattern = new RegExp(`\\b(${instancePattern.source}|(?:${[...partsByWord.keys()].join('|')})s?)\\b`);
+const partNamePattern = new RegExp(
+  `\\b(${instancePattern.source}|(?:${[...partsByWord.keys()].join('|')})s?)\\b`,
+);
 
 /** Returns the part of the diagram that a word names, if that part is currently shown. */
 export function findDiagramPart(word: string, { show, highlight = [] }: Scene): string | undefined {
   const objectPart = [...highlight, ...(show ?? [])].find((part) => part.endsWith(`/${word}`));
   if (objectPart !== undefined || partNamePattern.exec(word)?.[0] !== word) return objectPart;
   const part = word.startsWith('node-') ? `node/${word}` : (partsByWord.get(word.replace(/s$/, '')) ?? word);
-  const candidateParts = part.startsWith('node') ? ['nodes', 'kubelet', 'kube-proxy'] : partsOfComponent(part);
-  const coversPart = (shownPart: string) => candidateParts.includes(shownPart) || partsOfComponent(shownPart).includes(part);
+  const candidateParts = part.startsWith('node')
+    ? ['nodes', 'kubelet', 'kube-proxy']
+    : partsOfComponent(part);
+  const coversPart = (shownPart: string) =>
+    candidateParts.includes(shownPart) || partsOfComponent(shownPart).includes(part);
   return show === undefined || show.some(coversPart) ? part : undefined;
 }
 

@@ -104,7 +104,10 @@ export async function heal(id?: string): Promise<void> {
 
 export async function setVerdictEnabled(isEnabled: boolean): Promise<void> {
   await withErrorMessage(async () => {
-    const report = await callComponent<VerdictReport>(chaosComponent, isEnabled ? 'verdict.start' : 'verdict.stop');
+    const report = await callComponent<VerdictReport>(
+      chaosComponent,
+      isEnabled ? 'verdict.start' : 'verdict.stop',
+    );
     // Force the state to `off`: the response to verdict.stop still carries the last result, and may arrive
     // after the stream has reported `off`.
     verdict.value = isEnabled ? report : { ...report, state: 'off' };

@@ -1,10 +1,10 @@
 import type { FaultField, FaultKind } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
 import {
+  buildFault,
   faultChoices,
   faultGroupOf,
   faultGroups,
-  buildFault,
   withExistingInstances,
 } from '../../model/fault-fields.js';
 import { route } from '../../router.js';
@@ -29,13 +29,17 @@ export function FaultForm() {
   if (choice === undefined) return null;
   const componentNames = components.value.map(({ name }) => name);
   const inputKey = (name: string) => `${choice.kind}.${name}`;
-  const getFieldValue = ({ name, initialValue }: FaultField) => inputs.value[inputKey(name)] ?? withExistingInstances(initialValue, componentNames);
+  const getFieldValue = ({ name, initialValue }: FaultField) =>
+    inputs.value[inputKey(name)] ?? withExistingInstances(initialValue, componentNames);
   const setFieldValue = (name: string, text: string) => {
     inputs.value = { ...inputs.value, [inputKey(name)]: text };
   };
   const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(getFieldValue);
-  const visibleFields = choice.fields.filter(({ shownForEffects }) => shownForEffects?.includes(effect) ?? true);
-  const collectValues = () => Object.fromEntries(visibleFields.map((field) => [field.name, getFieldValue(field)]));
+  const visibleFields = choice.fields.filter(
+    ({ shownForEffects }) => shownForEffects?.includes(effect) ?? true,
+  );
+  const collectValues = () =>
+    Object.fromEntries(visibleFields.map((field) => [field.name, getFieldValue(field)]));
   const submit = async (event: Event) => {
     event.preventDefault();
     isSubmitting.value = true;
@@ -72,7 +76,10 @@ export function FaultForm() {
   );
 }
 
-function KindSelector(props: { readonly selectedKind: FaultKind; readonly onSelect: (kind: FaultKind) => void }) {
+function KindSelector(props: {
+  readonly selectedKind: FaultKind;
+  readonly onSelect: (kind: FaultKind) => void;
+}) {
   return (
     <div class="fault-kinds">
       {faultGroups.map((group) => (
@@ -114,7 +121,11 @@ function Field(props: {
   if (type === 'target' || type === 'link-end' || type === 'choice') {
     const componentNames = components.value.map(({ name }) => name);
     const { choices = [] } = field;
-    const options = { target: [...roleTargets, ...componentNames], 'link-end': ['*', ...componentNames], choice: choices }[type];
+    const options = {
+      target: [...roleTargets, ...componentNames],
+      'link-end': ['*', ...componentNames],
+      choice: choices,
+    }[type];
     return (
       <label class="field">
         {label}

@@ -1,6 +1,6 @@
 import type { Counterexample, VerdictReport } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
-import { clockText, pluralize, countText, durationText } from '../../model/format.js';
+import { clockText, countText, durationText, pluralize } from '../../model/format.js';
 import { setVerdictEnabled, verdict } from './chaos.js';
 
 const stateBadges: Readonly<Record<VerdictReport['state'], readonly [string, string]>> = {

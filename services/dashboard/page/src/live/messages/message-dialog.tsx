@@ -27,11 +27,17 @@ function useMessageDetails(messageRef: MessageRef) {
     let pollCount = 0;
     return poll(async () => {
       const previousDetails = details.peek();
-      const awaitsResponse = previousDetails?.expectsAnswer === true && previousDetails.answer === undefined && error.peek() === '';
+      const awaitsResponse =
+        previousDetails?.expectsAnswer === true &&
+        previousDetails.answer === undefined &&
+        error.peek() === '';
       pollCount += 1;
       if (pollCount > pollsMin && !awaitsResponse) return;
       try {
-        details.value = await requestJson<OpenedMessage>('/dashboard/message', { method: 'POST', body: messageRef });
+        details.value = await requestJson<OpenedMessage>('/dashboard/message', {
+          method: 'POST',
+          body: messageRef,
+        });
       } catch (failure) {
         if (!(failure instanceof ApiError || failure instanceof TypeError)) throw failure;
         if (pollCount >= pollsMin) error.value = failure.message;

@@ -31,7 +31,8 @@ export function useEarlierElections(): EarlierElections {
     readElections(abortController.signal).then(
       (elections) => setResult({ elections, error: '' }),
       (error: unknown) =>
-        abortController.signal.aborted || setResult(({ elections }) => ({ elections, error: messageOf(error) })),
+        abortController.signal.aborted ||
+        setResult(({ elections }) => ({ elections, error: messageOf(error) })),
     );
     return () => abortController.abort();
   }, [isHistoryReady]);

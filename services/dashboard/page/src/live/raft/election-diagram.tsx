@@ -41,7 +41,10 @@ export function ElectionDiagram(props: {
   const boxes: BoxesByMember = new Map(layout.boxes.map((box, index) => [memberNames[index] ?? '', box]));
   const dotLayerRef = useMessageDots(props.showsMessages ? boxes : new Map());
   const lastIndex = Math.max(visibleEntryCount, ...snapshots.map(({ status }) => status?.lastIndex ?? 0));
-  const logIndexes = Array.from({ length: visibleEntryCount }, (_, offset) => lastIndex - visibleEntryCount + 1 + offset);
+  const logIndexes = Array.from(
+    { length: visibleEntryCount },
+    (_, offset) => lastIndex - visibleEntryCount + 1 + offset,
+  );
   return (
     <section class="election card" aria-label="etcd members">
       <div class="election-frame" ref={frameRef}>
@@ -75,7 +78,13 @@ export function ElectionDiagram(props: {
   );
 }
 
-function MemberLinks({ boxes, select }: { readonly boxes: BoxesByMember; readonly select: (selection: string) => void }) {
+function MemberLinks({
+  boxes,
+  select,
+}: {
+  readonly boxes: BoxesByMember;
+  readonly select: (selection: string) => void;
+}) {
   const brokenLinkKeys = findBrokenLinks(
     activeFaults.value,
     components.value.map(({ name }) => name),
@@ -89,7 +98,11 @@ function MemberLinks({ boxes, select }: { readonly boxes: BoxesByMember; readonl
     <svg class="election-links" aria-hidden="true">
       {lines.map(({ key, ends: [start, end] }) => (
         // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users open a member's panel.
-        <g key={key} class={brokenLinkKeys.has(key) ? 'election-link-broken' : ''} onClick={() => select(key)}>
+        <g
+          key={key}
+          class={brokenLinkKeys.has(key) ? 'election-link-broken' : ''}
+          onClick={() => select(key)}
+        >
           <line class="election-link-target" x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
           <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
         </g>
@@ -110,7 +123,9 @@ function NextMessage({ boxes, fontPixels }: { readonly boxes: BoxesByMember; rea
   const labelPosition = { x: (start.x + end.x) / 2, y: (start.y + end.y) / 2 };
   // Place the label above a horizontal line, or to the side of a diagonal line.
   if (fromBox.y === toBox.y) labelPosition.y = (isShort ? fromBox.y : labelPosition.y) - 1.2 * fontPixels;
-  else labelPosition.x += Math.sign(fromBox.y < toBox.y ? toBox.x - fromBox.x : fromBox.x - toBox.x) * 5.5 * fontPixels;
+  else
+    labelPosition.x +=
+      Math.sign(fromBox.y < toBox.y ? toBox.x - fromBox.x : fromBox.x - toBox.x) * 5.5 * fontPixels;
   return (
     <div class="election-message" aria-hidden="true">
       <svg aria-hidden="true">

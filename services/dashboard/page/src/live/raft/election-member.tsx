@@ -5,7 +5,7 @@ import { type RaftMemberSnapshot, roleText, termAt } from '../../model/raft-hist
 import { partsOfComponent } from '../../model/scene.js';
 import { boxStyle } from '../topology/box-style.js';
 import { highlightClass } from '../topology/scene.js';
-import { isTimerLow, formatSeconds, useElectionTimer } from './election-timer.js';
+import { formatSeconds, isTimerLow, useElectionTimer } from './election-timer.js';
 import { raftHistory } from './history.js';
 import { shortName } from './short-name.js';
 import { Votes } from './votes.js';

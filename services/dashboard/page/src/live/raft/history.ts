@@ -5,8 +5,8 @@ import { onRewind } from '../../tab/tab.js';
 import { components, onRaft } from '../live.js';
 
 /**
- * The Raft history since the dashboard was opened, recorded whichever view is open. `raftChangeCount` increases
- * with each addition.
+ * The Raft history since the dashboard was opened, recorded whichever view is open. `raftChangeCount`
+ * increases with each addition.
  */
 export let raftHistory = new RaftHistory();
 export const raftChangeCount = signal(0);
@@ -50,7 +50,8 @@ components.subscribe((states) => {
   for (const { name, sinceMs } of unavailableMembers)
     raftHistory.add(hasSamples(name) ? sinceMs : raftNowMs(), name, undefined);
   const componentNames = states.map(({ name }) => name);
-  const wereMembersRemoved = componentNames.length > 0 && raftHistory.retainMembers(lastReportAtMs, componentNames);
+  const wereMembersRemoved =
+    componentNames.length > 0 && raftHistory.retainMembers(lastReportAtMs, componentNames);
   if (unavailableMembers.length > 0 || wereMembersRemoved) raftChangeCount.value += 1;
 });
 

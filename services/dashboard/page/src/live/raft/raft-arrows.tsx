@@ -25,7 +25,9 @@ export function RaftArrows({
   );
   const messageArrows = memberNames.flatMap((from) =>
     memberNames.map((to) => {
-      const kinds = recentFlows.filter((flow) => flow.from === from && flow.to === to).map(({ kind }) => kind);
+      const kinds = recentFlows
+        .filter((flow) => flow.from === from && flow.to === to)
+        .map(({ kind }) => kind);
       return { from, to, text: kinds.sort().join(', '), look: 'message' };
     }),
   );
@@ -86,6 +88,7 @@ function useRecentMessages(): Flow[] {
       }),
     [],
   );
-  for (const [key, { atMs }] of latestFlows) if (clusterNowMs() - atMs > arrowLifetimeMs) latestFlows.delete(key);
+  for (const [key, { atMs }] of latestFlows)
+    if (clusterNowMs() - atMs > arrowLifetimeMs) latestFlows.delete(key);
   return [...latestFlows.values()];
 }

@@ -2,7 +2,12 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { ageText, clockText, durationText } from '../../model/format.js';
 import { addUnreportedMembers, type Quorum, quorumAt, quorumText } from '../../model/quorum.js';
-import { type Ballot, type RaftHistory, type RaftMemberSnapshot, roleText } from '../../model/raft-history.js';
+import {
+  type Ballot,
+  type RaftHistory,
+  type RaftMemberSnapshot,
+  roleText,
+} from '../../model/raft-history.js';
 import { link } from '../../router.js';
 import { Notice } from '../../ui/notice.js';
 import type { ComponentState } from '../live.js';
@@ -58,7 +63,12 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
         />
       )}
       {atMs === undefined ? (
-        <RaftTimeline history={history} fromMs={timeRange?.fromMs ?? endMs} endMs={endMs} selectedTime={selectedTime} />
+        <RaftTimeline
+          history={history}
+          fromMs={timeRange?.fromMs ?? endMs}
+          endMs={endMs}
+          selectedTime={selectedTime}
+        />
       ) : null}
       <div class="raft-members">
         {snapshots.map((snapshot) => (

@@ -57,10 +57,19 @@ export function Player({ playback }: { readonly playback: Playback }) {
   const states = playback.statesAt(positionMs.value);
   const faults = playback.faultsAt(positionMs.value);
   const activeFaults = faults.filter(({ state }) => state === 'active' || state === 'injecting');
-  const componentNames = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);
-  const linkRates = useMemo(() => linkRatesAt(playback, positionMs.value), [playback, Math.round(positionMs.value / 100)]);
+  const componentNames = useMemo(
+    () => playback.recording.header.components.map(({ name }) => name),
+    [playback],
+  );
+  const linkRates = useMemo(
+    () => linkRatesAt(playback, positionMs.value),
+    [playback, Math.round(positionMs.value / 100)],
+  );
   const parsedFaults = useMemo(
-    () => activeFaults.flatMap(({ fault, injectedAtMs }) => tryParseFault(fault, playback.leadersAt(injectedAtMs))),
+    () =>
+      activeFaults.flatMap(({ fault, injectedAtMs }) =>
+        tryParseFault(fault, playback.leadersAt(injectedAtMs)),
+      ),
     [activeFaults.map(({ id, state }) => `${id} ${state}`).join()],
   );
   return (

@@ -18,13 +18,18 @@ export function RecordedMessages(props: {
   const filter = useSignal('');
   const [firstComponent, secondComponent] = selected.split('|');
   const filterText = filter.value.toLowerCase();
-  const matchingMessages = playback.messagesBetween(positionMs - lookBackMs, positionMs).filter(({ from, to, kind, key }) => {
-    const [sender, receiver] = [playback.diagramNameOf(from), playback.diagramNameOf(to)];
-    const isSelected =
-      selected === '' ||
-      (secondComponent === undefined ? sender === firstComponent || receiver === firstComponent : (sender === firstComponent && receiver === secondComponent) || (sender === secondComponent && receiver === firstComponent));
-    return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(filterText);
-  });
+  const matchingMessages = playback
+    .messagesBetween(positionMs - lookBackMs, positionMs)
+    .filter(({ from, to, kind, key }) => {
+      const [sender, receiver] = [playback.diagramNameOf(from), playback.diagramNameOf(to)];
+      const isSelected =
+        selected === '' ||
+        (secondComponent === undefined
+          ? sender === firstComponent || receiver === firstComponent
+          : (sender === firstComponent && receiver === secondComponent) ||
+            (sender === secondComponent && receiver === firstComponent));
+      return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(filterText);
+    });
   const visibleMessages = matchingMessages.slice(-rowsMax).reverse();
   return (
     <section class="card recorded" aria-label="Messages">
@@ -56,7 +61,10 @@ export function RecordedMessages(props: {
                   {record.from} → {record.to}
                 </td>
                 <td>
-                  <span class={`swatch swatch-${messageGroupOf(record.kind)} recorded-swatch`} aria-hidden="true" />
+                  <span
+                    class={`swatch swatch-${messageGroupOf(record.kind)} recorded-swatch`}
+                    aria-hidden="true"
+                  />
                   <strong>{record.kind}</strong> <span class="muted">{record.key}</span>
                 </td>
                 <td class="number">{bytesText(record.bytes)}</td>

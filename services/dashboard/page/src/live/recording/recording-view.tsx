@@ -45,7 +45,10 @@ export default function RecordingView() {
     if (file === undefined) return;
     isLoading.value = true;
     try {
-      loadedRecording.value = { name: file.name, playback: new Playback(parseRecording(await readRecordingText(file))) };
+      loadedRecording.value = {
+        name: file.name,
+        playback: new Playback(parseRecording(await readRecordingText(file))),
+      };
       errorMessage.value = '';
     } catch (failure) {
       errorMessage.value = messageOf(failure);
@@ -70,7 +73,9 @@ export default function RecordingView() {
     >
       <header class="view-head">
         <h1>Recording</h1>
-        {recording === undefined ? null : <RecordingSummary name={recording.name} playback={recording.playback} />}
+        {recording === undefined ? null : (
+          <RecordingSummary name={recording.name} playback={recording.playback} />
+        )}
         <span class="spacer" />
         <label class="button">
           {recording === undefined ? 'Open a file' : 'Open another'}

@@ -3,14 +3,14 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { FreshnessBanner } from '../../incidents/freshness-banner.js';
-import { mergeActivity } from '../../model/collapse-repeats.js';
-import { clockText } from '../../model/format.js';
 import type { ActivityEntry } from '../../model/activity-entry.js';
 import { findRelatedIncident } from '../../model/activity-log.js';
+import { mergeActivity } from '../../model/collapse-repeats.js';
+import { clockText } from '../../model/format.js';
 import { usePods } from '../../objects/cluster-feeds.js';
 import { link, setQuery } from '../../router.js';
-import { chaosError, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { activityEntries, updateActivity } from '../activity-feed.js';
+import { chaosError, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { lacksComponent } from '../live.js';
 import { emptyServices } from '../service-health.js';
 import { type RecentIncidents, useIncidents } from './incidents.js';
@@ -32,7 +32,11 @@ export function ActivityStrip() {
   const isHealthy = emptyServices.value.length === 0 && recentIncidents.incidents.length === 0;
   return (
     <>
-      <FreshnessBanner freshness={recentIncidents.freshness} receivedAtMs={recentIncidents.receivedMs} error={recentIncidents.error} />
+      <FreshnessBanner
+        freshness={recentIncidents.freshness}
+        receivedAtMs={recentIncidents.receivedMs}
+        error={recentIncidents.error}
+      />
       <ServiceAlerts incidents={recentIncidents.incidents} />
       <section class="happenings" aria-label="What happened">
         {lines.length === 0 && isHealthy ? (
@@ -65,12 +69,16 @@ function useActivityEntries(): ActivityEntry[] {
   const podFeed = usePods('');
   useEffect(() => {
     const podCells = podFeed?.items.items() ?? [];
-    if (podCells.length > 0) updateActivity((activityLog) => activityLog.recordPods(podCells, clusterNowMs()));
+    if (podCells.length > 0)
+      updateActivity((activityLog) => activityLog.recordPods(podCells, clusterNowMs()));
   }, [podFeed?.version.value]);
   return mergeActivity({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
 }
 
-function ActivityLine(props: { readonly entry: ActivityEntry; readonly incident: IncidentSummary | undefined }) {
+function ActivityLine(props: {
+  readonly entry: ActivityEntry;
+  readonly incident: IncidentSummary | undefined;
+}) {
   const { atMs, name, text, tone, scheduler, count } = props.entry;
   // Link to the incident report only if the entry has no link of its own.
   const incident = props.entry.target === undefined ? props.incident : undefined;

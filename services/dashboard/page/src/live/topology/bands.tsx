@@ -5,7 +5,7 @@ import { partsOfHeader, type RowHeader } from '../../model/application.js';
 import type { Chart, PlacedHeader } from '../../model/chart.js';
 import { rateText } from '../../model/format.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
-import { connectionRates, connections, connectionFailures } from '../connections.js';
+import { connectionFailures, connectionRates, connections } from '../connections.js';
 import { boxStyle } from './box-style.js';
 import { lazyComponent } from './lazy-component.js';
 import { podProblems } from './pod-traffic-state.js';
@@ -40,7 +40,8 @@ export function Bands(props: {
     const [failure, rate = 0] = kind === 'service' ? [failureByService.get(key), rates.get(key)] : [];
     const isDown = kind === 'service' && !endpoints && pods?.every(({ tone }) => tone !== 'ready');
     const isUnreachable = kind === 'service' && pods?.every((pod) => podProblems.value.has(pod.key));
-    const hasProblem = isDown || isUnreachable || failure !== undefined || placedHeader.head.isServed === false;
+    const hasProblem =
+      isDown || isUnreachable || failure !== undefined || placedHeader.head.isServed === false;
     return (
       <button
         type="button"
@@ -77,7 +78,9 @@ export function Bands(props: {
             ))}
           </div>
         ))}
-      {connections.value.length === 0 || externalClientsBox === undefined ? null : <TrafficLayer {...props} />}
+      {connections.value.length === 0 || externalClientsBox === undefined ? null : (
+        <TrafficLayer {...props} />
+      )}
       {chart.heads.map(renderHeader)}
       {externalClientsBox === undefined ? null : (
         <button

@@ -12,14 +12,16 @@ export function findBrokenLinks(
 ): ReadonlySet<string> {
   const brokenKeys = new Set<string>();
   const markBroken = (senders: readonly string[], receivers: readonly string[]) => {
-    for (const from of senders) for (const to of receivers) if (from !== to) brokenKeys.add(linkKey(from, to));
+    for (const from of senders)
+      for (const to of receivers) if (from !== to) brokenKeys.add(linkKey(from, to));
   };
   for (const { fault, targets = [] } of faults) {
     const resolveTarget = (target: string) => resolveInstances(target, instanceNames, targets);
     if (fault.kind === 'link') {
       // Leave out faults that affect all links of a component: so many dashed lines would clutter the
       // diagram.
-      if (fault.from !== '*' && fault.to !== '*') markBroken(resolveTarget(fault.from), resolveTarget(fault.to));
+      if (fault.from !== '*' && fault.to !== '*')
+        markBroken(resolveTarget(fault.from), resolveTarget(fault.to));
     } else if (fault.kind === 'isolate') {
       markBroken(
         targets.filter((name) => instanceNames.includes(name)),

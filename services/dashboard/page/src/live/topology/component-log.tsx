@@ -2,9 +2,9 @@ import type { LogLine, LogResponse } from '@kubelab/history/logs';
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
+import { queryHistory } from '../../history-client.js';
 import { clockText } from '../../model/format.js';
 import { poll } from '../../objects/clock.js';
-import { queryHistory } from '../../history-client.js';
 import { setQuery } from '../../router.js';
 
 const linesMax = 6;
@@ -22,7 +22,9 @@ export function ComponentLog({ name }: { readonly name: string }) {
     const refresh = async () => {
       try {
         const query = { component: name, limit: linesMax };
-        lines.value = (await queryHistory<LogResponse>('logs', query, abortController.signal)).lines.toReversed();
+        lines.value = (
+          await queryHistory<LogResponse>('logs', query, abortController.signal)
+        ).lines.toReversed();
         errorMessage.value = '';
       } catch (error) {
         if (abortController.signal.aborted) return;

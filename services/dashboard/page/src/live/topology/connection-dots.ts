@@ -1,7 +1,7 @@
 import type { Connection } from '@kubelab/telemetry/connections';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import type { ConnectionRoute } from '../../model/connection-routes.js';
-import { moveAlong, type Track, buildTrack } from '../../model/track.js';
+import { buildTrack, moveAlong, type Track } from '../../model/track.js';
 
 /** Limits the number of moving dots, and how many connections of one report are animated. */
 const dotsMax = 120;

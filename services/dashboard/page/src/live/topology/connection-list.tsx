@@ -1,5 +1,11 @@
 import './connections.css';
-import { type Connection, explainConnection, resultOf, routeNamesOf, shortKey } from '@kubelab/telemetry/connections';
+import {
+  type Connection,
+  explainConnection,
+  resultOf,
+  routeNamesOf,
+  shortKey,
+} from '@kubelab/telemetry/connections';
 import { useSignal } from '@preact/signals';
 import { clockText } from '../../model/format.js';
 import { hasProblem } from '../../model/recent-connections.js';
@@ -37,8 +43,12 @@ export function ConnectionList(props: {
   const frozenConnections = useSignal<readonly Connection[] | undefined>(undefined);
   const freeze = () => (frozenConnections.value ??= connections.value);
   const unfreeze = () => (frozenConnections.value = undefined);
-  const selectedConnections = (frozenConnections.value ?? connections.value).filter(connectionFilterFor(props.selected));
-  const visibleConnections = (onlyFailures.value ? selectedConnections.filter(hasProblem) : selectedConnections)
+  const selectedConnections = (frozenConnections.value ?? connections.value).filter(
+    connectionFilterFor(props.selected),
+  );
+  const visibleConnections = (
+    onlyFailures.value ? selectedConnections.filter(hasProblem) : selectedConnections
+  )
     .filter((connection) =>
       `${connection.id} ${connection.service} ${routeText(connection)}`.includes(searchText.value.trim()),
     )

@@ -1,4 +1,10 @@
-import { failedAttempts, lastHop, explainConnection, resultOf, shortKey } from '@kubelab/telemetry/connections';
+import {
+  explainConnection,
+  failedAttempts,
+  lastHop,
+  resultOf,
+  shortKey,
+} from '@kubelab/telemetry/connections';
 import { buildConnectionSteps } from '../../model/connection-steps.js';
 import { bytesText, clockText, durationText } from '../../model/format.js';
 import { hasProblem } from '../../model/recent-connections.js';
@@ -29,7 +35,9 @@ export function ConnectionPanel(props: {
     .map(({ name, node }) => node ?? name);
   const unresponsiveNode = components.value.find(
     ({ name, state, sinceMs }) =>
-      failedNodes.includes(name) && (state === 'down' || state === 'silent') && sinceMs < startMs + detectionDelayMs,
+      failedNodes.includes(name) &&
+      (state === 'down' || state === 'silent') &&
+      sinceMs < startMs + detectionDelayMs,
   );
   return (
     <>
@@ -37,12 +45,14 @@ export function ConnectionPanel(props: {
         <ResultBadge connection={connection} /> {protocol} {status} at {clockText(startMs)}
       </p>
       {explanation === '' ? null : (
-        <p class={`side-text connection-reason ${hasProblem(connection) ? 'is-failed' : ''}`}>{explanation}.</p>
+        <p class={`side-text connection-reason ${hasProblem(connection) ? 'is-failed' : ''}`}>
+          {explanation}.
+        </p>
       )}
       {unresponsiveNode === undefined ? null : (
         <p class="side-text">
-          The kubelet of {unresponsiveNode.name} did not respond either. Its pods remain endpoints until the node is
-          marked NotReady.
+          The kubelet of {unresponsiveNode.name} did not respond either. Its pods remain endpoints until the
+          node is marked NotReady.
         </p>
       )}
       {resultOf(connection) === 'rerouted' ? (

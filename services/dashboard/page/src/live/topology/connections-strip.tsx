@@ -2,7 +2,7 @@ import './connections.css';
 import { explainConnection, resultOf, shortKey } from '@kubelab/telemetry/connections';
 import { clockText, rateText } from '../../model/format.js';
 import { hasProblem, lastSeenMs } from '../../model/recent-connections.js';
-import { connectionRates, connections, connectionFailures } from '../connections.js';
+import { connectionFailures, connectionRates, connections } from '../connections.js';
 import { routeText } from './connection-list.js';
 
 /** How long an unresolved failure is shown instead of later successful connections. */
@@ -15,7 +15,10 @@ const failureDisplayMs = 120_000;
 export function ConnectionsStrip({ select }: { readonly select: (selection: string) => void }) {
   const [latestConnection, latestFailure] = [connections.value.at(-1), connectionFailures.value.at(-1)];
   if (latestConnection === undefined) return null;
-  const shownConnection = latestFailure && lastSeenMs(latestConnection) - lastSeenMs(latestFailure) < failureDisplayMs ? latestFailure : latestConnection;
+  const shownConnection =
+    latestFailure && lastSeenMs(latestConnection) - lastSeenMs(latestFailure) < failureDisplayMs
+      ? latestFailure
+      : latestConnection;
   const totalRate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
   const isBad = hasProblem(shownConnection);
   // A connection that had a problem but is now open is shown as rerouted.

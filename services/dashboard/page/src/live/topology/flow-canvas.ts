@@ -3,11 +3,11 @@
 
 import { bottomOf } from '../../model/boxes.js';
 import type { Flow } from '../../model/flows.js';
-import { messageGroupOf, type MessageGroup, messageGroups } from '../../model/message-groups.js';
 import type { Layout } from '../../model/layout.js';
+import { type MessageGroup, messageGroupOf, messageGroups } from '../../model/message-groups.js';
 import { linkKey } from '../../model/rates.js';
 import { routeOf } from '../../model/routes.js';
-import { moveAlong, type Track, buildTrack } from '../../model/track.js';
+import { buildTrack, moveAlong, type Track } from '../../model/track.js';
 
 /** Limit of visible sparks. Additional messages make sparks wider instead. */
 const sparksMax = 1_200;
@@ -129,7 +129,10 @@ export class FlowCanvas {
     this.#animate();
   }
 
-  setLinks(links: readonly DrawnLink[], options: { selected: string; hiddenGroups: ReadonlySet<MessageGroup> }): void {
+  setLinks(
+    links: readonly DrawnLink[],
+    options: { selected: string; hiddenGroups: ReadonlySet<MessageGroup> },
+  ): void {
     this.#links = links;
     this.#linkKeys = new Set(links.map(({ key }) => key));
     this.#selectedKey = options.selected;
@@ -255,7 +258,8 @@ export class FlowCanvas {
     context.strokeStyle = this.#colours.accent;
     for (const { key, style } of this.#links) {
       const touchesSelection =
-        style === 'busy' && key.split('|').some((end) => end === this.#selectedKey || end === this.#hoveredKey);
+        style === 'busy' &&
+        key.split('|').some((end) => end === this.#selectedKey || end === this.#hoveredKey);
       if (touchesSelection || key === this.#selectedKey || key === this.#hoveredKey) stroke(key);
     }
   }
@@ -294,7 +298,11 @@ function readColours(element: Element): Colours {
   const style = getComputedStyle(element);
   const readCssVariable = (name: string) => style.getPropertyValue(name).trim();
   return {
-    links: { faulty: readCssVariable('--bad'), quiet: readCssVariable('--line'), busy: readCssVariable('--line-strong') },
+    links: {
+      faulty: readCssVariable('--bad'),
+      quiet: readCssVariable('--line'),
+      busy: readCssVariable('--line-strong'),
+    },
     accent: readCssVariable('--accent'),
     groups: {
       raft: readCssVariable('--kind-raft'),

@@ -3,9 +3,9 @@ import { type ReadonlySignal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
+import { queryHistory } from '../../history-client.js';
 import { findRelatedIncident } from '../../model/activity-log.js';
 import { poll } from '../../objects/clock.js';
-import { queryHistory } from '../../history-client.js';
 import { activityEntries, updateActivity } from '../activity-feed.js';
 
 const pollMs = 1_500;
@@ -44,7 +44,11 @@ export function useIncidents(): RecentIncidents {
         const incident = latestEntry && findRelatedIncident(latestEntry, incidents);
         const version = `${latestEntry?.name} ${latestEntry?.text} ${incident?.id} ${incident?.stepCount}`;
         if (incident === undefined || version === lastCorrectedVersion) return;
-        const { steps } = await queryHistory<Incident>('incident', { id: incident.id }, abortController.signal);
+        const { steps } = await queryHistory<Incident>(
+          'incident',
+          { id: incident.id },
+          abortController.signal,
+        );
         lastCorrectedVersion = version;
         updateActivity((activityLog) => activityLog.correctTimes(steps));
       } catch (error) {

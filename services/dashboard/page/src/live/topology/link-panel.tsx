@@ -10,7 +10,7 @@ import { Checkbox } from '../../ui/checkbox.js';
 import { ActiveFaults } from '../chaos/active-faults.js';
 import { activeFaults, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { watchEdge } from '../live.js';
-import { setCaptureAllowed, isCaptureAllowed } from '../messages/capture.js';
+import { isCaptureAllowed, setCaptureAllowed } from '../messages/capture.js';
 import { MessageDialog } from '../messages/message-dialog.js';
 import { SidePanelHeader } from './side-panel-header.js';
 
@@ -84,18 +84,29 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
           value={filterText.value}
           onInput={(event) => (filterText.value = event.currentTarget.value)}
         />
-        <Checkbox label="Capture contents, without secrets" checked={isCaptureAllowed.value} onChange={setCaptureAllowed} />
+        <Checkbox
+          label="Capture contents, without secrets"
+          checked={isCaptureAllowed.value}
+          onChange={setCaptureAllowed}
+        />
       </div>
       <ul ref={listRef} class="messages" aria-label={`Messages between ${a} and ${b}`}>
         {visibleMessages.length === 0 ? (
           <li class="muted">{records.length === 0 ? 'There are no messages yet.' : 'No message matches.'}</li>
         ) : null}
         {visibleMessages.map((record) => (
-          <MessageRow key={record.id} record={record} ends={[a, b]} onOpen={() => (selectedMessage.value = record)} />
+          <MessageRow
+            key={record.id}
+            record={record}
+            ends={[a, b]}
+            onOpen={() => (selectedMessage.value = record)}
+          />
         ))}
       </ul>
       {b === '*' ? null : <LinkFaults a={a} b={b} />}
-      {selectedMessage.value && <MessageDialog messageRef={selectedMessage.value} close={() => (selectedMessage.value = undefined)} />}
+      {selectedMessage.value && (
+        <MessageDialog messageRef={selectedMessage.value} close={() => (selectedMessage.value = undefined)} />
+      )}
     </>
   );
 }

@@ -29,7 +29,11 @@ export function LinksList(props: {
                 </span>
               </span>
               <span class="number">{rateText(perSecond)}</span>
-              <span class="links-bar" style={{ width: `${(100 * perSecond) / highestRate}%` }} aria-hidden="true" />
+              <span
+                class="links-bar"
+                style={{ width: `${(100 * perSecond) / highestRate}%` }}
+                aria-hidden="true"
+              />
             </button>
           </li>
         ))}

@@ -4,8 +4,8 @@ import type { Chart } from '../../model/chart.js';
 import { pluralize } from '../../model/format.js';
 import { otherNodes } from '../../model/layout.js';
 import { type Machine, noMachine } from '../../model/machine-layout.js';
-import { type NodeCard, describeNode, taintText } from '../../objects/model/nodes.js';
 import { objectLink } from '../../objects/links.js';
+import { describeNode, type NodeCard, taintText } from '../../objects/model/nodes.js';
 import { boxStyle } from './box-style.js';
 import type { BoxContents } from './placement.js';
 import { Pod } from './pod.js';
@@ -33,7 +33,8 @@ export function MachineBox(props: {
   const isOtherNodesBox = box.name === otherNodes;
   const notReadyNodes = nodes.filter(({ ready }) => !ready).map(({ name }) => name);
   const isNotReady = nodes.length > 0 && notReadyNodes.length === nodes.length;
-  const isStatusStale = !isOtherNodesBox && !isNotReady && (kubeletState === 'down' || kubeletState === 'silent');
+  const isStatusStale =
+    !isOtherNodesBox && !isNotReady && (kubeletState === 'down' || kubeletState === 'silent');
   const drawnPods = useMemo(
     () =>
       [...chart.pods.values()]
@@ -57,7 +58,9 @@ export function MachineBox(props: {
       </div>
     );
   const highlight = highlightClass(['nodes', `node/${box.name}`]);
-  const status = isOtherNodesBox ? `${nodes.length - notReadyNodes.length} of ${nodes.length} Ready` : nodes[0]?.status;
+  const status = isOtherNodesBox
+    ? `${nodes.length - notReadyNodes.length} of ${nodes.length} Ready`
+    : nodes[0]?.status;
   const tone = notReadyNodes.length > 0 ? 'bad' : isStatusStale || nodes[0]?.unschedulable ? 'warn' : 'good';
   return (
     <section
@@ -87,7 +90,9 @@ export function MachineBox(props: {
           {contents === undefined || isContainer || placeholder ? null : pluralize(pods.length, 'pod')}
         </span>
       </header>
-      {isOtherNodesBox || nodes[0] === undefined ? null : <NodeFacts node={nodes[0]} hasExternalKubelet={hasExternalKubelet} />}
+      {isOtherNodesBox || nodes[0] === undefined ? null : (
+        <NodeFacts node={nodes[0]} hasExternalKubelet={hasExternalKubelet} />
+      )}
       {placeholder === undefined ? drawnPods : <p class="muted machine-placeholder">{placeholder}</p>}
     </section>
   );
@@ -96,9 +101,17 @@ export function MachineBox(props: {
 /**
  * The node's zone, size and taints. Omits the unschedulable taint, because the status badge already shows it.
  */
-function NodeFacts({ node, hasExternalKubelet }: { readonly node: NodeCard; readonly hasExternalKubelet: boolean }) {
+function NodeFacts({
+  node,
+  hasExternalKubelet,
+}: {
+  readonly node: NodeCard;
+  readonly hasExternalKubelet: boolean;
+}) {
   const taints = node.taints.filter(({ key }) => key !== 'node.kubernetes.io/unschedulable').map(taintText);
-  const facts = [...(hasExternalKubelet ? ['external kubelet'] : []), describeNode(node)].filter(Boolean).join(' · ');
+  const facts = [...(hasExternalKubelet ? ['external kubelet'] : []), describeNode(node)]
+    .filter(Boolean)
+    .join(' · ');
   return (
     <p
       class="machine-facts"

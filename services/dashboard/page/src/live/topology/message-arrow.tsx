@@ -1,9 +1,9 @@
 import './message-arrow.css';
 import { parseInstanceName } from '@kubelab/topology';
-import { messageGroupOf } from '../../model/message-groups.js';
 import { clientName, type Layout } from '../../model/layout.js';
+import { messageGroupOf } from '../../model/message-groups.js';
 import { routeOf } from '../../model/routes.js';
-import { moveAlong, buildTrack } from '../../model/track.js';
+import { buildTrack, moveAlong } from '../../model/track.js';
 import { nextMessage } from '../next-message.js';
 import { boxStyle } from './box-style.js';
 
@@ -18,7 +18,10 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
   );
   if (senderCard === undefined || receiverCard === undefined || senderCard === receiverCard) return null;
   // Take the same route as the canvas, which draws each link from the end whose name sorts first.
-  const route = senderCard.name < receiverCard.name ? routeOf(senderCard, receiverCard, layout) : routeOf(receiverCard, senderCard, layout).toReversed();
+  const route =
+    senderCard.name < receiverCard.name
+      ? routeOf(senderCard, receiverCard, layout)
+      : routeOf(receiverCard, senderCard, layout).toReversed();
   const track = buildTrack(route);
   // Two points near the middle of the route give the position and direction of the arrowhead.
   const [tail, head] = [
@@ -29,7 +32,11 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
   moveAlong(track, { distance: track.length / 2, isReversed: false, sideOffset: 0 }, head);
   const degrees = (Math.atan2(head.y - tail.y, head.x - tail.x) * 180) / Math.PI;
   return (
-    <div class="message-arrow" style={{ color: `var(--kind-${messageGroupOf(message.kind)})` }} aria-hidden="true">
+    <div
+      class="message-arrow"
+      style={{ color: `var(--kind-${messageGroupOf(message.kind)})` }}
+      aria-hidden="true"
+    >
       <svg width={layout.width} height={layout.height} aria-hidden="true">
         <polyline points={route.map(({ x, y }) => `${x},${y}`).join(' ')} />
         <path d="M-9-10 11 0-9 10z" transform={`translate(${head.x} ${head.y}) rotate(${degrees})`} />

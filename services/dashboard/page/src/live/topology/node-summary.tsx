@@ -22,7 +22,9 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
   return (
     <ul class="node-summary card" aria-label="Nodes and pods">
       {sortedNodes.slice(0, nodesMax).map(({ name, ready }) => {
-        const nodePods = pods.filter(({ node }) => node === name).sort((a, b) => healthRank(a) - healthRank(b));
+        const nodePods = pods
+          .filter(({ node }) => node === name)
+          .sort((a, b) => healthRank(a) - healthRank(b));
         const [tone, status] = !ready
           ? ['bad', 'NotReady']
           : isDown(name)
@@ -36,7 +38,13 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
               <a href={`#/objects/pods?q=${encodeURIComponent(name)}`}>{pluralize(nodePods.length, 'pod')}</a>
             </p>
             {nodePods.slice(0, podsMax).map((pod) => (
-              <Pod key={pod.uid} pod={pod} variant="wide" isNodeNotReady={!ready} isUnconfirmed={isDown(name)} />
+              <Pod
+                key={pod.uid}
+                pod={pod}
+                variant="wide"
+                isNodeNotReady={!ready}
+                isUnconfirmed={isDown(name)}
+              />
             ))}
           </li>
         );

@@ -1,6 +1,13 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { filterAndLimitRows, toIngressCard, type Row, buildRows, toServiceCard, toSliceCard } from '../../model/application.js';
+import {
+  buildRows,
+  filterAndLimitRows,
+  type Row,
+  toIngressCard,
+  toServiceCard,
+  toSliceCard,
+} from '../../model/application.js';
 import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoveTracker } from '../../model/pod-moves.js';
 import type { Scene } from '../../model/scene.js';
@@ -47,9 +54,14 @@ const slicesWithoutSelector = {
 const emptyBox: BoxContents = { nodes: [], pods: [] };
 
 /**
- * Watches nodes, pods, Services and Ingresses while the topology is shown. `componentNames` are the component names.
+ * Watches nodes, pods, Services and Ingresses while the topology is shown. `componentNames` are the component
+ * names.
  */
-export function usePlacement(componentNames: readonly string[], show: Scene['show'], filter: string): Placement {
+export function usePlacement(
+  componentNames: readonly string[],
+  show: Scene['show'],
+  filter: string,
+): Placement {
   const [podFeed, nodeFeed] = [usePods(''), useNodes()];
   const [podsVersion = 0, nodesVersion = 0] = [podFeed?.version.value, nodeFeed?.version.value];
   const pods = useMemo(() => podFeed?.items.items() ?? [], [podsVersion]);
@@ -98,12 +110,25 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
       placeholder,
       nodes,
     };
-  }, [componentNames, pods, nodes, services, ingresses, slices, moves, error, placeholder, show?.join(), filter]);
+  }, [
+    componentNames,
+    pods,
+    nodes,
+    services,
+    ingresses,
+    slices,
+    moves,
+    error,
+    placeholder,
+    show?.join(),
+    filter,
+  ]);
 }
 
 function reportMoves(moves: readonly PodMove[]): void {
   updateActivity((activityLog) => {
-    for (const { from, to } of moves) activityLog.recordReplacement({ from: from.node, to: to.node }, clusterNowMs());
+    for (const { from, to } of moves)
+      activityLog.recordReplacement({ from: from.node, to: to.node }, clusterNowMs());
   });
 }
 

@@ -7,13 +7,13 @@ import { type Connection, lastHop } from '@kubelab/telemetry/connections';
 import { useEffect, useMemo } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
+import { queryHistory } from '../../history-client.js';
 import type { Chart } from '../../model/chart.js';
 import { bytesText } from '../../model/format.js';
-import { isBroken, type PodLink, buildPodLinks, findPodProblems } from '../../model/pod-traffic.js';
+import { buildPodLinks, findPodProblems, isBroken, type PodLink } from '../../model/pod-traffic.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { poll } from '../../objects/clock.js';
 import type { PodCell } from '../../objects/model/pods.js';
-import { queryHistory } from '../../history-client.js';
 import { browserCluster } from '../../tab/tab.js';
 import { activeFaults } from '../chaos/chaos.js';
 import { connectionFailures } from '../connections.js';
@@ -43,7 +43,11 @@ export function PodLinks(props: {
   );
   const links = useMemo(() => buildPodLinks(flows, networkFaults, chart), [flows, networkFaults, chart]);
   useEffect(() => {
-    const problems = findPodProblems(flows, networkFaults, connectionFailures.peek().flatMap(unresponsivePodOf));
+    const problems = findPodProblems(
+      flows,
+      networkFaults,
+      connectionFailures.peek().flatMap(unresponsivePodOf),
+    );
     // Assign only on a change, because each assignment re-renders all pods.
     if (JSON.stringify([...problems]) !== JSON.stringify([...podProblems.peek()]))
       podProblems.value = problems;

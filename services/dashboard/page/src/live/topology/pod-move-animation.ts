@@ -21,7 +21,9 @@ export function animatePodMoves(root: HTMLElement, moves: readonly PodMove[]): v
   moves.slice(0, animationsMax).forEach(({ from, to }, index) => {
     const target = findByAttribute('data-pod', to.uid);
     const origin =
-      findByAttribute('data-pod', from.uid) ?? findByAttribute('data-machine', from.node) ?? findByAttribute('data-machine', otherNodes);
+      findByAttribute('data-pod', from.uid) ??
+      findByAttribute('data-machine', from.node) ??
+      findByAttribute('data-machine', otherNodes);
     if (target === null || origin === null) return;
     target.dataset.replaces = from.name;
     setTimeout(() => delete target.dataset.replaces, highlightMs + (reducedMotion ? 0 : animationMs));

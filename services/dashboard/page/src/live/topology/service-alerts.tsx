@@ -17,7 +17,9 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
         (subjects.includes(`service/${service}`) ||
           effect?.services.some((candidate) => candidate.service === service)),
     );
-  const services = emptyServices.value.toSorted((a, b) => (findIncident(b)?.id ?? 0) - (findIncident(a)?.id ?? 0));
+  const services = emptyServices.value.toSorted(
+    (a, b) => (findIncident(b)?.id ?? 0) - (findIncident(a)?.id ?? 0),
+  );
   if (services.length === 0) return null;
   return (
     <ul class="service-alerts" aria-label="Services without endpoints">
@@ -38,7 +40,9 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
           </li>
         );
       })}
-      {services.length > alertsMax ? <li title={services.join(', ')}>and {services.length - alertsMax} more</li> : null}
+      {services.length > alertsMax ? (
+        <li title={services.join(', ')}>and {services.length - alertsMax} more</li>
+      ) : null}
     </ul>
   );
 }

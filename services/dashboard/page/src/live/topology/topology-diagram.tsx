@@ -2,20 +2,20 @@ import './plane.css';
 import { parseInstanceName } from '@kubelab/topology';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
-import { type ComponentReport, buildCard, type MemberSnapshot } from '../../model/cards.js';
+import { buildCard, type ComponentReport, type MemberSnapshot } from '../../model/cards.js';
 import type { Flow } from '../../model/flows.js';
-import type { MessageGroup } from '../../model/message-groups.js';
 import { type Layout, runsInContainers } from '../../model/layout.js';
+import type { MessageGroup } from '../../model/message-groups.js';
 import type { LinkRate } from '../../model/rates.js';
 import { plannedLinks } from '../../model/routes.js';
 import { effectiveTheme } from '../../theme.js';
 import { useSize } from '../../ui/use-size.js';
 import { findBrokenLinks } from './broken-links.js';
+import { ComponentCard } from './component-card.js';
 import { FlowCanvas, type SparkClock } from './flow-canvas.js';
+import { lazyComponent } from './lazy-component.js';
 import { MachineBox } from './machine-box.js';
 import { MessageArrow } from './message-arrow.js';
-import { ComponentCard } from './component-card.js';
-import { lazyComponent } from './lazy-component.js';
 import type { Placement } from './placement.js';
 import { useChart } from './use-chart.js';
 
@@ -65,7 +65,9 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
     const newCanvas = new FlowCanvas(element, context, clock);
     flowCanvas.current = newCanvas;
     const unsubscribeFlows = onFlow((flows) => newCanvas.addFlows(flows));
-    const unsubscribeTheme = effectiveTheme.subscribe(() => requestAnimationFrame(() => newCanvas.recolour()));
+    const unsubscribeTheme = effectiveTheme.subscribe(() =>
+      requestAnimationFrame(() => newCanvas.recolour()),
+    );
     // scripts/measurements/dashboard.mjs reads the number of drawn frames, which is not exposed otherwise.
     Object.defineProperty(element, 'framesDrawn', { get: () => newCanvas.framesDrawn });
     return () => {
@@ -99,7 +101,11 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
     );
     const drawnLinks = [...new Set([...busyKeys, ...plannedKeys])].map((key) => ({
       key,
-      style: brokenKeys.has(key) ? ('faulty' as const) : busyKeys.has(key) ? ('busy' as const) : ('quiet' as const),
+      style: brokenKeys.has(key)
+        ? ('faulty' as const)
+        : busyKeys.has(key)
+          ? ('busy' as const)
+          : ('quiet' as const),
     }));
     flowCanvas.current?.setLinks(drawnLinks, { selected, hiddenGroups });
   }, [links, selected, hiddenGroups, faults, plannedKeys, downNames]);
@@ -111,7 +117,9 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
   const { componentNames, states, members, placement, selected, select } = props;
   const frameRef = useRef<HTMLDivElement>(null);
   const size = useSize(frameRef);
-  const downComponents = states.filter(({ state }) => state === 'down' || state === 'silent').map(({ name }) => name);
+  const downComponents = states
+    .filter(({ state }) => state === 'down' || state === 'silent')
+    .map(({ name }) => name);
   const { chart, scale } = useChart(componentNames, placement, size, downComponents);
   const layout = chart?.layout;
   const height = Math.floor((layout?.height ?? 0) * scale);

@@ -4,8 +4,8 @@ import { useCapture } from '../messages/capture.js';
 import './topology.css';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { countText } from '../../model/format.js';
-import { groupTitles, type MessageGroup, messageGroups } from '../../model/message-groups.js';
 import { clientName, showsNodes } from '../../model/layout.js';
+import { groupTitles, type MessageGroup, messageGroups } from '../../model/message-groups.js';
 import { type LinkRate, Rates } from '../../model/rates.js';
 import { plannedLinks } from '../../model/routes.js';
 import { type Scene, showsAny } from '../../model/scene.js';
@@ -20,10 +20,10 @@ import { raftChangeCount, raftHistory } from '../raft/history.js';
 import { ActivityStrip } from './activity-strip.js';
 import { lazyComponent } from './lazy-component.js';
 import { type Placement, usePlacement } from './placement.js';
-import { TopologyDiagram } from './topology-diagram.js';
 import { Pod } from './pod.js';
 import { animatePodMoves } from './pod-move-animation.js';
 import { scene } from './scene.js';
+import { TopologyDiagram } from './topology-diagram.js';
 
 const ratesRefreshMs = 500;
 /** Each new pod has no node for a moment. Pods are shown as waiting only after this time. */
@@ -34,7 +34,9 @@ const allLinksSelection = 'links';
 const filterRowsMin = 8;
 const applicationParts = ['pods', 'services', 'ingresses', 'kubelet', 'kube-proxy', 'load-balancer'];
 const Details = lazyComponent(async () => (await import('./details.js')).DetailsPanel);
-const ElectionDiagram = lazyComponent(async () => (await import('../raft/election-diagram.js')).ElectionDiagram);
+const ElectionDiagram = lazyComponent(
+  async () => (await import('../raft/election-diagram.js')).ElectionDiagram,
+);
 const NodeSummary = lazyComponent(async () => (await import('./node-summary.js')).NodeSummary);
 const ConnectionsStrip = lazyComponent(async () => (await import('./connections-strip.js')).ConnectionsStrip);
 /** The message rate of each link. This is module state, so that it survives a switch to another view. */
@@ -103,7 +105,11 @@ export default function TopologyView() {
               <div class="loading" aria-busy="true" />
             </div>
           ) : guideParts?.join() === 'etcd-raft' ? (
-            <ElectionDiagram selected={selected} select={select} showsMessages={!hiddenGroups.value.has('raft')} />
+            <ElectionDiagram
+              selected={selected}
+              select={select}
+              showsMessages={!hiddenGroups.value.has('raft')}
+            />
           ) : (
             <TopologyDiagram
               componentNames={componentNames}

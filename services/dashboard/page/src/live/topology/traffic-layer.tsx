@@ -5,9 +5,9 @@ import { clusterNowMs } from '../../cluster-clock.js';
 import type { Chart } from '../../model/chart.js';
 import { type ConnectionRoute, connectionRoutes } from '../../model/connection-routes.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
-import { connections, connectionFailures, newConnections } from '../connections.js';
+import { connectionFailures, connections, newConnections } from '../connections.js';
 import { ConnectionDots } from './connection-dots.js';
-import { findSelectedConnection, connectionFilterFor } from './connection-selection.js';
+import { connectionFilterFor, findSelectedConnection } from './connection-selection.js';
 
 /** A line stays for this long after its last connection. The mark of a failure stays longer. */
 const lineVisibleMs = 4_000;
@@ -29,9 +29,13 @@ export function TrafficLayer(props: {
   latestProps.current = { ways: routesOf, selected, open: openConnection };
   useEffect(() => {
     if (dotLayerRef.current === null) return;
-    const dots = new ConnectionDots(dotLayerRef.current, (connection) => latestProps.current.open(connection));
+    const dots = new ConnectionDots(dotLayerRef.current, (connection) =>
+      latestProps.current.open(connection),
+    );
     const unsubscribe = newConnections.subscribe((reportedConnections) => {
-      const visibleConnections = reportedConnections.filter(connectionFilterFor(latestProps.current.selected));
+      const visibleConnections = reportedConnections.filter(
+        connectionFilterFor(latestProps.current.selected),
+      );
       dots.add(
         visibleConnections.filter((connection) => clusterNowMs() - lastSeenMs(connection) < markVisibleMs),
         latestProps.current.ways,
@@ -47,7 +51,9 @@ export function TrafficLayer(props: {
   const nowMs = clusterNowMs();
   const selectedConnection = findSelectedConnection(selected);
   const markedConnections = new Set(selectedConnection ? [selectedConnection] : connectionFailures.value);
-  for (const connection of selectedConnection ? [selectedConnection] : connections.value.filter(connectionFilterFor(selected))) {
+  for (const connection of selectedConnection
+    ? [selectedConnection]
+    : connections.value.filter(connectionFilterFor(selected))) {
     const ageMs = selectedConnection ? 0 : nowMs - lastSeenMs(connection);
     for (const line of ageMs < markVisibleMs ? routesOf(connection) : []) {
       if (ageMs < lineVisibleMs || resultOf(connection) === 'stalled') lines.add(line);

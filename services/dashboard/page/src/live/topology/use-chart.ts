@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import type { Size } from '../../model/boxes.js';
-import { type Chart, buildChart, rowSizeOf } from '../../model/chart.js';
+import { buildChart, type Chart, rowSizeOf } from '../../model/chart.js';
 import { fitLayout, showsNodes } from '../../model/layout.js';
 import { noMachine } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';

@@ -3,11 +3,11 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { collapseRepeats } from '../../model/collapse-repeats.js';
+import { queryHistory } from '../../history-client.js';
 import type { ActivityEntry } from '../../model/activity-entry.js';
 import { activityEntryOf } from '../../model/activity-log.js';
+import { collapseRepeats } from '../../model/collapse-repeats.js';
 import { poll } from '../../objects/clock.js';
-import { queryHistory } from '../../history-client.js';
 import { session } from '../../session.js';
 
 const pollMs = 1_000;
@@ -38,7 +38,9 @@ export function useUserChanges(): readonly ActivityEntry[] {
         seenRevisions = [...seenRevisions, ...newChanges.map(({ revision }) => revision)].slice(
           -changesPerPollMax,
         );
-        const newEntries = newChanges.map((change) => activityEntryOf(change, session.peek()?.user)).reverse();
+        const newEntries = newChanges
+          .map((change) => activityEntryOf(change, session.peek()?.user))
+          .reverse();
         changes.value = collapseRepeats([...newEntries, ...changes.peek()]).slice(0, entriesMax);
       } catch (error) {
         // Ignore request errors: the adjacent incident list already reports when the history service is

@@ -2,8 +2,8 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import { useRef } from 'preact/hooks';
 import { durationText } from '../../model/format.js';
 import {
-  type SequenceArrow,
   buildSequence,
+  type SequenceArrow,
   spanGroupOf,
   spanSubject,
   type TimelineNode,
@@ -80,7 +80,10 @@ export function SequenceDiagram(props: {
                   {from} to {to}:{' '}
                 </span>
                 {span.name}{' '}
-                <DurationLabel span={span} availableWidth={from === to ? laneWidth : Math.abs(laneX(to) - laneX(from))} />
+                <DurationLabel
+                  span={span}
+                  availableWidth={from === to ? laneWidth : Math.abs(laneX(to) - laneX(from))}
+                />
               </button>
             </li>
           ))}
@@ -96,9 +99,17 @@ export function SequenceDiagram(props: {
 /**
  * Shows the duration, unless the name fills the available space. The tooltip always includes the duration.
  */
-function DurationLabel({ span, availableWidth }: { readonly span: SpanRecord; readonly availableWidth: number }) {
+function DurationLabel({
+  span,
+  availableWidth,
+}: {
+  readonly span: SpanRecord;
+  readonly availableWidth: number;
+}) {
   const text = durationText(span.endMs - span.startMs);
-  return (span.name.length + text.length) * letterWidth > availableWidth ? null : <span class="muted">{text}</span>;
+  return (span.name.length + text.length) * letterWidth > availableWidth ? null : (
+    <span class="muted">{text}</span>
+  );
 }
 
 function layOutRows(arrows: readonly SequenceArrow[]): Row[] {

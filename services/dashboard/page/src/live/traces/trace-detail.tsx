@@ -5,7 +5,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { requestJson } from '../../api.js';
-import { pluralize, durationText } from '../../model/format.js';
+import { durationText, pluralize } from '../../model/format.js';
 import { endOfFirstBurst } from '../../model/trace-axis.js';
 import {
   essentialSpans,
@@ -44,9 +44,11 @@ function useTrace(traceId: string) {
       while (!isUnmounted && unchangedPolls < unchangedPollsMax) {
         try {
           const response = await requestJson<TraceResponse>(`/dashboard/traces/${traceId}`);
-          unchangedPolls = response.spans.length === (trace.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
+          unchangedPolls =
+            response.spans.length === (trace.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
           // Show an empty trace only from the second poll on, because its spans may still be arriving.
-          if (unchangedPolls === 0 || (trace.value === undefined && unchangedPolls > 1)) trace.value = response;
+          if (unchangedPolls === 0 || (trace.value === undefined && unchangedPolls > 1))
+            trace.value = response;
           error.value = '';
         } catch (failure) {
           error.value = messageOf(failure);
@@ -77,7 +79,12 @@ const detailLevels: readonly {
     selectNodes: (nodes) => mainPath(essentialSpans(nodes)),
   },
   { id: 'steps', title: 'All steps', hint: 'All effects', selectNodes: essentialSpans },
-  { id: 'all', title: 'Every span', hint: 'Includes Raft, admission and Events', selectNodes: (nodes) => nodes },
+  {
+    id: 'all',
+    title: 'Every span',
+    hint: 'Includes Raft, admission and Events',
+    selectNodes: (nodes) => nodes,
+  },
 ];
 
 /** Shows one trace as a causal tree or a sequence diagram, with a panel for the selected span. */
@@ -152,7 +159,12 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
       {spans.length === 0 ? null : (
         <div class="trace-body">
           {isSequence ? (
-            <SequenceDiagram nodes={nodes} startMs={startMs} selectedSpan={selectedSpan.value} selectSpan={selectSpan} />
+            <SequenceDiagram
+              nodes={nodes}
+              startMs={startMs}
+              selectedSpan={selectedSpan.value}
+              selectSpan={selectSpan}
+            />
           ) : (
             <CausalTree
               nodes={nodes}
@@ -164,7 +176,11 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
             />
           )}
           {selectedSpan.value === undefined ? null : (
-            <SpanDetail span={selectedSpan.value} startMs={startMs} close={() => (selectedSpan.value = undefined)} />
+            <SpanDetail
+              span={selectedSpan.value}
+              startMs={startMs}
+              close={() => (selectedSpan.value = undefined)}
+            />
           )}
         </div>
       )}

@@ -1,7 +1,7 @@
 import type { TraceList as KeptTraces, TraceSummary } from '@kubelab/history/changes';
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { ApiError, patch, createSampledTrace } from '../../api.js';
+import { ApiError, createSampledTrace, patch } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { useHistoryQuery } from '../../incidents/use-history-query.js';
 import { groupTraces } from '../../model/collapse-repeats.js';
@@ -9,7 +9,7 @@ import { durationText } from '../../model/format.js';
 import { messageGroupOf } from '../../model/message-groups.js';
 import { objectOfPath } from '../../model/trace-layout.js';
 import { formatDateTime } from '../../objects/model/history.js';
-import { navigate, link, route, setQuery } from '../../router.js';
+import { link, navigate, route, setQuery } from '../../router.js';
 import { Checkbox } from '../../ui/checkbox.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
 import { Notice } from '../../ui/notice.js';
@@ -162,7 +162,9 @@ function TraceRow({
 }) {
   const { traceId, first: firstSpan, request, components } = trace;
   const [name, subject] =
-    request === undefined ? [firstSpan.name, objectOfPath(firstSpan.about)] : [request.action, request.object];
+    request === undefined
+      ? [firstSpan.name, objectOfPath(firstSpan.about)]
+      : [request.action, request.object];
   const user = request?.user ?? (firstSpan.user || firstSpan.instance);
   const isRefused = request !== undefined && request.code >= 400;
   return (
@@ -214,11 +216,19 @@ function TraceApplyButton() {
       const { template } = exampleDeployment.spec;
       const restartedDeployment = {
         ...exampleDeployment,
-        spec: { ...exampleDeployment.spec, template: { ...template, metadata: { ...template.metadata, annotations } } },
+        spec: {
+          ...exampleDeployment.spec,
+          template: { ...template, metadata: { ...template.metadata, annotations } },
+        },
       };
-      await patch('/apis/apps/v1/namespaces/default/deployments/traced', 'apply', JSON.stringify(restartedDeployment), {
-        traceparent,
-      });
+      await patch(
+        '/apis/apps/v1/namespaces/default/deployments/traced',
+        'apply',
+        JSON.stringify(restartedDeployment),
+        {
+          traceparent,
+        },
+      );
       navigate(link('/traces', traceId));
     } catch (failure) {
       if (!(failure instanceof ApiError) && !(failure instanceof TypeError)) throw failure;
@@ -229,7 +239,12 @@ function TraceApplyButton() {
   };
   return (
     <>
-      <button type="button" class="button button-primary" disabled={isApplying.value} onClick={() => void applyExample()}>
+      <button
+        type="button"
+        class="button button-primary"
+        disabled={isApplying.value}
+        onClick={() => void applyExample()}
+      >
         Trace a Deployment
       </button>
       {error.value === '' ? null : (

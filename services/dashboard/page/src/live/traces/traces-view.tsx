@@ -1,4 +1,4 @@
-import { route, pathSegments } from '../../router.js';
+import { pathSegments, route } from '../../router.js';
 import './traces.css';
 import { TraceDetail } from './trace-detail.js';
 import { TraceList } from './trace-list.js';

@@ -1,6 +1,6 @@
 import type { LogFilter, LogQuery, LogResponse } from '@kubelab/history/logs';
 import { linesMax } from '../../objects/model/log-lines.js';
-import { targetBucketCount, type LogHistogram, addToHistogram } from './counts.js';
+import { addToHistogram, type LogHistogram, targetBucketCount } from './counts.js';
 import { LogRows } from './rows.js';
 
 const linesPerPage = 1_000;
@@ -35,13 +35,17 @@ export class LogReader {
   async readHistogram(nowMs: number): Promise<void> {
     const { sinceMs, untilMs = nowMs } = this.#filter;
     const countSince = async (fromMs: number) => {
-      const period = { sinceMs: Math.max(0, Math.floor(Math.min(fromMs, untilMs - targetBucketCount))), untilMs };
+      const period = {
+        sinceMs: Math.max(0, Math.floor(Math.min(fromMs, untilMs - targetBucketCount))),
+        untilMs,
+      };
       return (await this.#queryLogs({ ...period, limit: 1, buckets: targetBucketCount })).histogram;
     };
     const firstLineAtMs = this.log?.firstLineMs ?? untilMs - defaultHistogramSpanMs;
     const isStartEstimated = sinceMs === undefined && this.log?.hasOlder === true;
     let histogram = await countSince(
-      sinceMs ?? (isStartEstimated ? Math.min(firstLineAtMs, untilMs - defaultHistogramSpanMs) : firstLineAtMs),
+      sinceMs ??
+        (isStartEstimated ? Math.min(firstLineAtMs, untilMs - defaultHistogramSpanMs) : firstLineAtMs),
     );
     // If the estimated start leaves more than a third of the buckets empty, query again from the first
     // non-empty bucket.

@@ -1,4 +1,4 @@
-import { type LogEntry, SeenGaps, mergeLinesAndGaps } from '@kubelab/history/log-gaps';
+import { type LogEntry, mergeLinesAndGaps, SeenGaps } from '@kubelab/history/log-gaps';
 import type { LogLine, LogResponse } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -50,7 +50,9 @@ export class LogRows {
 
   addOlder({ lines, gaps, older }: LogResponse): void {
     const fromMs = older === undefined ? 0 : (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY);
-    const pendingGaps = [...this.#seenGaps.add(gaps), ...this.#earlierGaps].sort((a, b) => a.timeMs - b.timeMs);
+    const pendingGaps = [...this.#seenGaps.add(gaps), ...this.#earlierGaps].sort(
+      (a, b) => a.timeMs - b.timeMs,
+    );
     const newRows = mergeLinesAndGaps(
       lines,
       pendingGaps.filter(({ timeMs }) => timeMs >= fromMs),
@@ -97,7 +99,10 @@ export function formatLogLine(line: LogLine): ReadableLine {
   } = fields;
   const formatValue = (value: unknown) =>
     typeof value === 'string' && /^[^\s"]+$/.test(value) ? value : JSON.stringify(value);
-  const words = [String(msg), ...Object.entries(extraFields).map(([name, value]) => `${name}=${formatValue(value)}`)];
+  const words = [
+    String(msg),
+    ...Object.entries(extraFields).map(([name, value]) => `${name}=${formatValue(value)}`),
+  ];
   const stack = error === undefined ? '' : `\n${propertiesOf(error).stack ?? formatValue(error)}`;
   return { level: String(level), text: `${words.join(' ')}${stack}` };
 }

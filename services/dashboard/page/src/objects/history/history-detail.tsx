@@ -11,9 +11,9 @@ import { ApiError, requestJson } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { queryHistory } from '../../history-client.js';
 import { Notice } from '../../ui/notice.js';
-import { authorOf, changeKey, formatObjectYaml, formatDateTime } from '../model/history.js';
-import { Age, ErrorNotice, Spinner } from '../parts.js';
 import { objectLink } from '../links.js';
+import { authorOf, changeKey, formatDateTime, formatObjectYaml } from '../model/history.js';
+import { Age, ErrorNotice, Spinner } from '../parts.js';
 import { DiffText, YamlText } from '../text-views.js';
 import { TraceLink } from './history-parts.js';
 
@@ -36,9 +36,14 @@ async function loadStateAt(
   if (revision === 0) return {};
   const body = { group, resource, namespace, name, revision };
   const historyState = await queryHistory<ObjectAtRevision>('object', body, signal);
-  if (isExact ? historyState.modRevision === revision : historyState.change !== undefined) return historyState;
+  if (isExact ? historyState.modRevision === revision : historyState.change !== undefined)
+    return historyState;
   try {
-    const etcdState = await requestJson<ObjectState>('/dashboard/history/object', { method: 'POST', body, signal });
+    const etcdState = await requestJson<ObjectState>('/dashboard/history/object', {
+      method: 'POST',
+      body,
+      signal,
+    });
     return isExact && etcdState.modRevision !== revision ? undefined : etcdState;
   } catch (error) {
     if (error instanceof ApiError) return undefined;
@@ -73,12 +78,26 @@ function useStatePair(key: string, loadStates: (signal: AbortSignal) => Promise<
 
 /** Shows the difference between a revision and the previous one, or the whole object at that revision. */
 export function ChangeDetail({ change }: { readonly change: Change }) {
-  const { revision, previous: previousRevision, type, kind, namespace, name, user, verb, subresource, timeMs } = change;
+  const {
+    revision,
+    previous: previousRevision,
+    type,
+    kind,
+    namespace,
+    name,
+    user,
+    verb,
+    subresource,
+    timeMs,
+  } = change;
   const [showsWholeObject, setShowsWholeObject] = useState(false);
   const { pair, error } = useStatePair(`${changeKey(change)} ${revision}`, (signal) => [
     loadStateAt(
       change,
-      { revision: previousRevision ?? (type === 'created' ? 0 : revision - 1), isExact: previousRevision !== undefined },
+      {
+        revision: previousRevision ?? (type === 'created' ? 0 : revision - 1),
+        isExact: previousRevision !== undefined,
+      },
       signal,
     ),
     loadStateAt(change, { revision, isExact: true }, signal),
@@ -131,9 +150,20 @@ const typeTones: Readonly<Record<Change['type'], string>> = {
   deleted: 'badge-bad',
 };
 
-function StateDiff({ pair: { before, after }, showsWholeObject }: { readonly pair: StatePair; readonly showsWholeObject: boolean }) {
+function StateDiff({
+  pair: { before, after },
+  showsWholeObject,
+}: {
+  readonly pair: StatePair;
+  readonly showsWholeObject: boolean;
+}) {
   if (!showsWholeObject && before !== undefined && after !== undefined)
-    return <DiffText before={formatObjectYaml(before.object, false)} after={formatObjectYaml(after.object, false)} />;
+    return (
+      <DiffText
+        before={formatObjectYaml(before.object, false)}
+        after={formatObjectYaml(after.object, false)}
+      />
+    );
   const shownObject = after?.object ?? before?.object;
   return (
     <>
@@ -159,7 +189,8 @@ export function RevisionComparison(props: {
   readonly to: number;
   readonly scope: ChangeQuery;
 }) {
-  const [firstRevision, lastRevision] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
+  const [firstRevision, lastRevision] =
+    props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
   const [changedObjects, setChangedObjects] = useState<readonly Difference[] | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   const [selectedKey, setSelectedKey] = useState('');
@@ -180,7 +211,8 @@ export function RevisionComparison(props: {
   }, [firstRevision, lastRevision]);
   if (error !== undefined) return <ErrorNotice error={error} subject="The difference" />;
   if (changedObjects === undefined) return <Spinner subject="two states of the cluster" />;
-  const selectedDifference = changedObjects.find((difference) => changeKey(difference) === selectedKey) ?? changedObjects[0];
+  const selectedDifference =
+    changedObjects.find((difference) => changeKey(difference) === selectedKey) ?? changedObjects[0];
   if (selectedDifference === undefined)
     return (
       <Notice title={`There is no difference between revisions ${firstRevision} and ${lastRevision}`}>
@@ -191,8 +223,8 @@ export function RevisionComparison(props: {
     <section class="o-detail" aria-label={`From revision ${firstRevision} to ${lastRevision}`}>
       <header class="o-detail-head">
         <h2>
-          {changedObjects.length === 1 ? '1 object differs' : `${changedObjects.length} objects differ`} between {firstRevision} and{' '}
-          {lastRevision}
+          {changedObjects.length === 1 ? '1 object differs' : `${changedObjects.length} objects differ`}{' '}
+          between {firstRevision} and {lastRevision}
         </h2>
         <label class="o-inline">
           <span>Object</span>
@@ -209,7 +241,12 @@ export function RevisionComparison(props: {
           </select>
         </label>
       </header>
-      <ObjectComparison key={changeKey(selectedDifference)} difference={selectedDifference} firstRevision={firstRevision} lastRevision={lastRevision} />
+      <ObjectComparison
+        key={changeKey(selectedDifference)}
+        difference={selectedDifference}
+        firstRevision={firstRevision}
+        lastRevision={lastRevision}
+      />
     </section>
   );
 }

@@ -5,7 +5,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { pluralize } from '../../model/format.js';
 import { link } from '../../router.js';
-import { authorOf, buildBars, changeKey, buildChangeRows, formatDateTime } from '../model/history.js';
+import { authorOf, buildBars, buildChangeRows, changeKey, formatDateTime } from '../model/history.js';
 
 const barCount = 80;
 /** The number of rows drawn before and after the selected one. */
@@ -102,7 +102,8 @@ function Histogram({
 }) {
   const bars = useMemo(() => buildBars(changes, barCount), [changes]);
   const highestCount = Math.max(...bars.map(({ created, updated, deleted }) => created + updated + deleted));
-  const formatTimeAt = (index: number) => formatDateTime(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
+  const formatTimeAt = (index: number) =>
+    formatDateTime(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
   return (
     <figure>
       <svg

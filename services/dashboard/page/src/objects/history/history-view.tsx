@@ -7,10 +7,10 @@ import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
 import { Notice } from '../../ui/notice.js';
 import { UntilField } from '../../ui/until-field.js';
 import { kinds, useKinds } from '../discovery.js';
-import { indexAt, formatDateTime, searchChanges } from '../model/history.js';
+import { parseNamespaceSegment } from '../links.js';
+import { formatDateTime, indexAt, searchChanges } from '../model/history.js';
 import { findKind } from '../model/kinds.js';
 import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from '../parts.js';
-import { parseNamespaceSegment } from '../links.js';
 import { ChangeDetail, RevisionComparison } from './history-detail.js';
 import { ChangeTable, Slider } from './history-parts.js';
 import { useChanges } from './use-changes.js';
@@ -34,8 +34,16 @@ export default function HistoryView() {
   const isKindUnresolved = objectPath !== '' && kind === undefined;
   const scope: ChangeQuery =
     kind !== undefined && objectPath !== ''
-      ? { group: storedGroup(kind), resource: kind.resource, namespace: parseNamespaceSegment(namespaceSegment), name }
-      : { ...(namespace === '' ? {} : { namespace }), ...(showsNoisyResources ? {} : { without: noisyResources }) };
+      ? {
+          group: storedGroup(kind),
+          resource: kind.resource,
+          namespace: parseNamespaceSegment(namespaceSegment),
+          name,
+        }
+      : {
+          ...(namespace === '' ? {} : { namespace }),
+          ...(showsNoisyResources ? {} : { without: noisyResources }),
+        };
   return (
     <div class="o-page">
       <header class="view-head">
@@ -53,7 +61,11 @@ export default function HistoryView() {
           </label>
           {objectPath === '' ? (
             <>
-              <NamespaceField allowsAll value={namespace} onChange={(ns) => setQuery({ ns, at: '', from: '' })} />
+              <NamespaceField
+                allowsAll
+                value={namespace}
+                onChange={(ns) => setQuery({ ns, at: '', from: '' })}
+              />
               <label class="o-inline o-check">
                 <input
                   type="checkbox"
@@ -69,7 +81,9 @@ export default function HistoryView() {
               <button
                 type="button"
                 class="button button-quiet button-small"
-                onClick={() => setQuery({ object: '', at: '', from: '', ns: parseNamespaceSegment(namespaceSegment) })}
+                onClick={() =>
+                  setQuery({ object: '', at: '', from: '', ns: parseNamespaceSegment(namespaceSegment) })
+                }
               >
                 Show all objects
               </button>
@@ -152,7 +166,11 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
 }
 
 /** Shows how far back the history and the shown changes reach, and what is missing. */
-function HistoryCoverage({ page: { changes, more: omittedCount, oldestMs, gaps } }: { readonly page: ChangeList }) {
+function HistoryCoverage({
+  page: { changes, more: omittedCount, oldestMs, gaps },
+}: {
+  readonly page: ChangeList;
+}) {
   const droppedCount = gaps.reduce((sum, { count }) => sum + count, 0);
   const showOlder = () => setQuery({ until: String(Math.ceil(changes[0]?.timeMs ?? 0)), at: '' });
   return (

@@ -25,8 +25,13 @@ export function useChanges(query: ChangeQuery) {
           { ...query, after: loadedPage?.position },
           abortController.signal,
         );
-        const mergedChanges = mergeChanges(loadedPage?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
-        const omittedCount = (loadedPage?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
+        const mergedChanges = mergeChanges(
+          loadedPage?.changes ?? [],
+          response.changes,
+          Number.POSITIVE_INFINITY,
+        );
+        const omittedCount =
+          (loadedPage?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
         loadedPage = { ...response, changes: mergedChanges.slice(-changesMax), more: omittedCount };
         setPage(loadedPage);
         setError(undefined);

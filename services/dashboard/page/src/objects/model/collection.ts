@@ -1,7 +1,7 @@
 /**
  * A bounded cache of API objects by key, filled by a list request and updated by a watch. Beyond `itemsMax`
- * items, further keys are only counted in `overflowCount`. Changes notify nobody, so the caller can batch many
- * watch events into one render.
+ * items, further keys are only counted in `overflowCount`. Changes notify nobody, so the caller can batch
+ * many watch events into one render.
  */
 export class Collection<Item extends { readonly key: string }> {
   readonly #itemsMax: number;

@@ -97,7 +97,11 @@ export function buildDecisionMatrix(decision: Decision): Matrix {
     cells: columns.map(({ plugin }): MatrixCell => {
       const pluginResult = plugins.find(({ name }) => name === plugin);
       if (pluginResult === undefined) return { kind: 'none' };
-      return { kind: 'score', score: pluginResult.score, weightedScore: pluginResult.score * pluginResult.weight };
+      return {
+        kind: 'score',
+        score: pluginResult.score,
+        weightedScore: pluginResult.score * pluginResult.weight,
+      };
     }),
   }));
   // If only one node is feasible, it is chosen without scores.

@@ -8,11 +8,20 @@ import { clockText } from '../../model/format.js';
 import { splitWords } from './table.js';
 
 /** Adds the changes of a poll to earlier ones, without duplicates and in order. Keeps the newest `max`. */
-export function mergeChanges(existingChanges: readonly Change[], newChanges: readonly Change[], changesMax: number): Change[] {
+export function mergeChanges(
+  existingChanges: readonly Change[],
+  newChanges: readonly Change[],
+  changesMax: number,
+): Change[] {
   const keyOf = (change: Change) => `${change.revision} ${change.timeMs} ${changeKey(change)}`;
   const knownKeys = new Set(existingChanges.map(keyOf));
-  const mergedChanges = sortChanges([...existingChanges, ...newChanges.filter((change) => !knownKeys.has(keyOf(change)))]);
-  return mergedChanges.length > changesMax ? mergedChanges.slice(mergedChanges.length - changesMax) : mergedChanges;
+  const mergedChanges = sortChanges([
+    ...existingChanges,
+    ...newChanges.filter((change) => !knownKeys.has(keyOf(change))),
+  ]);
+  return mergedChanges.length > changesMax
+    ? mergedChanges.slice(mergedChanges.length - changesMax)
+    : mergedChanges;
 }
 
 /** Returns the same key for all changes of an object. */

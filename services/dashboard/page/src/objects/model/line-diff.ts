@@ -20,10 +20,19 @@ export function diffLines(before: string, after: string): DiffLine[] {
   const a = linesOf(before);
   const b = linesOf(after);
   let commonPrefix = 0;
-  while (commonPrefix < a.length && commonPrefix < b.length && a[commonPrefix] === b[commonPrefix]) commonPrefix += 1;
+  while (commonPrefix < a.length && commonPrefix < b.length && a[commonPrefix] === b[commonPrefix])
+    commonPrefix += 1;
   let commonSuffix = 0;
-  while (commonSuffix < a.length - commonPrefix && commonSuffix < b.length - commonPrefix && a.at(-1 - commonSuffix) === b.at(-1 - commonSuffix)) commonSuffix += 1;
-  const middleEdits = findShortestEdit(a.slice(commonPrefix, a.length - commonSuffix), b.slice(commonPrefix, b.length - commonSuffix));
+  while (
+    commonSuffix < a.length - commonPrefix &&
+    commonSuffix < b.length - commonPrefix &&
+    a.at(-1 - commonSuffix) === b.at(-1 - commonSuffix)
+  )
+    commonSuffix += 1;
+  const middleEdits = findShortestEdit(
+    a.slice(commonPrefix, a.length - commonSuffix),
+    b.slice(commonPrefix, b.length - commonSuffix),
+  );
   const lines: DiffLine[] = [];
   let indexA = 0;
   let indexB = 0;
@@ -72,7 +81,9 @@ function findShortestEdit(a: readonly string[], b: readonly string[]): DiffLine[
     const furthestX = new Int32Array(2 * d + 1).fill(-1);
     rounds.push(previousFrontier);
     for (let k = -d; k <= d; k += 2) {
-      let x = isDown(previousFrontier, k, d) ? furthestXOn(previousFrontier, k + 1) : furthestXOn(previousFrontier, k - 1) + 1;
+      let x = isDown(previousFrontier, k, d)
+        ? furthestXOn(previousFrontier, k + 1)
+        : furthestXOn(previousFrontier, k - 1) + 1;
       while (x < a.length && x - k < b.length && a[x] === b[x - k]) x += 1;
       furthestX[k + d] = x;
       if (x >= a.length && x - k >= b.length) return backtrack(rounds, a.length, b.length);
@@ -118,7 +129,8 @@ export type FoldedDiffLine = DiffLine | { readonly kind: 'folded'; readonly line
 export function foldUnchanged(lines: readonly DiffLine[], contextLines: number): FoldedDiffLine[] {
   const isNearChange = new Array<boolean>(lines.length).fill(false);
   for (const [index, line] of lines.entries())
-    if (line.kind !== 'same') isNearChange.fill(true, Math.max(0, index - contextLines), index + contextLines + 1);
+    if (line.kind !== 'same')
+      isNearChange.fill(true, Math.max(0, index - contextLines), index + contextLines + 1);
   const result: FoldedDiffLine[] = [];
   let hiddenCount = 0;
   for (const [index, line] of lines.entries()) {

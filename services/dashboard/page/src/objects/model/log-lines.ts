@@ -68,7 +68,8 @@ export class LogLines {
     this.#partialLine = this.#splitLongLine(newLines, remainder);
     if (newLines.length === 0) return;
     const allLines = this.#lines.concat(newLines);
-    this.#lines = allLines.length > this.#capacity ? allLines.slice(allLines.length - this.#capacity) : allLines;
+    this.#lines =
+      allLines.length > this.#capacity ? allLines.slice(allLines.length - this.#capacity) : allLines;
   }
 
   /** Ends the stream. An unfinished last line counts as a line. */
@@ -95,7 +96,10 @@ export class LogLines {
   #add(output: LogLine[], line: string): void {
     const time = line.slice(0, textOffset(line)).trimEnd();
     if (this.#consumeRepeat(time)) return;
-    this.#latestTimestamp = { time, lines: time === this.#latestTimestamp.time ? this.#latestTimestamp.lines + 1 : 1 };
+    this.#latestTimestamp = {
+      time,
+      lines: time === this.#latestTimestamp.time ? this.#latestTimestamp.lines + 1 : 1,
+    };
     this.#totalCount += 1;
     output.push({
       number: this.#totalCount,
@@ -128,7 +132,8 @@ export function findLines(lines: readonly LogLine[], text: string): number[] {
   const searchText = text.toLowerCase();
   if (searchText === '') return [];
   const matchingIndexes: number[] = [];
-  for (const [index, line] of lines.entries()) if (line.text.toLowerCase().includes(searchText)) matchingIndexes.push(index);
+  for (const [index, line] of lines.entries())
+    if (line.text.toLowerCase().includes(searchText)) matchingIndexes.push(index);
   return matchingIndexes;
 }
 
@@ -139,7 +144,11 @@ export function splitAtMatches(text: string, searchText: string): string[] {
   const lowerSearch = searchText.toLowerCase();
   const pieces: string[] = [];
   let from = 0;
-  for (let index = lowerText.indexOf(lowerSearch); index !== -1; index = lowerText.indexOf(lowerSearch, from)) {
+  for (
+    let index = lowerText.indexOf(lowerSearch);
+    index !== -1;
+    index = lowerText.indexOf(lowerSearch, from)
+  ) {
     pieces.push(text.slice(from, index), text.slice(index, index + lowerSearch.length));
     from = index + lowerSearch.length;
   }

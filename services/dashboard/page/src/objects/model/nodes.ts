@@ -33,7 +33,9 @@ export function toNodeCard(node: Node, status: string): NodeCard {
     name: metadata.name,
     uid: metadata.uid ?? '',
     status,
-    ready: conditions.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True'),
+    ready: conditions.some(
+      ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
+    ),
     unschedulable: spec?.unschedulable === true,
     capacity: parseAmounts(node.status?.capacity),
     allocatable: parseAmounts(node.status?.allocatable),
@@ -56,7 +58,9 @@ const foreignNodesMax = 8;
 
 /** Returns the real nodes whose kubelet is not run by kubelab, such as a node that joined with kubeadm. */
 export function foreignNodesOf(nodes: readonly NodeCard[], components: readonly string[]): string[] {
-  const externalNodes = nodes.filter(({ name, labels }) => labels.type !== 'hollow' && !components.includes(name));
+  const externalNodes = nodes.filter(
+    ({ name, labels }) => labels.type !== 'hollow' && !components.includes(name),
+  );
   return externalNodes.length > foreignNodesMax ? [] : externalNodes.map(({ name }) => name).sort();
 }
 
@@ -115,8 +119,8 @@ export function computeNodeLoads(
 }
 
 /**
- * The requested and used fractions of a node's allocatable CPU or memory, capped at 1. `isOvercommitted` is true if the
- * requests exceed the allocatable amount.
+ * The requested and used fractions of a node's allocatable CPU or memory, capped at 1. `isOvercommitted` is
+ * true if the requests exceed the allocatable amount.
  */
 export interface UsageFractions {
   readonly requested: number;
@@ -124,7 +128,11 @@ export interface UsageFractions {
   readonly isOvercommitted: boolean;
 }
 
-export function usageFractions(requested: number, used: number | undefined, allocatable: number): UsageFractions {
+export function usageFractions(
+  requested: number,
+  used: number | undefined,
+  allocatable: number,
+): UsageFractions {
   if (allocatable <= 0)
     return { requested: 0, used: used === undefined ? undefined : 0, isOvercommitted: requested > 0 };
   return {

@@ -62,7 +62,12 @@ export function buildOwnerTrees(allObjects: readonly OwnedObject[], subject: Own
       if (visitedUids.has(owner.uid)) return [node];
       const ownerObject = byUid.get(owner.uid);
       const object = ownerObject ?? { ...owner, namespace: node.object.namespace, owners: [] };
-      const parent: TreeNode = { object, isMissing: ownerObject === undefined, isSubject: false, children: [node] };
+      const parent: TreeNode = {
+        object,
+        isMissing: ownerObject === undefined,
+        isSubject: false,
+        children: [node],
+      };
       return attachOwners(parent, new Set([...visitedUids, owner.uid]));
     });
   };

@@ -62,7 +62,11 @@ function podFindings(pod: Pod): Finding[] {
   const findings: Finding[] = reason === '' ? [] : [{ tone: 'bad', title: reason, text: message }];
   const scheduledCondition = conditionOf(pod, 'PodScheduled');
   if (scheduledCondition?.status === 'False')
-    findings.push({ tone: 'bad', title: scheduledCondition.reason ?? 'Unschedulable', text: scheduledCondition.message ?? '' });
+    findings.push({
+      tone: 'bad',
+      title: scheduledCondition.reason ?? 'Unschedulable',
+      text: scheduledCondition.message ?? '',
+    });
   const disruption = conditionOf(pod, 'DisruptionTarget');
   if (disruption?.status === 'True')
     findings.push({ tone: 'bad', title: disruption.reason ?? 'Disrupted', text: disruption.message ?? '' });
@@ -84,7 +88,9 @@ function containerFindings({ name, state, lastState, restartCount, ready }: Cont
   if (waiting !== undefined && !normalWaitingReasons.has(waiting.reason ?? ''))
     return [{ tone: 'bad', title: waiting.reason ?? 'Waiting', ...details }];
   if (terminated !== undefined)
-    return terminated.exitCode === 0 ? [] : [{ tone: 'bad', title: terminated.reason ?? 'Error', ...details }];
+    return terminated.exitCode === 0
+      ? []
+      : [{ tone: 'bad', title: terminated.reason ?? 'Error', ...details }];
   return restartCount === 0 ? [] : [{ tone: ready ? 'warn' : 'bad', title: 'Restarted', ...details }];
 }
 
@@ -108,10 +114,15 @@ function summarizePod(pod: Pod, events: readonly PodEvent[]): Finding {
     return { tone: 'warn', title: 'Terminating', text: 'The pod was deleted and is shutting down.' };
   if (node === '') return { tone: 'warn', title: 'Pending', text: 'No scheduler has chosen a node yet.' };
   const readyCondition = conditionOf(pod, 'Ready');
-  if (readyCondition?.status === 'True') return { tone: 'good', title: 'Ready', text: `The pod runs on ${node}.` };
+  if (readyCondition?.status === 'True')
+    return { tone: 'good', title: 'Ready', text: `The pod runs on ${node}.` };
   // A volume that cannot be mounted, or a lost node, only shows in an Event.
   const [latestEvent] = events;
   if (latestEvent !== undefined && /^Failed|^NodeNotReady$/.test(latestEvent.reason))
     return { tone: 'bad', title: latestEvent.reason, text: latestEvent.message };
-  return { tone: 'warn', title: 'Not ready', text: readyCondition?.message ?? `The pod is not ready on ${node}.` };
+  return {
+    tone: 'warn',
+    title: 'Not ready',
+    text: readyCondition?.message ?? `The pod is not ready on ${node}.`,
+  };
 }

@@ -80,7 +80,9 @@ export function podTone({ metadata, spec, status }: Pod, statusText: string): Po
   if (status?.phase === 'Succeeded') return 'done';
   if (status?.phase === 'Failed' || failureReasons.test(statusText)) return 'failed';
   if (spec?.nodeName === undefined || spec.nodeName === '') return 'pending';
-  const isReady = status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True');
+  const isReady = status?.conditions?.some(
+    ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
+  );
   return isReady === true ? 'ready' : 'starting';
 }
 
@@ -111,7 +113,10 @@ export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): Amounts
   for (const { resources, restartPolicy } of spec?.initContainers ?? []) {
     const containerAmounts = parseAmounts(resources);
     if (restartPolicy === 'Always') sidecarTotal = addAmounts(sidecarTotal, containerAmounts);
-    initPeak = maxAmounts(initPeak, restartPolicy === 'Always' ? sidecarTotal : addAmounts(sidecarTotal, containerAmounts));
+    initPeak = maxAmounts(
+      initPeak,
+      restartPolicy === 'Always' ? sidecarTotal : addAmounts(sidecarTotal, containerAmounts),
+    );
   }
   const runningTotal = (spec?.containers ?? []).reduce(
     (sum, { resources }) => addAmounts(sum, parseAmounts(resources)),

@@ -110,7 +110,9 @@ export function selectColumns(
     .filter(({ column }) => isWide || column.priority === 0 || column.name === 'Node');
   const namespace = showNamespace ? [{ column: namespaceColumn, cellOf: (row: Row) => row.namespace }] : [];
   if (!isPhone) return [...namespace, ...visibleColumns];
-  const leadingColumns = phoneColumns.flatMap((name) => visibleColumns.filter(({ column }) => column.name === name));
+  const leadingColumns = phoneColumns.flatMap((name) =>
+    visibleColumns.filter(({ column }) => column.name === name),
+  );
   return [...new Set([...leadingColumns, ...namespace, ...visibleColumns])];
 }
 

@@ -91,7 +91,9 @@ export function deploymentWorkload(deployment: Deployment): Workload {
   const deadlineExceeded = conditions.find(
     ({ type, reason }) => type === 'Progressing' && reason === 'ProgressDeadlineExceeded',
   );
-  const replicaFailure = conditions.find(({ type, status: conditionStatus }) => type === 'ReplicaFailure' && conditionStatus === 'True');
+  const replicaFailure = conditions.find(
+    ({ type, status: conditionStatus }) => type === 'ReplicaFailure' && conditionStatus === 'True',
+  );
   return {
     ...baseWorkload('Deployment', deployment, spec?.template, {
       desired: spec?.replicas ?? 1,
@@ -138,7 +140,9 @@ export function daemonSetWorkload(set: DaemonSet): Workload {
 
 export function jobWorkload(job: Job): Workload {
   const { spec, status } = job;
-  const failedCondition = status?.conditions?.find(({ type, status: conditionStatus }) => type === 'Failed' && conditionStatus === 'True');
+  const failedCondition = status?.conditions?.find(
+    ({ type, status: conditionStatus }) => type === 'Failed' && conditionStatus === 'True',
+  );
   return {
     ...baseWorkload('Job', job, spec?.template, {
       desired: spec?.completions ?? spec?.parallelism ?? 1,
@@ -151,7 +155,9 @@ export function jobWorkload(job: Job): Workload {
     paused: spec?.suspend === true,
     trouble: failedCondition?.message ?? failedCondition?.reason ?? '',
     complete:
-      status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Complete' && conditionStatus === 'True') === true,
+      status?.conditions?.some(
+        ({ type, status: conditionStatus }) => type === 'Complete' && conditionStatus === 'True',
+      ) === true,
   };
 }
 
@@ -189,7 +195,8 @@ export function progressOf(workload: Workload): Progress {
   if (kind === 'Deployment' && total > updated)
     return makeProgress('progressing', available, oldPodsText(total - updated));
   const healthyPods = kind === 'StatefulSet' ? ready : available;
-  if (healthyPods < desired) return makeProgress('progressing', healthyPods, `${healthyPods} of ${desired} new pods are available`);
+  if (healthyPods < desired)
+    return makeProgress('progressing', healthyPods, `${healthyPods} of ${desired} new pods are available`);
   if (desired === 0) return makeProgress('complete', 0, 'Scaled to 0');
   return makeProgress('complete', desired, `${desired} of ${desired} pods are up to date and available`);
 }
@@ -282,7 +289,7 @@ export function groupByRevision(
       desired: set.desired,
       pods: podsByOwner.get(set.uid) ?? [],
     }))
-    .filter(({ isNewest: isNewest, pods, desired }) => isNewest || pods.length > 0 || desired > 0);
+    .filter(({ isNewest, pods, desired }) => isNewest || pods.length > 0 || desired > 0);
 }
 
 function groupsByLabel({ updateRevision, images }: Workload, pods: readonly PodCell[]): RevisionGroup[] {

@@ -3,8 +3,8 @@ import type { EndpointSlice, Service } from '@kubelab/api';
 import { lastHop } from '@kubelab/telemetry/connections';
 import { connections } from '../../live/connections.js';
 import { useObjects } from '../cluster-feeds.js';
-import { endpointRows, describeService } from '../model/endpoints.js';
 import { podLink } from '../links.js';
+import { describeService, endpointRows } from '../model/endpoints.js';
 
 const rowsMax = 200;
 const toneByState = { ready: 'good', 'not ready': 'bad', 'no port': 'bad', terminating: 'warn' };
@@ -56,7 +56,11 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
           .slice(0, rowsMax)
           .map(({ address, name: endpointName = address, isPod, node, state }) => (
             <li key={`${endpointName} ${address}`}>
-              {isPod ? <a href={podLink(namespace, endpointName)}>{endpointName}</a> : <span>{endpointName}</span>}
+              {isPod ? (
+                <a href={podLink(namespace, endpointName)}>{endpointName}</a>
+              ) : (
+                <span>{endpointName}</span>
+              )}
               <span class={`badge badge-${toneByState[state]}`}>{state}</span>
               <span class="muted">
                 {address}
@@ -64,7 +68,8 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
               </span>
               {connectedEndpoints.length === 0 ? null : (
                 <span class="muted number" title="This endpoint's share of recent connections">
-                  got {connectedEndpoints.filter((candidate) => candidate === endpointName).length} of {connectedEndpoints.length}
+                  got {connectedEndpoints.filter((candidate) => candidate === endpointName).length} of{' '}
+                  {connectedEndpoints.length}
                 </span>
               )}
             </li>

@@ -47,9 +47,12 @@ export function EventsTab({ object }: { readonly object: JsonObject }) {
   const liveKeys = new Set(liveEvents.map(({ key }) => key));
   // An Event that the API does not list counts as expired only if the list is up to date.
   const isExpired = state.kind === 'live';
-  const historyOnlyEvents = recordedEvents.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
+  const historyOnlyEvents = recordedEvents.lines.flatMap((line) =>
+    liveKeys.has(line.key) ? [] : [{ ...line, isExpired }],
+  );
   const lines = [...liveEvents, ...historyOnlyEvents].sort((a, b) => b.lastMs - a.lastMs);
-  if (state.kind === 'broken' && lines.length === 0) return <ErrorNotice error={state.error} subject="Events" />;
+  if (state.kind === 'broken' && lines.length === 0)
+    return <ErrorNotice error={state.error} subject="Events" />;
   if (lines.length === 0)
     return (
       <Notice title="There are no Events">
@@ -84,7 +87,9 @@ export function EventsTable({ lines }: { readonly lines: readonly EventLine[] })
       <tbody>
         {lines.map((line) => (
           <tr key={line.key}>
-            <td class="number o-nowrap">{Number.isNaN(line.lastMs) ? null : <Age sinceMs={line.lastMs} />}</td>
+            <td class="number o-nowrap">
+              {Number.isNaN(line.lastMs) ? null : <Age sinceMs={line.lastMs} />}
+            </td>
             <td>
               <span class={`badge ${line.type === 'Normal' ? '' : 'badge-warn'}`}>{line.type}</span>
             </td>
@@ -143,6 +148,11 @@ function toEventLine(object: JsonObject): EventLine {
     message: stringOrEmpty(object.message),
     source: stringOrEmpty(object.reportingComponent) || stringOrEmpty(source.component),
     count: Number(series.count ?? object.count ?? 1),
-    lastMs: parseFirstTimestamp(series.lastObservedTime, object.lastTimestamp, object.eventTime, object.firstTimestamp),
+    lastMs: parseFirstTimestamp(
+      series.lastObservedTime,
+      object.lastTimestamp,
+      object.eventTime,
+      object.firstTimestamp,
+    ),
   };
 }

@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { request } from '../../api.js';
 import { pluralize } from '../../model/format.js';
 import { Notice } from '../../ui/notice.js';
-import { scheduleRender, runLater } from '../clock.js';
+import { runLater, scheduleRender } from '../clock.js';
 import { findLines, LogLines, linesMax, splitAtMatches } from '../model/log-lines.js';
 import { ErrorNotice, Spinner } from '../parts.js';
 
@@ -40,7 +40,11 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
       <div class="o-bar">
         <label class="o-inline">
           <span>Container</span>
-          <select class="input" value={container} onChange={(event) => setSelectedContainer(event.currentTarget.value)}>
+          <select
+            class="input"
+            value={container}
+            onChange={(event) => setSelectedContainer(event.currentTarget.value)}
+          >
             {containers.map((name) => (
               <option key={name} value={name}>
                 {name}
@@ -63,7 +67,9 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
             }}
             onKeyDown={(event) => {
               if (event.key !== 'Enter' || matchingLines.length === 0) return;
-              setSelectedMatch((matchIndex + (event.shiftKey ? matchingLines.length - 1 : 1)) % matchingLines.length);
+              setSelectedMatch(
+                (matchIndex + (event.shiftKey ? matchingLines.length - 1 : 1)) % matchingLines.length,
+              );
             }}
           />
         </label>
@@ -80,7 +86,9 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
           {follow ? 'New lines appear here.' : 'Turn on “Follow” to see new lines.'}
         </Notice>
       ) : null}
-      {error === undefined && state === 'opening' && lines.length === 0 ? <Spinner subject="the log" /> : null}
+      {error === undefined && state === 'opening' && lines.length === 0 ? (
+        <Spinner subject="the log" />
+      ) : null}
       {lines.length === 0 ? null : (
         <Lines
           log={log}
@@ -192,11 +200,15 @@ function Lines(props: {
   useLayoutEffect(() => {
     const element = listRef.current;
     if (element === null) return;
-    if (currentMatchLine !== undefined) element.scrollTop = currentMatchLine * linePixels - element.clientHeight / 2;
+    if (currentMatchLine !== undefined)
+      element.scrollTop = currentMatchLine * linePixels - element.clientHeight / 2;
     else if (atEnd.current) element.scrollTop = element.scrollHeight;
   }, [lines, currentMatchLine]);
   const firstIndex = Math.max(0, Math.floor(viewport.top / linePixels) - overscanRows);
-  const endIndex = Math.min(lines.length, Math.ceil((viewport.top + viewport.height) / linePixels) + overscanRows);
+  const endIndex = Math.min(
+    lines.length,
+    Math.ceil((viewport.top + viewport.height) / linePixels) + overscanRows,
+  );
   return (
     <div
       class="o-log mono"
@@ -213,7 +225,10 @@ function Lines(props: {
       <div class="o-log-all" style={{ height: `${lines.length * linePixels}px` }}>
         <div style={{ transform: `translateY(${firstIndex * linePixels}px)` }}>
           {lines.slice(firstIndex, endIndex).map((line, index) => (
-            <div key={line.number} class={`o-log-line${firstIndex + index === currentMatchLine ? ' o-log-current' : ''}`}>
+            <div
+              key={line.number}
+              class={`o-log-line${firstIndex + index === currentMatchLine ? ' o-log-current' : ''}`}
+            >
               <span class="o-number" aria-hidden="true">
                 {line.number}
               </span>

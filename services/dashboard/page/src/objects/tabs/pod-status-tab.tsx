@@ -5,8 +5,8 @@ import { claimNamesOf } from '@kubelab/api/pod-claims';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, request } from '../../api.js';
 import { poll } from '../clock.js';
-import { containerStatusesOf, exitText, diagnosePod } from '../model/pod-findings.js';
 import { podLink } from '../links.js';
+import { containerStatusesOf, diagnosePod, exitText } from '../model/pod-findings.js';
 import { EventsTable, useEvents } from './events-tab.js';
 import { PodVolumes } from './pod-volumes.js';
 
@@ -108,12 +108,17 @@ function LogTail({ path, container }: { readonly path: string; readonly containe
     const query = { container: container.name, tailLines: logLinesMax, limitBytes: logBytesMax };
     const refresh = async () => {
       try {
-        const text = await (await request(path, { query, accept: '*/*', signal: abortController.signal })).text();
+        const text = await (
+          await request(path, { query, accept: '*/*', signal: abortController.signal })
+        ).text();
         setLog({ text, problem: text === '' ? 'The log is empty.' : '' });
       } catch (error) {
         if (abortController.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-        setLog((previousLog) => ({ ...previousLog, problem: `The log could not be loaded: ${error.message}` }));
+        setLog((previousLog) => ({
+          ...previousLog,
+          problem: `The log could not be loaded: ${error.message}`,
+        }));
       }
     };
     const stopPolling = poll(refresh, logPollMs);

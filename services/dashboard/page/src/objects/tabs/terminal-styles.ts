@@ -1,8 +1,8 @@
 /**
  * Lets xterm.js set its styles. When a terminal opens, xterm.js writes CSS rules into `<style>` elements,
- * which the page's Content-Security-Policy forbids. While `openTerminal` runs, style elements are replaced by plain
- * elements. The text written into them, then or later, is copied to a constructed style sheet. The policy
- * allows constructed style sheets, because only the page's own scripts can create them.
+ * which the page's Content-Security-Policy forbids. While `openTerminal` runs, style elements are replaced by
+ * plain elements. The text written into them, then or later, is copied to a constructed style sheet. The
+ * policy allows constructed style sheets, because only the page's own scripts can create them.
  */
 export function withConstructedStyles(openTerminal: () => void): { dispose(): void } {
   const sheets: { readonly sheet: CSSStyleSheet; readonly observer: MutationObserver }[] = [];
@@ -17,7 +17,8 @@ export function withConstructedStyles(openTerminal: () => void): { dispose(): vo
     return element;
   };
   const originalCreateElement = document.createElement.bind(document);
-  const patchedCreateElement = (name: string) => (name === 'style' ? createStyleSubstitute() : originalCreateElement(name));
+  const patchedCreateElement = (name: string) =>
+    name === 'style' ? createStyleSubstitute() : originalCreateElement(name);
   Object.defineProperty(document, 'createElement', { value: patchedCreateElement, configurable: true });
   try {
     openTerminal();

@@ -14,9 +14,9 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
   const [selectedContainer, setSelectedContainer] = useState('');
   const container = containers.includes(selectedContainer) ? selectedContainer : (containers[0] ?? '');
   const [command, setCommand] = useState('/bin/sh');
-  const [execRequest, setExecRequest] = useState<{ readonly container: string; readonly command: string } | undefined>(
-    undefined,
-  );
+  const [execRequest, setExecRequest] = useState<
+    { readonly container: string; readonly command: string } | undefined
+  >(undefined);
   const [exitMessage, setExitMessage] = useState<string | undefined>(undefined);
   const status = isObject(pod.status) ? pod.status : {};
   const isRunning = status.phase === 'Running';
@@ -39,7 +39,11 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
       >
         <label class="o-inline">
           <span>Container</span>
-          <select class="input" value={container} onChange={(event) => setSelectedContainer(event.currentTarget.value)}>
+          <select
+            class="input"
+            value={container}
+            onChange={(event) => setSelectedContainer(event.currentTarget.value)}
+          >
             {containers.map((name) => (
               <option key={name} value={name}>
                 {name}
@@ -76,7 +80,9 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
           Tab.
         </Notice>
       ) : null}
-      {execRequest === undefined ? null : <TerminalScreen pod={pod} execRequest={execRequest} onEnd={setExitMessage} />}
+      {execRequest === undefined ? null : (
+        <TerminalScreen pod={pod} execRequest={execRequest} onEnd={setExitMessage} />
+      )}
     </div>
   );
 }
@@ -104,7 +110,9 @@ function TerminalScreen(props: {
         onEnd: props.onEnd,
       });
     };
-    loadAndOpen().catch((error: unknown) => props.onEnd(`The terminal could not be loaded: ${String(error)}`));
+    loadAndOpen().catch((error: unknown) =>
+      props.onEnd(`The terminal could not be loaded: ${String(error)}`),
+    );
     return () => {
       isUnmounted = true;
       terminal.current?.close();

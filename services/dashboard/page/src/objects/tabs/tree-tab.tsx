@@ -3,11 +3,11 @@ import { useEffect, useState } from 'preact/hooks';
 import { ApiError, requestJson } from '../../api.js';
 import { poll } from '../clock.js';
 import { kinds } from '../discovery.js';
+import { objectLink } from '../links.js';
 import { apiVersionOf, type Kind, kindOfReference, pathOf } from '../model/kinds.js';
-import { type OwnedObject, buildOwnerTrees, type TreeNode } from '../model/owners.js';
+import { buildOwnerTrees, type OwnedObject, type TreeNode } from '../model/owners.js';
 import { type Column, parseTable, type RawRow } from '../model/table.js';
 import { ErrorNotice, Spinner } from '../parts.js';
-import { objectLink } from '../links.js';
 
 const refreshMs = 10_000;
 /** At most this many objects of each kind are listed. Any further objects are missing from the tree. */
@@ -33,7 +33,11 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
     const abortController = new AbortController();
     const refresh = async () => {
       try {
-        const { objects, forbiddenResources, failedResources } = await listCandidates(object, kinds.value ?? [], abortController.signal);
+        const { objects, forbiddenResources, failedResources } = await listCandidates(
+          object,
+          kinds.value ?? [],
+          abortController.signal,
+        );
         setTrees(buildOwnerTrees(objects, toOwnedObject(object, '')));
         const notes = [
           ...describeOmitted(forbiddenResources, 'you lack permission to read them'),
@@ -55,7 +59,8 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
   if (error !== undefined) return <ErrorNotice error={error} subject="The tree of owners" />;
   if (trees === undefined) return <Spinner subject="owners" />;
   const [firstTree] = trees;
-  const hasNoRelations = trees.length === 1 && firstTree?.isSubject === true && firstTree.children.length === 0;
+  const hasNoRelations =
+    trees.length === 1 && firstTree?.isSubject === true && firstTree.children.length === 0;
   return (
     <>
       {hasNoRelations ? <p class="o-note">The object has no owner and owns no objects.</p> : null}
@@ -110,10 +115,16 @@ async function listCandidates(
   object: JsonObject,
   allKinds: readonly Kind[],
   signal: AbortSignal,
-): Promise<{ readonly objects: SummarizedObject[]; readonly forbiddenResources: string[]; readonly failedResources: string[] }> {
+): Promise<{
+  readonly objects: SummarizedObject[];
+  readonly forbiddenResources: string[];
+  readonly failedResources: string[];
+}> {
   const { namespace } = isObject(object.metadata) ? object.metadata : {};
   const scope = typeof namespace === 'string' ? namespace : '';
-  const kindsToList = allKinds.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
+  const kindsToList = allKinds.filter(
+    ({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io',
+  );
   const objects: SummarizedObject[] = [];
   const forbiddenResources: string[] = [];
   const failedResources: string[] = [];

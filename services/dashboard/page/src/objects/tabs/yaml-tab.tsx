@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { yamlText } from '@kubelab/api/yaml-text';
 import { useMemo, useState } from 'preact/hooks';
-import { ApiError, requestJson, createSampledTrace } from '../../api.js';
+import { ApiError, createSampledTrace, requestJson } from '../../api.js';
 import { link } from '../../router.js';
 import { withoutManagedFields } from '../model/history.js';
 import { pathOf } from '../model/kinds.js';
@@ -29,7 +29,10 @@ export function YamlTab(props: {
   const [showsManagedFields, setShowsManagedFields] = useState(false);
   const [edit, setEdit] = useState<Edit | undefined>(undefined);
   const [appliedTraceId, setAppliedTraceId] = useState<string | undefined>(undefined);
-  const text = useMemo(() => yamlText(showsManagedFields ? object : withoutManagedFields(object)), [object, showsManagedFields]);
+  const text = useMemo(
+    () => yamlText(showsManagedFields ? object : withoutManagedFields(object)),
+    [object, showsManagedFields],
+  );
   const startEditing = () => {
     setAppliedTraceId(undefined);
     setEdit({ base: object, text: yamlText(withoutManagedFields(object)) });
@@ -64,7 +67,11 @@ export function YamlTab(props: {
           Copy
         </button>
         <label class="o-inline o-check">
-          <input type="checkbox" checked={showsManagedFields} onChange={(event) => setShowsManagedFields(event.currentTarget.checked)} />
+          <input
+            type="checkbox"
+            checked={showsManagedFields}
+            onChange={(event) => setShowsManagedFields(event.currentTarget.checked)}
+          />
           <span>managedFields</span>
         </label>
         {appliedTraceId === undefined ? null : (
@@ -203,11 +210,17 @@ function Conflict(props: {
         <button
           type="button"
           class="button"
-          onClick={() => props.onEdit({ base: latestObject, text: yamlText(withoutManagedFields(latestObject)) })}
+          onClick={() =>
+            props.onEdit({ base: latestObject, text: yamlText(withoutManagedFields(latestObject)) })
+          }
         >
           Discard mine and start from theirs
         </button>
-        <button type="button" class="button" onClick={() => props.onEdit({ base: latestObject, text: rebasedYaml })}>
+        <button
+          type="button"
+          class="button"
+          onClick={() => props.onEdit({ base: latestObject, text: rebasedYaml })}
+        >
           Keep mine and overwrite theirs
         </button>
       </div>

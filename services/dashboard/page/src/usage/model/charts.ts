@@ -67,7 +67,9 @@ export function valuesAt({ lines }: Chart, point: number): { readonly line: Line
  */
 export function isolatedPoints(values: readonly (number | null)[]): number[] {
   const hasValue = (point: number) => typeof values[point] === 'number';
-  return [...values.keys()].filter((point) => hasValue(point) && !hasValue(point - 1) && !hasValue(point + 1));
+  return [...values.keys()].filter(
+    (point) => hasValue(point) && !hasValue(point - 1) && !hasValue(point + 1),
+  );
 }
 
 /** Returns the marks within the period. An incident's mark extends until the cluster has recovered. */
@@ -110,10 +112,12 @@ function formatBytes(value: number): string {
 
 const formatterByUnit: Readonly<Record<Unit, (value: number) => string>> = {
   // As in Kubernetes, `m` is a thousandth of a core.
-  cores: (value) => (Math.abs(value) >= 1 || value === 0 ? formatThreeDigits(value) : `${formatThreeDigits(value * 1_000)}m`),
+  cores: (value) =>
+    Math.abs(value) >= 1 || value === 0 ? formatThreeDigits(value) : `${formatThreeDigits(value * 1_000)}m`,
   bytes: formatBytes,
   bytesPerSecond: (value) => `${formatBytes(value)}/s`,
-  seconds: (value) => (value >= 1 ? `${formatThreeDigits(value)} s` : `${formatThreeDigits(value * 1_000)} ms`),
+  seconds: (value) =>
+    value >= 1 ? `${formatThreeDigits(value)} s` : `${formatThreeDigits(value * 1_000)} ms`,
   perSecond: (value) => `${formatThreeDigits(value)}/s`,
   count: (value) => (value >= 100 ? String(Math.round(value)) : formatThreeDigits(value)),
 };

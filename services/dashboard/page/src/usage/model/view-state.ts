@@ -55,7 +55,8 @@ const isPeriodName = (name: string): name is UsageViewState['last'] => Object.ha
 
 export function parseUsageViewState(query: URLSearchParams): UsageViewState {
   const getParameter = (name: string) => query.get(name) ?? '';
-  const getTimeParameter = (name: string) => (/^\d{1,14}(\.\d+)?$/.test(getParameter(name)) ? Number(getParameter(name)) : undefined);
+  const getTimeParameter = (name: string) =>
+    /^\d{1,14}(\.\d+)?$/.test(getParameter(name)) ? Number(getParameter(name)) : undefined;
   const [last, top] = [getParameter('last'), getParameter('top')];
   const hasPodFilter = ['namespace', 'workload', 'pod'].some((name) => getParameter(name) !== '');
   const impliedScope = getParameter('component') !== '' ? 'components' : hasPodFilter ? 'pods' : 'nodes';
@@ -97,7 +98,10 @@ export function periodChanges({ sinceMs, untilMs }: Period, nowMs: number): Quer
 }
 
 /** Moves both ends of a period by these fractions of its length. */
-export function shiftPeriod({ sinceMs, untilMs }: Period, [startShift, endShift]: readonly [number, number]): Period {
+export function shiftPeriod(
+  { sinceMs, untilMs }: Period,
+  [startShift, endShift]: readonly [number, number],
+): Period {
   const lengthMs = untilMs - sinceMs;
   return { sinceMs: sinceMs + startShift * lengthMs, untilMs: untilMs + endShift * lengthMs };
 }

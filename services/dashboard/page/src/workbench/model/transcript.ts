@@ -61,14 +61,18 @@ export function isAtPrompt({ isReading, output }: CommandRun): boolean {
 /** Whether another line must follow: after a backslash, or within a here-document. */
 export function isUnfinished(text: string): boolean {
   const heredocDelimiter = /(?<!<)<<-?\s*['"]?(\w+)/.exec(text)?.[1];
-  return text.endsWith('\\') || (heredocDelimiter !== undefined && !text.split('\n').some((line) => line.trim() === heredocDelimiter));
+  return (
+    text.endsWith('\\') ||
+    (heredocDelimiter !== undefined && !text.split('\n').some((line) => line.trim() === heredocDelimiter))
+  );
 }
 
 /** Extends the last word of the line to the longest common prefix of the candidates. */
 export function applyCompletion(line: string, candidates: readonly string[]): string {
   let [commonPrefix] = candidates;
   if (commonPrefix === undefined) return line;
-  for (const candidate of candidates) while (!candidate.startsWith(commonPrefix)) commonPrefix = commonPrefix.slice(0, -1);
+  for (const candidate of candidates)
+    while (!candidate.startsWith(commonPrefix)) commonPrefix = commonPrefix.slice(0, -1);
   const wordStart = line.search(/\S*$/);
   if (commonPrefix.length < line.length - wordStart) return line;
   const isCompleteWord = candidates.length === 1 && !/[/=]$/.test(commonPrefix);

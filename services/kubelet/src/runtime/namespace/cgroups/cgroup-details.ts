@@ -73,13 +73,20 @@ export async function readCgroupPressure(read: ReadCgroupFile): Promise<Pressure
   const pressure: Pressure = {};
   for (const resource of ['cpu', 'memory', 'io'] as const) {
     const text = await read(`${resource}.pressure`);
-    if (text !== '') pressure[resource] = { full: parseStalls(text, 'full'), some: parseStalls(text, 'some') };
+    if (text !== '')
+      pressure[resource] = { full: parseStalls(text, 'full'), some: parseStalls(text, 'some') };
   }
   return pressure;
 }
 
 /** Kernels before 5.13 have no line `full` for the CPU. Its metrics are then 0. */
 function parseStalls(text: string, line: 'some' | 'full'): Stalls {
-  const parseMetric = (name: string) => Number(new RegExp(`^${line}.* ${name}=(\\S+)`, 'm').exec(text)?.[1] ?? 0);
-  return { total: parseMetric('total'), avg10: parseMetric('avg10'), avg60: parseMetric('avg60'), avg300: parseMetric('avg300') };
+  const parseMetric = (name: string) =>
+    Number(new RegExp(`^${line}.* ${name}=(\\S+)`, 'm').exec(text)?.[1] ?? 0);
+  return {
+    total: parseMetric('total'),
+    avg10: parseMetric('avg10'),
+    avg60: parseMetric('avg60'),
+    avg300: parseMetric('avg300'),
+  };
 }

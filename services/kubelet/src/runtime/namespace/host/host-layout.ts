@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import { isWithin, type MountEntry, readMountTable } from '../../../machine/mount-table.adapter.js';
 import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
 import { runScriptFile } from '../shell.js';
-import { listFolderEntries, type FolderEntry } from './host.adapter.js';
+import { type FolderEntry, listFolderEntries } from './host.adapter.js';
 import type { Launcher } from './launcher.js';
 
 /**
@@ -37,19 +37,27 @@ export interface HostLayout {
 }
 
 /**
- * Inspects the machine. `scratchFolder` is a temporary folder for testing overlayfs, on the disk that holds the
- * containers' layers. `extraFolders` are further folders that containers need: the catalogue of images,
+ * Inspects the machine. `scratchFolder` is a temporary folder for testing overlayfs, on the disk that holds
+ * the containers' layers. `extraFolders` are further folders that containers need: the catalogue of images,
  * Node.js.
  */
 export async function inspectHostLayout(
   world: World,
-  options: { readonly launcher: Launcher; readonly scratchFolder: string; readonly extraFolders: readonly string[] },
+  options: {
+    readonly launcher: Launcher;
+    readonly scratchFolder: string;
+    readonly extraFolders: readonly string[];
+  },
 ): Promise<HostLayout> {
   const { launcher, scratchFolder, extraFolders } = options;
   const [overlayOptions, privatePaths, mounts, rootEntries] = await Promise.all([
     tryOverlay(world, launcher, scratchFolder),
     // Skip the rest of /usr: it takes seconds to search, and contains only public files from packages.
-    findPrivateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], neededPaths: extraFolders }),
+    findPrivateFiles(world, {
+      configuration: '/etc',
+      programs: ['/opt', '/usr/local'],
+      neededPaths: extraFolders,
+    }),
     readMountTable(),
     listFolderEntries('/'),
   ]);
@@ -128,6 +136,8 @@ export async function findPrivateFiles(
     outputEntries
       .filter((line) => line.startsWith(type))
       .map((line) => line.slice(1))
-      .filter((path) => !neededPaths.some((neededPath) => isWithin(neededPath, path) || isWithin(path, neededPath)));
+      .filter(
+        (path) => !neededPaths.some((neededPath) => isWithin(neededPath, path) || isWithin(path, neededPath)),
+      );
   return { files: pathsOfType('f'), directories: pathsOfType('d') };
 }

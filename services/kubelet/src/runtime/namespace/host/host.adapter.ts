@@ -62,7 +62,8 @@ export async function listHostDevices(folder = '/dev'): Promise<string[]> {
  * name is invalid.
  */
 export function sendStopSignal(pid: number, name: string): void {
-  const [, baseSignal = '', offset = '0'] = /^(?:SIG)?([A-Z]\w*|\d+)([+-]\d+)?$/.exec(name.toUpperCase()) ?? [];
+  const [, baseSignal = '', offset = '0'] =
+    /^(?:SIG)?([A-Z]\w*|\d+)([+-]\d+)?$/.exec(name.toUpperCase()) ?? [];
   const signalNumbers: Readonly<Record<string, number>> = { ...system.signals, SIGRTMIN: 34, SIGRTMAX: 64 };
   const signalNumber = (signalNumbers[`SIG${baseSignal}`] ?? Number(baseSignal)) + Number(offset);
   try {

@@ -26,7 +26,9 @@ export async function chooseOciRuntime(
   world: Pick<World, 'disk'>,
   requestedName: OciRuntimeName | undefined,
 ): Promise<OciRuntime> {
-  const runtime = (await findOciRuntimes(world)).find(({ name }) => requestedName === undefined || name === requestedName);
+  const runtime = (await findOciRuntimes(world)).find(
+    ({ name }) => requestedName === undefined || name === requestedName,
+  );
   if (runtime === undefined) throw new RuntimeError(`${requestedName} is not installed; ${ociRuntimeAdvice}`);
   return runtime;
 }

@@ -30,7 +30,13 @@ export const neededPrograms: readonly string[] = Object.keys(packagesByProgram);
  * - `ipv6`: the kernel supports IPv6, which is enough for a cluster with a network of its own.
  * - `this-user`: `rights` and `machine-network` for root, `user-namespace` for others.
  */
-export type PreflightCheck = 'rights' | 'user-namespace' | 'machine-network' | 'machine-ipv6' | 'ipv6' | 'this-user';
+export type PreflightCheck =
+  | 'rights'
+  | 'user-namespace'
+  | 'machine-network'
+  | 'machine-ipv6'
+  | 'ipv6'
+  | 'this-user';
 
 /** Returns the path at which the kubelet finds a program, or undefined if it is not installed. */
 export async function findProgram({ disk }: Pick<World, 'disk'>, name: string): Promise<string | undefined> {

@@ -41,7 +41,10 @@ export function treeKey(layers: readonly Layer[]): EntryKey {
 export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudget | undefined> {
   let size: UnpackBudget | undefined;
   await tree.cache.restore(treeKey(tree.layers), async (entryFolder) => {
-    const savedRecord = await readRecord<{ size: UnpackBudget; checksum: string }>(world, `${entryFolder}/tree.json`);
+    const savedRecord = await readRecord<{ size: UnpackBudget; checksum: string }>(
+      world,
+      `${entryFolder}/tree.json`,
+    );
     await linkOrCopy(world, { from: `${entryFolder}/rootfs`, to: `${tree.folder}/rootfs` });
     if (savedRecord === undefined || savedRecord.checksum !== (await computeChecksum(world, tree)))
       throw new RuntimeError('its files, owners or attributes have changed');
@@ -54,7 +57,10 @@ export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudge
 export function saveTree(world: World, tree: Tree, size: UnpackBudget): Promise<void> {
   const sizeBytes = size.bytes + size.entries * entryOverheadBytes;
   return tree.cache.save(treeKey(tree.layers), sizeBytes, async (entryFolder) => {
-    await writeRecord(world, `${entryFolder}/tree.json`, { size, checksum: await computeChecksum(world, tree) });
+    await writeRecord(world, `${entryFolder}/tree.json`, {
+      size,
+      checksum: await computeChecksum(world, tree),
+    });
     await linkOrCopy(world, { from: `${tree.folder}/rootfs`, to: `${entryFolder}/rootfs` });
   });
 }

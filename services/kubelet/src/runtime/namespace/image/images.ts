@@ -1,8 +1,8 @@
 import {
-  type DownloadingImage,
   blobsOf,
   type Credentials,
   createHttp,
+  type DownloadingImage,
   formatReference,
   type ImageConfig,
   ImageNameError,
@@ -96,7 +96,8 @@ export class NamespaceImages {
         this.#findInCatalogue(reference),
       ]);
       // An image that was removed manually is pulled again.
-      const storedImage = storeEntry && (await this.#store.hasBlob(storeEntry.manifest.digest)) ? storeEntry : undefined;
+      const storedImage =
+        storeEntry && (await this.#store.hasBlob(storeEntry.manifest.digest)) ? storeEntry : undefined;
       if (storedImage?.source !== 'file') {
         if (catalogueImage !== undefined && catalogueImage.isStandIn !== true) return catalogueImage;
         const files = await this.#layouts.find(reference);
@@ -174,11 +175,13 @@ export class NamespaceImages {
     try {
       let unreachableReason: string | undefined;
       if (!isLocal && registries !== undefined) {
-        if (hasStandIn) unreachableReason = await this.#findUnreachableReason(reference, credentials, registries);
+        if (hasStandIn)
+          unreachableReason = await this.#findUnreachableReason(reference, credentials, registries);
         if (unreachableReason === undefined) await this.#fetch(reference, credentials, registries);
       }
       const image = await this.findLocal(reference);
-      if (image !== undefined) return unreachableReason === undefined ? image : { ...image, unreachable: unreachableReason };
+      if (image !== undefined)
+        return unreachableReason === undefined ? image : { ...image, unreachable: unreachableReason };
     } catch (error) {
       const isExpected = [RuntimeError, RegistryError, DiskError].some((type) => error instanceof type);
       if (!isExpected || !(error instanceof Error)) throw error;
@@ -213,7 +216,15 @@ export class NamespaceImages {
       unpackTask.catch(() => undefined); // If the pull fails too, its error is more useful.
     };
     try {
-      const options = { ...registries, world, store: this.#store, http, architecture, credentials, onDownloadStart };
+      const options = {
+        ...registries,
+        world,
+        store: this.#store,
+        http,
+        architecture,
+        credentials,
+        onDownloadStart,
+      };
       await pullImage(options, parseReference(reference));
       await unpackTask;
       const image = await this.findLocal(reference);
@@ -255,7 +266,8 @@ export class NamespaceImages {
   async collectGarbage(isDiskFull: () => Promise<boolean>): Promise<void> {
     const store = this.#store;
     if ((await store.listPulls()).length > 0) return; // A running pull has layers that belong to no image yet.
-    const listStoredLayers = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
+    const listStoredLayers = async () =>
+      Promise.all((await store.list()).map((image) => this.#layersOf(image)));
     await this.unpackedImages.collectGarbage(await listStoredLayers(), { includesLayouts: false });
     if (!(await isDiskFull())) return;
     await store.collectGarbage(); // Removes the blobs of replaced images and of abandoned pulls.

@@ -143,9 +143,11 @@ class LowerLayers {
     if (name === '') return; // The root itself.
     if (this.#newFolder && path.startsWith(this.#newFolder) && !name.startsWith(whiteoutPrefix)) return;
     const hostFolder = await this.#resolveFolder(folder);
-    if (hostFolder === undefined) throw new TarError(`${quoteTarName(folder)} is behind a cycle of symbolic links`);
+    if (hostFolder === undefined)
+      throw new TarError(`${quoteTarName(folder)} is behind a cycle of symbolic links`);
     if (name === opaqueWhiteout) {
-      for (const child of await readdir(hostFolder, 'buffer').catch(ignoreMissing)) await this.#remove(hostFolder, child);
+      for (const child of await readdir(hostFolder, 'buffer').catch(ignoreMissing))
+        await this.#remove(hostFolder, child);
       return;
     }
     if (name.startsWith(whiteoutMetaPrefix)) return;
@@ -158,7 +160,8 @@ class LowerLayers {
       if (type === 'directory' && target === name) this.#newFolder = `${path}/`;
       return;
     }
-    const shouldKeep = target === name && (type === 'device' || (type === 'directory' && stats.isDirectory()));
+    const shouldKeep =
+      target === name && (type === 'device' || (type === 'directory' && stats.isDirectory()));
     if (!shouldKeep) await this.#remove(hostFolder, nameBytes);
   }
 
@@ -220,11 +223,15 @@ async function extract(
   const scriptArgs = [scriptPath('extract-layer.sh'), root, toolsDirectory, toolsMountPoint];
   // `recursive` accepts an existing mount point, which earlier versions left in the layers they unpacked.
   await mkdir(`${root}${toolsMountPoint}`, { recursive: true });
-  const child = spawn('unshare', ['--mount', '--', '/bin/sh', ...scriptArgs, ...extractCommand, ...ownerFlags], {
-    cwd: '/',
-    env: { PATH: systemPath, LC_ALL: 'C' },
-    stdio: [typeof archive === 'number' ? archive : 'pipe', 'ignore', 'pipe'],
-  });
+  const child = spawn(
+    'unshare',
+    ['--mount', '--', '/bin/sh', ...scriptArgs, ...extractCommand, ...ownerFlags],
+    {
+      cwd: '/',
+      env: { PATH: systemPath, LC_ALL: 'C' },
+      stdio: [typeof archive === 'number' ? archive : 'pipe', 'ignore', 'pipe'],
+    },
+  );
   let stderrText = '';
   child.stderr?.on('data', (chunk: Buffer) => {
     stderrText = `${stderrText}${chunk.toString('utf8')}`.slice(0, errorBytesMax);

@@ -110,12 +110,18 @@ export class OciLayouts {
       chooseManifest(index, reference, this.#architecture) ??
       (await this.#findNestedManifest(layout, index, reference));
     if (chosenDescriptor === undefined) return undefined;
-    if (!isIndex(chosenDescriptor)) return { layout, manifest: await this.#readBlob<Manifest>(layout, chosenDescriptor.digest) };
+    if (!isIndex(chosenDescriptor))
+      return { layout, manifest: await this.#readBlob<Manifest>(layout, chosenDescriptor.digest) };
     const { manifests = [] } = await this.#readBlob<ImageIndex>(layout, chosenDescriptor.digest);
     const platformDescriptor = manifests.find(
       ({ platform }) => platform?.os === 'linux' && platform.architecture === this.#architecture,
     );
-    return platformDescriptor && { layout, manifest: await this.#readBlob<Manifest>(layout, platformDescriptor.digest) };
+    return (
+      platformDescriptor && {
+        layout,
+        manifest: await this.#readBlob<Manifest>(layout, platformDescriptor.digest),
+      }
+    );
   }
 
   /** A digest may refer to the manifest of one platform in a multi-platform image. */

@@ -31,7 +31,10 @@ export class RegistryOutages {
    * Returns why the registry cannot be reached, or undefined if it can. If an outage is remembered, returns
    * its reason immediately, and runs `checkRegistry` in the background to refresh the cache.
    */
-  async unreachableReason(registry: string, checkRegistry: () => Promise<string | undefined>): Promise<string | undefined> {
+  async unreachableReason(
+    registry: string,
+    checkRegistry: () => Promise<string | undefined>,
+  ): Promise<string | undefined> {
     const outage = this.#outages.get(registry);
     if (outage === undefined || this.#clock.monotonicMs() - outage.checkedAtMs > outageTtlMs)
       return this.#checkAndRecord(registry, checkRegistry);
@@ -44,7 +47,10 @@ export class RegistryOutages {
     return outage.reason;
   }
 
-  async #checkAndRecord(registry: string, checkRegistry: () => Promise<string | undefined>): Promise<string | undefined> {
+  async #checkAndRecord(
+    registry: string,
+    checkRegistry: () => Promise<string | undefined>,
+  ): Promise<string | undefined> {
     const startedAtMs = this.#clock.monotonicMs();
     const reason = await checkRegistry();
     const checkedAtMs = this.#clock.monotonicMs();

@@ -116,12 +116,18 @@ export class UnpackedImages {
     const cache = options.layout === undefined ? await this.#store.cache() : undefined;
     if (lowerLayers !== undefined) await cache?.touch(treeKey(lowerLayers));
     if (cache !== undefined && (await cache.touch(treeKey(layers)))) {
-      await this.#createTree(folder, (stagingFolder) => restoreTree(world, { cache, layers, folder: stagingFolder }));
+      await this.#createTree(folder, (stagingFolder) =>
+        restoreTree(world, { cache, layers, folder: stagingFolder }),
+      );
       if (await world.disk.exists(folder)) return folder;
     }
     const lowerTreeFolder = lowerLayers && (await this.#ensureTree(trees, depth + 1, options));
     await this.#createTree(folder, async (stagingFolder) => {
-      const treeRecord = await this.#unpack(stagingFolder, { lowerTreeFolder, layers: layers.slice(lowerLayers?.length), ...options });
+      const treeRecord = await this.#unpack(stagingFolder, {
+        lowerTreeFolder,
+        layers: layers.slice(lowerLayers?.length),
+        ...options,
+      });
       if (cache !== undefined && depth < cachedTreesPerImage)
         await saveTree(world, { cache, layers, folder: stagingFolder }, treeRecord);
       return treeRecord;
@@ -130,7 +136,10 @@ export class UnpackedImages {
   }
 
   /** Creates the folder of a tree, unless another node has already created it or `fill` returns undefined. */
-  #createTree(folder: string, fill: (stagingFolder: string) => Promise<UnpackedFile | undefined>): Promise<void> {
+  #createTree(
+    folder: string,
+    fill: (stagingFolder: string) => Promise<UnpackedFile | undefined>,
+  ): Promise<void> {
     const { disk } = this.#world;
     const partial = `${folder}.new`;
     return this.#store.withLock(lockNameOf(folder), async () => {
@@ -154,15 +163,21 @@ export class UnpackedImages {
 
   async #unpack(
     stagingFolder: string,
-    source: UnpackOptions & { readonly lowerTreeFolder: string | undefined; readonly layers: readonly Layer[] },
+    source: UnpackOptions & {
+      readonly lowerTreeFolder: string | undefined;
+      readonly layers: readonly Layer[];
+    },
   ): Promise<UnpackedFile> {
     const { lowerTreeFolder, layers, layout, waitForBlob } = source;
     const root = `${stagingFolder}/rootfs`;
     const lowerTreeSize =
-      lowerTreeFolder === undefined ? undefined : await readRecord<UnpackedFile>(this.#world, `${lowerTreeFolder}/image.json`);
+      lowerTreeFolder === undefined
+        ? undefined
+        : await readRecord<UnpackedFile>(this.#world, `${lowerTreeFolder}/image.json`);
     const { entries = 0, bytes = 0 } = lowerTreeSize ?? {};
     const budget = { entries: imageEntriesMax - entries, bytes: imageBytesMax - bytes };
-    if (lowerTreeFolder !== undefined) await linkTree(this.#world, { from: `${lowerTreeFolder}/rootfs`, to: root });
+    if (lowerTreeFolder !== undefined)
+      await linkTree(this.#world, { from: `${lowerTreeFolder}/rootfs`, to: root });
     for (const layer of layers) {
       await waitForBlob?.(layer);
       const checksum = layout === undefined ? await this.#store.checksumOf(layer.digest) : undefined;
@@ -207,15 +222,16 @@ export class UnpackedImages {
     for (const name of (await disk.exists(usersFolder)) ? await disk.list(usersFolder) : []) {
       const isFromThisNode = name.replace(/^[^@]*/, '') === this.#userSuffix;
       const containerFolder = await readText(this.#world, `${usersFolder}/${name}`);
-      if (!isFromThisNode || (containerFolder !== undefined && (await disk.exists(containerFolder)))) isUsed = true;
+      if (!isFromThisNode || (containerFolder !== undefined && (await disk.exists(containerFolder))))
+        isUsed = true;
       else await disk.remove(`${usersFolder}/${name}`);
     }
     return isUsed;
   }
 
   /**
-   * Removes the files that neither a container nor one of the `storedImages` images needs. With `includesLayouts`, also
-   * removes unused images from OCI image layouts, which can be unpacked again.
+   * Removes the files that neither a container nor one of the `storedImages` images needs. With
+   * `includesLayouts`, also removes unused images from OCI image layouts, which can be unpacked again.
    */
   async collectGarbage(
     storedImages: readonly (readonly Layer[])[],

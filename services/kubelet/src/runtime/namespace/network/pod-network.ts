@@ -92,7 +92,13 @@ export async function removePodNetwork(world: World, network: PodNetwork): Promi
   await runScriptFile(
     world,
     'network-down.sh',
-    [...args, nonMasqueradeCidrOf(network) ?? machinePodCidr, faultResourceNames.name, faultResourceNames.routeTable, ...tables],
+    [
+      ...args,
+      nonMasqueradeCidrOf(network) ?? machinePodCidr,
+      faultResourceNames.name,
+      faultResourceNames.routeTable,
+      ...tables,
+    ],
     `network ${name}`,
   );
 }

@@ -17,7 +17,7 @@ const redundantPatterns = [
   // e2e/systems runs applications, and starts clusters without forwarding or privileges.
   /^e2e\/test\/(applications|machines)\.long/,
   // The real-kubelet test also combines kubelab's components with those of Kubernetes.
-  /^e2e\/test\/(real-apiserver|own-components)\.long/,
+  /^e2e\/test\/(real-apiserver|custom-components)\.long/,
   // Covered by, respectively: the backup in the Compose test, and the etcdctl, central-logs, labs and
   // exercises tests.
   /^e2e\/test\/(etcdctl-snapshot|etcdctl-compared|logs|labs-in-tab|exercise-rules)\.long/,

@@ -10,6 +10,14 @@ import type { DriverReport, DriverTask } from './driver-task.js';
  * watchers' rate and not the writer's.
  */
 const writerLeadMax = 100;
+/**
+ * How many clients connect at a time. A client dials another member if a handshake takes over a second, so
+ * 1,000 simultaneous handshakes multiply on a slow machine, and calls miss their deadline. The Go driver's
+ * calls have no deadline.
+ */
+const connectingMax = 25;
+/** The first response names the leader. The client connects to the leader during the next calls. */
+const connectingCalls = 5;
 const fillBatchSize = 100;
 const gapWriteTimeoutMs = 100;
 const probeTimeoutMs = 500;
@@ -24,14 +32,15 @@ const toBytes = (text: string) => new Uint8Array(Buffer.from(text));
 class Driver {
   readonly #world: World;
   readonly #task: DriverTask;
-  readonly #stores: readonly Store[];
+  readonly #connect: () => Store;
+  readonly #stores: Store[] = [];
   readonly #value: Uint8Array;
   #nextKeyIndex = 0;
 
-  constructor(world: World, task: DriverTask, stores: readonly Store[]) {
+  constructor(world: World, task: DriverTask, connect: () => Store) {
     this.#world = world;
     this.#task = task;
-    this.#stores = stores;
+    this.#connect = connect;
     this.#value = new Uint8Array(task.valueBytes).fill(118);
   }
 
@@ -50,9 +59,11 @@ class Driver {
     }
   }
 
+  /** Connects at the first use. */
   #storeForClient(clientIndex: number): Store {
-    const store = this.#stores[clientIndex % this.#stores.length];
-    if (store === undefined) throw new Error('a job needs a connection');
+    const index = clientIndex % this.#task.connections;
+    const store = this.#stores[index] ?? this.#connect();
+    this.#stores[index] = store;
     return store;
   }
 
@@ -97,19 +108,27 @@ class Driver {
     }
   }
 
+  /** Connects and prepares all clients in batches, before the measurement starts. */
+  async #prepareClients<T>(prepare: (store: Store) => Promise<T>): Promise<T[]> {
+    const { clients } = this.#task;
+    const results: T[] = [];
+    for (let first = 0; first < clients; first += connectingMax) {
+      const length = Math.min(connectingMax, clients - first);
+      const batch = Array.from({ length }, (_, n) => prepare(this.#storeForClient(first + n)));
+      results.push(...(await Promise.all(batch)));
+    }
+    return results;
+  }
+
   async #runClientLoops(): Promise<DriverReport> {
-    const { operation, clients, warmUpSeconds, seconds } = this.#task;
+    const { operation, warmUpSeconds, seconds } = this.#task;
     const now = () => this.#world.clock.monotonicMs();
-    const leases = await Promise.all(
-      Array.from({ length: clients }, async (_, n) => {
-        const store = this.#storeForClient(n);
-        const lease =
-          operation === 'keepAlive' ? (await store.leaseGrant({ id: 0n, ttl: leaseSeconds })).id : 0n;
-        // Connect before the measurement starts.
-        await this.#runOperation(store, lease);
-        return lease;
-      }),
-    );
+    const leases = await this.#prepareClients(async (store) => {
+      const lease =
+        operation === 'keepAlive' ? (await store.leaseGrant({ id: 0n, ttl: leaseSeconds })).id : 0n;
+      for (let call = 0; call < connectingCalls; call += 1) await this.#runOperation(store, lease);
+      return lease;
+    });
     const fromMs = now() + warmUpSeconds * 1_000;
     const untilMs = fromMs + seconds * 1_000;
     const latenciesMs: number[] = [];
@@ -129,8 +148,8 @@ class Driver {
     const { clock, timers } = this.#world;
     let receivedEvents = 0;
     const prefix = toBytes('watched/');
-    const watchStarts = Array.from({ length: clients }, (_, n) => {
-      const watch = this.#storeForClient(n).watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
+    await this.#prepareClients((store) => {
+      const watch = store.watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
       return new Promise<void>((resolve) => {
         const countEvents = async () => {
           for await (const { events } of watch) {
@@ -141,7 +160,6 @@ class Driver {
         void countEvents();
       });
     });
-    await Promise.all(watchStarts);
     const fromMs = clock.monotonicMs() + warmUpSeconds * 1_000;
     const untilMs = fromMs + seconds * 1_000;
     let warmUpEvents: number | undefined;
@@ -229,7 +247,6 @@ const addresses = task.endpoints.map((endpoint) => {
   const [host = '', port = ''] = endpoint.split(':');
   return { host, port: Number(port) };
 });
-const stores = Array.from({ length: task.connections }, () => connectStore(context, { addresses, tls }));
-const report = await new Driver(world, task, stores).run();
+const report = await new Driver(world, task, () => connectStore(context, { addresses, tls })).run();
 process.stdout.write(`${JSON.stringify(report)}\n`);
 process.exit(0);

@@ -179,6 +179,16 @@ t.test('unpacking does not count as setup time, and an invalid image stops the w
   t.equal(await waitOutcome('InvalidImageName', 'no such format'), 'no such format');
 });
 
+t.test('the setup notices within 100 ms that a fast application is ready', (t) =>
+  inSession({ manifests: tier('web') }, async ({ session }) => {
+    const { clock } = session.host.world;
+    const readyMs = clock.nowMs() + 550;
+    const findObstacle = async () => (clock.nowMs() < readyMs ? 'pending' : undefined);
+    await awaitSetup(session, new TestImages(session), findObstacle);
+    t.ok(clock.nowMs() - readyMs <= 100);
+  }),
+);
+
 t.test('the probe pod satisfies LimitRanges and PodSecurity, and the quota is raised by its usage', (t) => {
   const setup: Setup = {
     manifests: [

@@ -47,6 +47,7 @@ export async function pollUntilClear(
   session: Session,
   findObstacle: () => Promise<string | undefined>,
   timeoutMs = session.test.timeoutMs,
+  intervalMsAfter: (waitedMs: number) => number = () => pollMs,
 ): Promise<string | undefined> {
   const { clock, timers } = session.host.world;
   const startedAtMs = clock.monotonicMs();
@@ -60,7 +61,7 @@ export async function pollUntilClear(
       session.progress(`waiting: ${obstacle}`);
       lastNoticeAtMs = nowMs;
     }
-    await timers.sleep(pollMs, session.signal);
+    await timers.sleep(intervalMsAfter(nowMs - startedMs), session.signal);
   }
 }
 

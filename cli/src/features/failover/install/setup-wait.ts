@@ -1,12 +1,16 @@
 import { type ContainerStateWaiting, type Pod, podKind } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { hooksOf } from '../file/manifests.js';
-import { pollUntilClear, type Session } from '../session.js';
+import { pollMs, pollUntilClear, type Session } from '../session.js';
 import type { TestImages } from './images.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from './objects.js';
 
 /** The most time that pulling and unpacking images may add to the setup timeout. */
 const imageWaitMsMax = 30 * 60_000;
+const pollMsMin = 100;
+
+/** Polls often at first, because a pod with a cached image can be ready within a second. */
+const intervalMsAfter = (waitedMs: number): number => Math.min(pollMs, Math.max(pollMsMin, waitedMs / 10));
 
 /**
  * Waits for a setup step of a failover test. `findObstacle` returns what is not ready yet, or undefined when
@@ -37,7 +41,7 @@ export async function awaitSetup(
   };
   const startedAtMs = checkedAtMs;
   for (;;) {
-    const obstacle = await pollUntilClear(session, check, timeoutMs);
+    const obstacle = await pollUntilClear(session, check, timeoutMs, intervalMsAfter);
     if (obstacle === undefined) return;
     const nowMs = clock.monotonicMs();
     // Enforce the timeout here too, because `check` never completes while the API is unavailable.

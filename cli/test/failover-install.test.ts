@@ -180,7 +180,7 @@ t.test('unpacking does not count as setup time, and an invalid image stops the w
 });
 
 t.test('the setup notices within 100 ms that a fast application is ready', (t) =>
-  inSession({ manifests: tier('web') }, async ({ session }) => {
+  inSession({ manifests: makeTier('web') }, async ({ session }) => {
     const { clock } = session.host.world;
     const readyMs = clock.nowMs() + 550;
     const findObstacle = async () => (clock.nowMs() < readyMs ? 'pending' : undefined);

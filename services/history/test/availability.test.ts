@@ -2,7 +2,7 @@
 // `noticed` is the report's text about the impact on clients.
 
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
-import { outcomeText } from '@kubelab/history/incident-words';
+import { outcomeText } from '@kubelab/history/incident-text';
 import type { StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { apiStall, atSecond, components, createStep, incidentReports } from './evidence.js';

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { summaryOf } from '@kubelab/history/incident-summary';
-import { inferenceText, offsetText } from '@kubelab/history/incident-words';
+import { inferenceText, offsetText } from '@kubelab/history/incident-text';
 import type { Incident } from '@kubelab/history/incidents';
 import { violatedInvariants } from '@kubelab/history/invariants';
 import { mainRows } from '@kubelab/history/timeline';

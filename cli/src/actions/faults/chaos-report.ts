@@ -1,5 +1,5 @@
 import { chaosMethods, type FailoverReport, type FaultRecord } from '@kubelab/chaos';
-import { dateText } from '@kubelab/history/incident-words';
+import { dateText } from '@kubelab/history/incident-text';
 import { UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';

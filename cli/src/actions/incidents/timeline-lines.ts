@@ -13,7 +13,7 @@ import {
   recoveryText,
   settingText,
   waitText,
-} from '@kubelab/history/incident-words';
+} from '@kubelab/history/incident-text';
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import {
   isFailure,

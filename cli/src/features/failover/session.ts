@@ -61,7 +61,7 @@ export async function pollUntilClear(
       session.progress(`waiting: ${obstacle}`);
       lastNoticeAtMs = nowMs;
     }
-    await timers.sleep(intervalMsAfter(nowMs - startedMs), session.signal);
+    await timers.sleep(intervalMsAfter(nowMs - startedAtMs), session.signal);
   }
 }
 

@@ -7,7 +7,7 @@ import {
   referenceText,
   takeoverText,
 } from '@kubelab/history/incident-handover';
-import { dateText, spanText } from '@kubelab/history/incident-words';
+import { dateText, spanText } from '@kubelab/history/incident-text';
 import type { Incident, IncidentList, IncidentStep } from '@kubelab/history/incidents';
 import { componentOf } from '@kubelab/history/timeline';
 import { restartText } from './recovery.js';

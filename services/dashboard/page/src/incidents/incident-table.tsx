@@ -1,4 +1,4 @@
-import { dateText, recoveryText } from '@kubelab/history/incident-words';
+import { dateText, recoveryText } from '@kubelab/history/incident-text';
 import type { IncidentList, IncidentSummary } from '@kubelab/history/incidents';
 import { summarizeImpact } from '../model/impact-summary.js';
 import { link } from '../router.js';

@@ -1,6 +1,6 @@
 // Writes the open problems, suggested commands and explanatory notes of an incident report.
 
-import { spanText } from '@kubelab/history/incident-words';
+import { spanText } from '@kubelab/history/incident-text';
 import type { StepKind } from '@kubelab/telemetry';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';

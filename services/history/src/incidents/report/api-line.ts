@@ -1,4 +1,4 @@
-import { spanText } from '@kubelab/history/incident-words';
+import { spanText } from '@kubelab/history/incident-text';
 import { spansIn } from '../availability/states.js';
 import type { ApiImpact } from '../inference/api-impact.js';
 import type { Assessment } from '../inference/assessment.js';

@@ -1,4 +1,4 @@
-import { pluralize, spanText } from '@kubelab/history/incident-words';
+import { pluralize, spanText } from '@kubelab/history/incident-text';
 import type { StepKind } from '@kubelab/telemetry';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';

@@ -1,4 +1,4 @@
-import { spanText } from '@kubelab/history/incident-words';
+import { spanText } from '@kubelab/history/incident-text';
 import { lengthOf, type Span } from '../model/spans.js';
 
 const namesMax = 3;

@@ -1,6 +1,6 @@
 // Writes the lines of an incident report that describe the impact on each Service.
 
-import { pluralize, spanText } from '@kubelab/history/incident-words';
+import { pluralize, spanText } from '@kubelab/history/incident-text';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Readiness } from '../availability/readiness.js';
 import { spansIn, type TargetStates } from '../availability/states.js';

@@ -255,10 +255,10 @@ t.test('a loss of ready pods that never recovers is reported', (t) => {
 
 t.test('an acknowledged write is lost if a watch has passed its revision without seeing it', (t) => {
   const recorder = new Recorder();
-  const makeWatch = (complete: number, revisions: readonly number[]) =>
+  const makeWatch = (completeRevision: number, revisions: readonly number[]) =>
     Object.assign(Object.create(null), {
-      options: { ofEverything: true },
-      complete,
+      options: { coversAllKeys: true },
+      completeRevision,
       events: revisions.map((revision) => ({ type: 'put', key: 'k', value: '', revision })),
     });
   recorder.watches.push(makeWatch(7, [5, 7]));

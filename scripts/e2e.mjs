@@ -16,6 +16,7 @@ const usage = `usage: npm run e2e -- containers           the cluster in docker 
 The cluster as processes is part of npm test.`;
 
 const [suite, ...selectedCases] = process.argv.slice(2);
+/** Each function prepares one suite and returns its extra environment variables. */
 const suiteSetups = {
   containers: prepareContainers,
   failover: () => ({ KUBELAB_SCENARIOS: selectedCases.join(' ') }),
@@ -27,6 +28,7 @@ const suiteSetups = {
 if (!Object.hasOwn(suiteSetups, suite)) fail(usage, 2);
 prepare();
 const testFile = `e2e/dist/${suite}/${suite}.test.js`;
+// The fault matrix is a long series of injected faults, so it needs a longer timeout.
 const hasMatrix = suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
 const limitSeconds = hasMatrix || suite === 'failover' ? 7200 : 2400;
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { markInstalled, prepare, prepareCluster, root } from './prepare.mjs';
 
 const isInstalling = ['install', 'ci'].includes(process.env.npm_command);
+// prepareCluster() builds only what a cluster needs. prepare() also compiles the tests and builds everything
+// else.
 if (process.env.npm_command === 'exec') prepareCluster();
 else if (isInstalling && !existsSync(join(root, 'node_modules/typescript')))
   console.error('kubelab: without the development packages nothing is compiled');

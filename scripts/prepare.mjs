@@ -86,7 +86,7 @@ export function install({ development = true } = {}) {
   });
 }
 
-/** For `prepare` scripts: npm has just installed the packages itself. */
+/** Records that the packages are up to date. The `prepare` script calls this after npm has installed them. */
 export function markInstalled() {
   writeFileSync(join(root, installedStamp), installationKey());
 }
@@ -126,6 +126,7 @@ function requireNode() {
   process.exit(1);
 }
 
+/** Runs `work` unless the stamp file already contains `key`, and then stores `key` in that file. */
 function runIfStale(stampName, key, work) {
   const stampPath = join(root, stampName);
   if (existsSync(stampPath) && readFileSync(stampPath, 'utf8') === key) return;

@@ -20,6 +20,7 @@ import { measureComponents } from './workloads/main.js';
 const warmUpMs = 12_000;
 /** The wait before idle usage is measured. Components run a garbage collection 30 s after they start. */
 const settleMs = 35_000;
+/** How long idle memory and CPU usage are measured. */
 const idleMs = 15_000;
 
 interface Options {
@@ -117,6 +118,7 @@ async function withCluster<T>(
 }
 
 function measureProcesses(checkout: string): Promise<Metrics> {
+  // Times the import of the kubelab library and its first `startCluster()` call.
   const { importMs, coldMs } = measureLibrary(checkout, 'cold');
   return withCluster(checkout, async (cluster, startupMs) => {
     await sleep(settleMs);

@@ -54,7 +54,7 @@ function printReport(root: string, name: string, durationsMs: readonly number[],
 }
 
 /**
- * Measures a cluster of processes: how long it takes to start, or to accept writes
+ * Measures a cluster whose components run as local processes: how long it takes to start, or to accept writes
  * again after its leader was killed.
  */
 export async function benchCluster(

@@ -38,6 +38,8 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
   if (assets !== undefined)
     configurations.push({ name: 'etcd and kube-apiserver', folder: assets, env: {}, roundResults: [] });
   try {
+    // `kubelab envtest` writes kubelab's replacements for the etcd and kube-apiserver executables into the
+    // directory.
     execFileSync(process.execPath, [join(root, 'dist/kubelab.mjs'), 'envtest', '--directory', tempDirectory]);
     for (let round = 0; round <= rounds; round += 1)
       for (const { folder, env, roundResults } of configurations)

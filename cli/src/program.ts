@@ -67,6 +67,7 @@ interface ClusterChoice {
 
 function resolveDataDirectory(host: CommandHost, { data, name }: ClusterChoice): string {
   if (name === undefined) return data === undefined ? host.dataDirectory : host.resolvePath(data);
+  // `stateDirectory` is the data directory inside a Docker Compose container.
   if (data === stateDirectory)
     throw new UsageError('in docker compose, COMPOSE_PROJECT_NAME selects the cluster instead of --name', 2);
   if (data !== undefined) throw new UsageError('--data and --name cannot be used together', 2);

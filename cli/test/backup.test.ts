@@ -318,6 +318,7 @@ const composeObjects = {
 t.test('objects are adapted to another cluster', async (t) => {
   const { keys, values, objectAt } = makeBackupKeys(composeObjects);
   values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
+  // 'new' and 'old' stand for the CA certificates of the target cluster and of the backup.
   t.equal(adaptToTarget(keys, restoreTargetOf(cluster, 'new')).length, 4);
   t.strictSame(objectAt('core/services/default/web').spec, {
     clusterIP: '127.103.3.4',

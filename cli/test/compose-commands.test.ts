@@ -61,6 +61,8 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   await world.disk.writeFileAtomic(join(hostDirectory, 'supervisor.pid'), '1\n');
   const lock = await world.disk.lock(hostDirectory, { holder: 'the test', waitMs: 0 });
   const originalFiles = readClusterFiles();
+  // Published ports get the prefix 2, so the supervisor's 6495 becomes 26495. chaos-0's 6497 is mapped
+  // explicitly.
   const portFlags = ['--port=26443', '--port-prefix=2', '--published=6497=27000'];
   const setUp = () =>
     runKubelab(
@@ -82,7 +84,7 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   );
 });
 
-t.test('commands use published ports from the machine, and service names inside the network', async (t) => {
+t.test('commands use published ports on the host, and service names inside the network', async (t) => {
   const [hostView, containerView] = [
     (await loadCluster(`${hostDirectory}/compose`)).cluster,
     (await loadCluster(containerDirectory)).cluster,

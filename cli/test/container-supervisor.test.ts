@@ -124,6 +124,7 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
+/** Returns each affected component with its state before the action, such as `node-1 running`. */
 async function sendControl(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
   // Resets the backoff, which would otherwise slow down each restart.
   for (const managedProcess of fakeContainers.values()) managedProcess.consecutiveExits = 0;
@@ -168,6 +169,7 @@ t.test('the supervisor waits until all components are ready, and names the missi
 t.test('a kill counts as a restart, and the next action waits for the new process', async (t) => {
   const statusBefore = await statusOf('node-1');
   t.strictSame(await sendControl('kill', 'kubelet'), ['node-1 running']);
+  // `needsDocker` is advice that names the Docker command which repairs the component.
   t.notOk((await statusOf('node-1'))?.needsDocker, 'Docker restarts it automatically');
   t.strictSame(await sendControl('pause', 'node-1'), ['node-1 running']);
   t.match(await statusOf('node-1'), { state: 'paused', needsDocker: undefined });
@@ -225,7 +227,7 @@ t.test('a container paused or stopped by Docker is reported with the command to 
   await t.rejects(client.shutdown(), /'docker compose stop'/);
 });
 
-t.test('a disconnected machine gets the advice to recreate all containers in its network', async (t) => {
+t.test('for a disconnected node, the advice is to recreate all containers that share its network', async (t) => {
   const serviceNames = ['etcd-raft-0', 'node-1', 'kube-proxy-1', 'node-2'];
   t.match(dockerAdvice('node-1', 'gone', serviceNames), /--force-recreate machine-1 node-1 kube-proxy-1'$/);
   t.match(dockerAdvice('etcd-raft-0', 'gone', serviceNames), /--force-recreate etcd-raft-0'$/);

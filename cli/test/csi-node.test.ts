@@ -35,6 +35,9 @@ const storageApiVersion = 'storage.k8s.io/v1';
 
 class TestNode extends SimulatedCluster {
   readonly calls: { readonly name: string; readonly request: unknown }[] = [];
+  /**
+   * Maps each plugin registration socket to an identity. A new identity means that the socket was recreated.
+   */
   readonly sockets = new Map([['/reg.sock', 'first']]);
   /** The keys of the pods for which the volume manager requested a sync. */
   readonly syncRequests: string[] = [];

@@ -60,6 +60,10 @@ const planWorkers = async (...manifests: object[]) =>
   listOf(buildStrictConfig(await readTest(manifests), machine).nodes).slice(0, -1);
 
 t.test('a temporary cluster has the nodes that the placement rules need, and a spare', async (t) => {
+  /**
+   * Each case has a title, the expected number of worker nodes, and the manifests. The first argument of
+   * `makeWorkload` is the replica count.
+   */
   const cases: [string, number, ...object[]][] = [
     ['one replica', 2, makeWorkload(1, { affinity: null, tolerations: null })],
     ['no rules', 3, makeWorkload(10)],
@@ -224,6 +228,7 @@ t.test('a strict test requires the components to report that they run in strict 
 t.test('the machine is checked for what the chosen faults need', async (t) => {
   const checkMachineWithout = async (missingPrograms: RegExp, fields?: object) => {
     const disk = { ...world.disk, exists: async (path: string) => !missingPrograms.test(path) };
+    // This fake `nft` rejects any rules that use `numgen`, like a kernel without that feature.
     const run: typeof world.processes.run = (options) =>
       world.processes.run({
         ...options,

@@ -58,6 +58,10 @@ const crashLoop: FailureFixture = {
     makePod('web-b'),
   ],
 };
+/**
+ * The client writes the current time as each value. Its final read lacks the values from `from` until the
+ * fault.
+ */
 const losesWritesFrom = (from: number): FailureFixture => {
   const survivingValues = Array.from({ length: 999 }, (_, tick) => tick / 10).filter(
     (value) => value < from || value > 10,
@@ -70,8 +74,8 @@ const losesWritesFrom = (from: number): FailureFixture => {
 };
 
 /**
- * Each case has the expected cause ids and the evidence. A trailing `?` marks a cause that is reported as
- * likely or unknown, rather than as observed.
+ * Each case has the expected cause ids and the evidence, in which `rule` names the pass criterion that was
+ * violated. A trailing `?` marks a cause that is reported as likely or unknown, rather than as observed.
  */
 const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
   [

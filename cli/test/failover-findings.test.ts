@@ -77,6 +77,7 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
   t.equal(findStepFaultDefect(makeFaultRecord({ kind: 'kill' }), [], 0), undefined);
   const untimedFault = '{ fault: { kind: pause, target: pod/a }, as: a }';
   const timedFault = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
+  // Given the end time of each step, `holdDurationsMs` returns how long each fault was active.
   t.strictSame(holdDurationsMs(await parseSteps(`${timedFault}, { heal: all }`), [2_000, 5_000]), [0]);
   t.strictSame(holdDurationsMs(await parseSteps(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
   t.strictSame(
@@ -93,6 +94,7 @@ t.test('a note is added if the client recovers, or starts failing, only after th
     { fromMs: 0, toMs: 4_000 },
     { fromMs: 2_000, toMs: 52_000 },
   ];
+  // A gap is the time between two successful client operations. The last fault is healed at 52 s.
   const noteForGap = (fromMs: number, firstErrorAtMs: number | undefined, toMs: number) =>
     healingNotes([{ fromMs, firstErrorAtMs, toMs, isDisturbed: true, isOpen: false }], {
       heldFaults,

@@ -155,7 +155,7 @@ t.test('an error line with ANSI codes is counted, and one with a log prefix is r
   t.equal(parseOutcomes('+ echo kubelab fail late', 'kubelab fail late'), 'fail:late');
 });
 
-t.test('a stall adds nothing to the number of failed operations', async (t) => {
+t.test('stalls are counted separately, so they can be subtracted from the failure count', async (t) => {
   const { operations } = buildLog('0.5 ok', '2.2 fail', '4.4 fail', '6.5 ok');
   const observations = summarizeOperations(operations, { fromMs: 0, toMs: 6_500 }, { service: 'a/b' });
   t.equal(
@@ -266,5 +266,6 @@ t.test('the strict rules reject lost, refused and unwritten values, but allow du
   t.strictSame(violatedRules('59 read a a c'), []);
   for (const values of ['c', 'a b', 'a d'])
     t.strictSame(violatedRules(`59 read ${values}`), ['keeps-data'], values);
+  // Without a final read the test is inconclusive, which violates the rule `decided`.
   t.strictSame(violatedRules(), ['decided']);
 });

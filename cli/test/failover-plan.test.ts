@@ -75,6 +75,7 @@ t.test("the probe's address and protocol are derived from the manifests and --en
       { port: 81, targetPort: 3000 },
     ],
   };
+  /** Each case has the manifests, the value of --entry, and the expected client. */
   const cases: readonly (readonly [object[], string | undefined, object])[] = [
     [shopObjects, '/cart?a=b', { http: 'http://web:80/cart?a=b' }],
     [shopObjects, 'https://api:80', { http: 'https://api:80/' }],

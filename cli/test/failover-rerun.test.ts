@@ -21,6 +21,8 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
   const parent = baseHost.resolvePath('.');
   const host = { ...baseHost, root: parent };
   const warnings: string[] = [];
+  // A self-test starts a container with one OCI runtime. Its cached outcome is an error message, or '' for a
+  // success.
   const startAndListInherited = async (directory = `${parent}/cache`) => {
     const dataDirectory = `${parent}/${host.world.random.id(8)}`;
     mkdirSync(`${dataDirectory}/proof`, { recursive: true });
@@ -68,6 +70,7 @@ t.test('image archives are loaded before the cluster exists', async (t) => {
 });
 
 t.test('the report waits for history-0 only while records may be missing', async (t) => {
+  // Records can take up to 2 s to reach history-0.
   const measureWaitMs = (faultAgeMs: number, ...states: IncidentState[]) =>
     withFakeSession({ objects: [] }, async (session) => {
       const { clock } = session.host.world;

@@ -26,6 +26,8 @@ t.test('a fault targets a pod that the workload owns, not one that only matches 
 
 t.test('a blocked eviction does not delay other evictions, and the node is uncordoned last', async (t) => {
   const { writes, failures } = await runCase({ objects: makeShopObjects() });
+  // Each request is reduced to the evicted pod's name or the value of `unschedulable`: 'true' cordons, and
+  // 'null' uncordons.
   const drainRequests = writes.flatMap(
     (write) => /[\w-]+(?=\/eviction)|(?<="unschedulable":)\w+/.exec(write) ?? [],
   );
@@ -64,6 +66,7 @@ t.test('a test without a client still fails if the workload does not recover', a
 
 t.test('continuing errors yield no recovery time, whichever operation is last', async (t) => {
   for (const parity of [0, 1]) {
+    // The client logs one line per 100 ms tick. After 4.5 s, every second operation fails.
     const lineAt = (tick: number) => (tick > 45 && tick % 2 === parity ? 'fail' : 'ok');
     const { figures, failures } = await runCase({
       objects: makeShopObjects(),

@@ -31,7 +31,10 @@ interface ApplicationModel {
   readonly testFields?: object;
 }
 
-/** db-N runs on node-N. A node becomes NotReady after 50 s. */
+/**
+ * db-N runs on node-N. A node becomes NotReady after 50 s. A tick is 100 ms, and the returned fault durations
+ * are rounded to 5 s.
+ */
 async function runStrictCase(fault: string, model: ApplicationModel = {}) {
   const { kind = 'DaemonSet', failsWhen, restartsWhen, container = {}, nodes = 4 } = model;
   const injections: Injection[] = [];
@@ -108,7 +111,10 @@ const forSeconds =
   ({ ageSeconds }: FaultState) =>
     ageSeconds < seconds;
 
-/** `outcome` is the expected verdict, followed by the names of the violated rules. */
+/**
+ * `outcome` is the expected verdict, followed by the names of the violated rules. A violation of the rule
+ * `decided` means that the test is inconclusive.
+ */
 const verdictCases: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
   [
     'errors that last until the fault is healed fail the test',

@@ -38,6 +38,8 @@ type StepRow = readonly [
 ];
 
 function makeIncident(lines: readonly StepRow[], fields: Partial<Incident> = {}): Incident {
+  // `isMain` marks the main causal chain. `wait` describes the timer that a step waited for, with its value
+  // here and in Kubernetes.
   const steps = lines.map(([atMs, instance, kind, subject, text, cause], index) => ({
     number: index + 1,
     timeMs: startMs + atMs,

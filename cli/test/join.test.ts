@@ -130,5 +130,5 @@ t.test("a starting Compose node never forwards a new node's pod traffic out of t
   );
   t.equal(countLeaks('10.244.2.8'), 0, "no ICMP error addressed to the new node's pod leaves the cluster");
   machine.run(`'${blockRangesScript}'; ip route add 10.244.2.9 via 192.0.2.254`);
-  t.equal(countLeaks('10.244.2.9'), 1, 'a machine that has started forwards the packets');
+  t.equal(countLeaks('10.244.2.9'), 1, 'a Compose node that has started forwards the packets');
 });

@@ -109,7 +109,7 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   return { simulation, world, history, printedLines, addLine, addGap, start, run };
 }
 
-t.test('several pages of lines are printed in order, with each gap in its place', async (t) => {
+t.test('several pages of lines are printed in order, with a notice where lines were lost', async (t) => {
   const { run, addGap } = setUpCommand([...'abcdefghijk']);
   t.strictSame(await run({}), [...'abcdefghijk']);
   t.strictSame(await run({}, { tail: 7 }), [...'efghijk']);
@@ -121,7 +121,7 @@ t.test('several pages of lines are printed in order, with each gap in its place'
   t.strictSame(await run({}, { tail: 0 }), []);
 });
 
-t.test('--follow prints every line and gap once, even after history-0 was down', async (t) => {
+t.test('--follow prints every line and loss notice once, even after history-0 was down', async (t) => {
   const { simulation, world, history, printedLines, addLine, addGap, start } = setUpCommand([...'ab']);
   const work = async () => {
     const rejection = t.rejects(start({}, { follow: true, tail: 1 }), /refused/);

@@ -1,5 +1,5 @@
-// Tests how kubelab finds a working OCI runtime and placement (host network, isolated network or user
-// namespace), and the advice of `kubelab doctor`.
+// Tests how kubelab finds a working OCI runtime and placement (`machine`: the host network, `namespaces`: an
+// isolated network, or `user-namespace`), and the advice of `kubelab doctor`.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { type Placement, placementOf } from '@kubelab/supervisor/cluster';

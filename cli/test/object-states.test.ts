@@ -77,6 +77,7 @@ t.test('without etcd, deletion and recreation are shown, and unreported writes a
       '5 00:00:05.001 kubectl created',
     ],
   );
+  // `before` and `after` are notes that explain why earlier or later revisions are missing.
   t.match((await readStates([makeRecord(1, 0)], null)).after, 'no apiserver has reported its deletion');
 });
 

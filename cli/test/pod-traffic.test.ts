@@ -1,3 +1,6 @@
+// Tests the connection lines of `kubelab trace --about pod/NAME`. A flow is the set of connections from one
+// client to one server port, and `cut` means blocked by a fault.
+
 import type { PodCut } from '@kubelab/chaos';
 import type { ObservedFlow, ObservedPod } from '@kubelab/history/sockets';
 import t from 'tap';

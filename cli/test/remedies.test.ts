@@ -39,6 +39,10 @@ const remediesFor = (overrides: StatusOverrides): string[] => remediesOf(makeSta
 const dockerCommandsFor = (overrides: StatusOverrides): string[][] =>
   remediesFor(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
+/**
+ * Returns statuses for containers that failed in the given way. `needsDocker` is the advice text with the
+ * Docker commands.
+ */
 const failedContainers = (
   failureMode: Parameters<typeof dockerAdvice>[1],
   ...failedNames: string[]
@@ -60,7 +64,7 @@ t.test('the advice for several killed containers is merged into one line', async
   ]);
 });
 
-t.test("after a node's machine container was recreated, one command repairs every container", async (t) => {
+t.test("after the container that owns a node's network was recreated, one command repairs all others", async (t) => {
   const detachedContainers = failedContainers('ended', 'node-1', 'kube-proxy-1');
   t.strictSame(dockerCommandsFor(detachedContainers), [[`${recreateCommand} node-1 kube-proxy-1`]]);
   t.strictSame(

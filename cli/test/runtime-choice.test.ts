@@ -1,3 +1,6 @@
+// Tests the choice between the `namespace` runtime, which runs pods as containers, and the `process` runtime,
+// which runs them as host processes.
+
 import t from 'tap';
 import { chooseRuntime, resolveRuntime } from '../src/features/settings/runtime-choice.js';
 

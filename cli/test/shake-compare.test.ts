@@ -1,5 +1,5 @@
-// Tests how `kubelab shake` compares a run with a fault against fault-free runs. `change(step, metadata,
-// fields)` records a write to a ConfigMap.
+// Tests how `kubelab shake` compares a run with a fault against fault-free runs. The first argument of
+// `configMapChange` is the scenario step in which the write happens.
 
 import t from 'tap';
 import { Baseline } from '../src/features/shake/baseline.js';

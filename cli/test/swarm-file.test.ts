@@ -34,7 +34,8 @@ t.test('each component runs in one container of the stack', async (t) => {
   t.strictSame(placedNames.toSorted(), allNames.toSorted());
 });
 
-t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
+t.test('if any one machine fails, each essential kind of component still runs', async (t) => {
+  // Components marked `observer` are not needed for the cluster to work.
   const requiredKinds = descriptions.filter(
     ({ observer, instanceCount }) => !observer && instanceCount(swarmTopology) > 0,
   );

@@ -83,6 +83,7 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
   );
   await waitForOutput('stdout', /runs/);
   child.stdin.write('\x03');
+  // The script exits with 40 plus the number of SIGINTs that it received.
   t.equal((await closed).code, 41);
 });
 

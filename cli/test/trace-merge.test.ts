@@ -28,6 +28,7 @@ const makeRecord = (
 const keysOf = (records: readonly MessageRecord[]) => records.map(({ key }) => Number(key));
 
 t.test('a chain of messages is shown once and in order, whichever component has died', async (t) => {
+  // Each receiver sends the next message, to the component `hop` positions further in a ring of three.
   const chainArbitrary = fc.array(
     fc.record({ hop: fc.integer({ min: 1, max: 2 }), delayMs: fc.constantFrom(0, 0, 0, 1) }),
     { maxLength: 30 },

@@ -170,6 +170,7 @@ t.test('a filter without matches suggests values that would match', async (t) =>
 });
 
 t.test('for an object, the latest revision with a known trace is explained', async (t) => {
+  // The trace flags '01' mean sampled, and '00' not sampled. No span has the id 'ff'.
   const makeState = (revision: number, formatSpanId: string, flags: string): StoredState => ({
     revision,
     version: revision,

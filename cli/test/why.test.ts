@@ -7,6 +7,10 @@ import { etcdProblem } from '../src/features/why/api-outage.js';
 import { extractPod, noDecisionMessage } from '../src/features/why/decisions.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
+/**
+ * `looked` is the number of nodes that the scheduler checked. In `refused`, `more` counts rejected nodes that
+ * are not listed.
+ */
 const scheduledDecision: DecisionRecord = {
   pod: 'default/web',
   timeMs: Date.UTC(2026, 0, 1),

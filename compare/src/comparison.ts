@@ -33,7 +33,7 @@ export interface Outcome {
 
 /**
  * Runs scenarios on a reference control plane (Kubernetes) and a candidate (usually kubelab), and compares
- * the transcripts. Each control plane starts on first use.
+ * their transcripts, which are the recorded responses. Each control plane starts on first use.
  */
 export class Comparison {
   readonly #options: ComparisonOptions;
@@ -46,6 +46,8 @@ export class Comparison {
 
   async run(scenario: Scenario): Promise<Outcome> {
     const { self, kubectl, reuse, gates } = this.#options;
+    // Whitespace and punctuation are removed, so that reformatting a scenario does not invalidate its cached
+    // transcript.
     const digest = createHash('sha256')
       .update(String(transcriptFormat))
       .update((scenario.steps ?? String(scenario.run)).replace(/[\s'",;()]/g, ''))

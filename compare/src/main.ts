@@ -71,6 +71,7 @@ function chooseScenarios(
   return chosenScenarios;
 }
 
+/** A subject is a category of random step sequences, such as `workloads` or `webhooks`. */
 function chooseSubjects(selectors: readonly string[]): readonly Subject[] {
   const unknown = selectors.find((selector) => !subjects.some(({ name }) => name === selector));
   if (unknown !== undefined) throw new Error(`random sequences have no subject '${unknown}'`);

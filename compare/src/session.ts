@@ -24,6 +24,7 @@ const timeoutExitCode = 124;
 
 export interface SessionContext {
   readonly api: Api;
+  /** A local cache of the control plane's objects, which also knows the order in which they appeared. */
   readonly mirror: Mirror;
   readonly kubelet: Kubelet;
   readonly kubectl: string;
@@ -34,12 +35,16 @@ export interface SessionContext {
   owns(object: KubeObject): boolean;
 }
 
-/** Runs a scenario's steps on one control plane, and writes their transcript. */
+/**
+ * Runs a scenario's steps on one control plane, and records the responses in a transcript, so that Kubernetes
+ * and kubelab can be compared.
+ */
 export class RecordingSession implements Session {
   readonly namespace: string;
   readonly kubelet: Kubelet;
   readonly #context: SessionContext;
   readonly #writeTracker: WriteTracker;
+  /** Replaces values that vary between runs, such as UIDs and template hashes, with placeholders. */
   readonly #mask = new Mask();
   /** Values are masked at the end, when all hashes are known. */
   readonly #records: { readonly label: string; readonly getMaskedValue: () => unknown }[] = [];

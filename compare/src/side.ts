@@ -26,6 +26,10 @@ export class Side {
   readonly #plane: ControlPlane;
   readonly #kubectl: string;
   readonly #api: Api;
+  /**
+   * A local cache of the control plane's objects. An object's ordinal is its position in the order in which
+   * the cache first saw the objects.
+   */
   readonly #mirror: Mirror;
   readonly #kubelet: ScriptedKubelet;
   readonly #namespaces = new Set<string>();
@@ -89,7 +93,7 @@ export class Side {
     return session.finish();
   }
 
-  /** Returns the scenario with the longest name that is part of the object's name or namespace. */
+  /** Returns the scenario whose name occurs in the object's name or namespace. The longest match wins. */
   #findOwningScenario({ metadata, involvedObject }: KubeObject): string | undefined {
     const { namespace = '', name } = metadata;
     if (this.#namespaces.has(namespace)) return namespace;

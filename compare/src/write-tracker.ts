@@ -5,13 +5,14 @@ import type { Api } from './plane/api.js';
 import { findDifferences } from './transcript/differences.js';
 
 /**
- * These kinds are not tracked, because controllers change them unpredictably. Only snapshots compare them.
+ * These kinds are not tracked, because controllers change them unpredictably. They are compared only when a
+ * scenario calls `session.snapshot`.
  */
 const volatileKinds = ['Pod', 'Node', 'Event', 'Lease'];
 
 /**
  * Tracks the writes of a comparison scenario: whether a write changed resourceVersion or generation, and
- * whether the object still reads the same at the end.
+ * whether the stored object still equals the write's response when the scenario finishes.
  */
 export class WriteTracker {
   readonly #api: Api;

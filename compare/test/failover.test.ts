@@ -20,6 +20,8 @@ function makeRun(side: SideName, fault: FaultName, errorCount: number, overrides
   return { side, rows: [{ ...row, ...overrides }], logs: { web: logLines.join('\n') } };
 }
 
+// Skips the two header lines. The columns are the fault, the application, each cluster's verdict, failed
+// requests and recovery time in seconds, and finally the differences.
 const renderFirstRow = (...runs: Run[]) => compareRuns(runs).lines[2];
 
 await t.test("the error count may be outside Kubernetes' range by 25% or by three requests", async (t) => {
@@ -45,7 +47,7 @@ await t.test('a different pass/fail verdict is reported even if the metrics matc
   );
 });
 
-await t.test('a row fails without a recovery during the fault, or with an unstable replica', async (t) => {
+await t.test('the verdict is "failed" if requests do not recover during the fault, or a replica is unstable', async (t) => {
   t.match(renderFirstRow(makeRun('kubelab', 'freeze', 50)), '| passed | 50 | 5 | not compared |');
   t.match(renderFirstRow(makeRun('kubelab', 'freeze', 350)), '| failed | 350 | 35 |');
   t.match(renderFirstRow(makeRun('kubelab', 'freeze', 50, { isStable: false })), '| failed | 50 | 5 |');

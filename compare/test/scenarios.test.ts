@@ -1,3 +1,5 @@
+// Checks the list of scenarios that compare kubelab with Kubernetes.
+
 import { readFileSync } from 'node:fs';
 import { controllers } from '@kubelab/controller-manager';
 import { plugins } from '@kubelab/scheduler';
@@ -17,7 +19,7 @@ const incomparableNames = [
   'NodeDeclaredFeatures',
 ];
 
-t.test('each controller and each plugin of the scheduler has a scenario', async (t) => {
+t.test('every controller and scheduler plugin is covered by a scenario', async (t) => {
   const coveredNames = new Set(scenarios.flatMap(({ covers = [] }) => covers));
   const componentNames = [...controllers, ...plugins].map(({ name }) => name);
   t.strictSame(

@@ -1,3 +1,6 @@
+// Tests how transcripts are masked and compared. A transcript holds the responses that a scenario recorded on
+// Kubernetes (`expected`) or on kubelab (`actual`).
+
 import t from 'tap';
 import type { Scenario, Session } from '../src/contract.js';
 import { searchSeed, subjects } from '../src/random/search.js';
@@ -104,6 +107,8 @@ t.test('a random sequence is shrunk to the steps that reproduce the difference',
     await scenario.run(session as Session);
     return makeOutcome(scenario, expected, actual);
   };
+  // Generates random steps from the seed, and returns the reduced steps that still cause a difference, or ''
+  // if there is no difference.
   const shrinkSeed = async (seed: number) =>
     (await searchSeed(subjects[0], seed, runFakeComparison)).steps.join('\n');
   const seeds = Array.from({ length: 20 }, (_, index) => index + 1);

@@ -1,4 +1,5 @@
-// Helpers that register admission webhooks for conformance checks.
+// Helpers that register admission webhooks for conformance checks. A `Lab` is a check's API client, and
+// `lab.id` is the name of the check's namespace.
 
 import type { ApiObject } from './api-object.js';
 import type { Lab } from './lab.js';
@@ -72,6 +73,8 @@ export async function installWebhooks(
   { name = lab.id, labels = {} }: { readonly name?: string; readonly labels?: object } = {},
 ): Promise<ApiObject> {
   let wasCalled = false;
+  // This extra webhook matches only the marker ConfigMap. A call to it proves that the apiserver has loaded
+  // the configuration.
   const readinessHook: Hook = {
     name: `${name}-ready`,
     respond: () => {

@@ -27,8 +27,12 @@ export interface Behaviour {
   readonly needs: readonly Need[];
   /** The first minor version of Kubernetes whose suite requires this behaviour; 0 for all versions. */
   readonly since: number;
+  /** The check's timeout. */
   readonly limitMs: number;
-  /** Rejects if the cluster behaves differently. The message says how. */
+  /**
+   * Runs the check with its API client, a `Lab`. Rejects with a description of the mismatch if the cluster
+   * does not conform.
+   */
   readonly run: (lab: Lab) => Promise<void>;
 }
 

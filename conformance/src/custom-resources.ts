@@ -1,5 +1,5 @@
 // Helpers for conformance checks that need a CRD. The test resource is called `labs`, in an API group that is
-// unique to each check.
+// unique to each check. `lab` is the check's API client.
 
 import type { ApiObject, Manifest } from './api-object.js';
 import type { Lab } from './lab.js';

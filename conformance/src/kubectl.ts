@@ -1,3 +1,6 @@
+// Runs kubectl for a conformance check. `lab` is the check's fixture, and `lab.id` is the name of its
+// namespace.
+
 import { spawn } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -25,6 +25,7 @@ export async function withKubernetes(runChecks: (kubeconfig: string) => Promise<
   const binaryFolder =
     process.env.KUBERNETES_SERVERS ??
     join(await fetchFromCondaForge(`kubernetes-server=${kubernetesVersion}`), 'bin');
+  // A new network namespace has no active interfaces, so this condition is false after the re-execution.
   if (Object.keys(networkInterfaces()).length > 0)
     return spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit' }).status ?? 1;
   const cluster = await startRealCluster(binaryFolder);

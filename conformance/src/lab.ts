@@ -14,9 +14,10 @@ import { resourceOf } from './resources.js';
 import { Watch } from './watch.js';
 import type { WebhookServer } from './webhook-server.js';
 
-/** Selects a subresource, or a namespace other than the lab's. */
+/** Selects a subresource, or a namespace other than the check's namespace. */
 export interface RequestTarget {
   readonly namespace?: string;
+  /** The subresource, such as `status` or `scale`. */
   readonly sub?: string;
   readonly query?: CallOptions['query'];
 }

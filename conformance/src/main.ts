@@ -218,6 +218,7 @@ function reportResult({ version, outcomes }: RunResult): number {
 }
 
 function printOutcome({ area, title, state, note, tookMs }: Outcome): void {
+  // A large run omits passed and skipped checks, so that failures stand out.
   if (state === 'passes' && selectedChecks.length > 40) return;
   if (state === 'not run' && selectedChecks.length > 40) return;
   const time = tookMs === 0 ? '' : ` (${(tookMs / 1000).toFixed(1)} s)`;

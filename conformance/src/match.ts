@@ -8,7 +8,7 @@ export const absent = Symbol('absent');
  * only the fields that it lists, an array must match item by item, a regular expression is tested against a
  * string, and a function is used as a predicate.
  *
- * @example difference({ a: 1, b: [2] }, { b: [3] }) // 'b.0 is 2, not 3'
+ * @example findMismatch({ a: 1, b: [2] }, { b: [3] }) // 'b.0 is 2, not 3'
  */
 export function findMismatch(value: unknown, pattern: unknown, path = ''): string | undefined {
   const subject = path === '' ? 'the answer' : path;

@@ -1,3 +1,5 @@
+// Pod helpers for conformance checks. A `Lab` is a check's API client, which has a separate namespace.
+
 import WebSocket from 'ws';
 import type { ApiObject } from './api-object.js';
 import type { Lab } from './lab.js';
@@ -63,8 +65,8 @@ export async function runInPod(
 const handshakeTimeoutMs = 20_000;
 
 /**
- * Runs a command in a running container. Returns its output, and the final Status object, which carries the
- * exit code.
+ * Runs a command in a running container. Returns its stdout (`out`), its stderr (`error`), and the final
+ * Status object, which carries the exit code.
  */
 export async function exec(
   lab: Lab,

@@ -19,7 +19,7 @@ export function countsByArea(outcomes: readonly Outcome[]): Map<string, Record<O
   return areas;
 }
 
-/** The page docs/design/conformance.md. */
+/** Renders docs/design/conformance.md. */
 export function renderReport(outcomes: readonly Outcome[], version: string): string {
   return [
     '# Conformance',
@@ -44,7 +44,7 @@ export function renderReport(outcomes: readonly Outcome[], version: string): str
   ].join('\n');
 }
 
-/** The page docs/design/conformance-kubernetes.md. */
+/** Renders docs/design/conformance-kubernetes.md. */
 export function renderKubernetesReport(outcomes: readonly Outcome[], version: string): string {
   return [
     '# The conformance checks on Kubernetes',

@@ -1,6 +1,9 @@
 import type { Resource } from '@kubelab/e2e/connection';
 
-/** `GROUP/VERSION: [namespaced kinds, cluster-wide kinds]`, each as `plural:Kind`. */
+/**
+ * The built-in resources that conformance checks use. Each API version has two space-separated lists of
+ * `plural:Kind`: the namespaced kinds, then the cluster-scoped kinds.
+ */
 const kindsByApiVersion: Readonly<Record<string, readonly [string, string]>> = {
   v1: [
     'configmaps:ConfigMap endpoints:Endpoints events:Event limitranges:LimitRange persistentvolumeclaims:PersistentVolumeClaim ' +

@@ -75,6 +75,7 @@ async function runCheck(
   const skipReason = needs.map((need) => facts.unmetNeeds.get(need)).find((reason) => reason !== undefined);
   if (skipReason !== undefined) return { area, title, state: 'not run', note: skipReason, tookMs: 0 };
   const startedAtMs = performance.now();
+  // A `Lab` gives the check an API client and a namespace with the name `id`.
   const lab = new Lab(servers, id);
   const timerAbort = new AbortController();
   const needsNewerVersion = since > facts.minor;
@@ -87,6 +88,7 @@ async function runCheck(
     return { area, title, state: 'passes', note: '', tookMs: performance.now() - startedAtMs };
   } catch (error) {
     const message = messageOf(error);
+    // Masks the random namespace name, so that the recorded message is the same in every run.
     const note = message.replaceAll(id, 'NAME').replace(/\s+/g, ' ').slice(0, 240);
     const tookMs = performance.now() - startedAtMs;
     return needsNewerVersion

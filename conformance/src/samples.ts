@@ -70,6 +70,7 @@ const customManifests: Readonly<Record<string, Sample['makeManifest']>> = {
   },
 };
 
+/** Describes kinds whose /status subresource ignores changes to labels and annotations. */
 const statusOnly = { status: testStatus, statusUpdatesMetadata: false };
 
 /** The changes that the checks send, by plural. */
@@ -99,6 +100,10 @@ const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'makeMani
   cronjobs: { status: { lastScheduleTime: '2026-01-02T03:04:05Z' } },
 };
 
+/**
+ * Returns a resource's test manifest, and the patch and status that the checks in verbs.ts send. `Lab` is a
+ * check's API client, and its `id` is the check's namespace.
+ */
 export function sampleFor(plural: string): Sample {
   const { apiVersion, kind } = resourceOf(plural);
   const makeSharedManifest = ({ id }: Lab) => ({

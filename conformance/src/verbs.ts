@@ -1,4 +1,5 @@
-// Generic conformance checks that exercise the standard API verbs on any kind.
+// Generic conformance checks that exercise the standard API verbs on any kind. A `Lab` is a check's API
+// client. `lab.id` is the name of the check's namespace, and also labels its objects.
 
 import { versionPath } from '@kubelab/e2e/connection';
 import type { ApiObject, Manifest } from './api-object.js';
@@ -11,9 +12,7 @@ export interface Sample {
   readonly plural: string;
   /** Returns the manifest of the object to create. */
   readonly makeManifest: (lab: Lab) => Manifest | Promise<Manifest>;
-  /**
-   * Names of the two objects that `checkEveryVerb` creates. By default they are derived from the lab's id.
-   */
+  /** Names of the two objects that `checkEveryVerb` creates. By default they are derived from `lab.id`. */
   readonly names?: readonly [string, string];
   /** A merge patch whose fields the object must have afterwards. Default: an annotation. */
   readonly change?: Manifest;

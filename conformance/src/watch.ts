@@ -49,7 +49,7 @@ export class Watch {
     }
   }
 
-  /** Event types and names in their order: `ADDED a`. */
+  /** Returns the type and object name of each received event, such as `ADDED web`. */
   get summary(): string[] {
     return this.events
       .filter(({ type }) => type !== 'BOOKMARK')

@@ -23,11 +23,11 @@ t.test('conformance checks that need no nodes have the results recorded in recor
     report: () => undefined,
     isKnownFailure: () => true, // No check gets a second try.
   });
-  t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
+  t.ok(outcomes.length > 100, 'more than 100 checks ran');
   t.strictSame(
     findRegressions(recordedOutcomes, outcomes),
     [],
-    'every behaviour that is recorded as passing still passes',
+    'every check that is recorded as passing still passes',
   );
   // If a check for a later Kubernetes version fails, its state is 'not applicable' and not 'fails'.
   const newlyInapplicable = outcomes.filter(

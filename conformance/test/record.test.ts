@@ -24,11 +24,12 @@ t.test('conformance results round-trip through record.json, and are rendered as 
   t.strictSame(parseRecord(serializeRecord(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
   t.notMatch(markdown, 'pods \\| run', 'the Markdown report has no row for a check that passes');
   t.match(markdown, '| pods end | fails | status is "a\\|b" &lt;none> |');
+  // The columns count the states: passes, second try, fails, not run, not applicable.
   t.match(markdown, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
   t.strictSame([...countsByArea(outcomes).keys()], ['apps', 'network']);
 });
 
-t.test('a behaviour that passed before and fails now is a regression', async (t) => {
+t.test('a check that passed before and fails now is a regression', async (t) => {
   const recordedOutcomes = [
     makeOutcome('a', 'passes'),
     makeOutcome('b', 'fails'),

@@ -47,8 +47,8 @@ const faultCases: readonly {
 ];
 
 /**
- * A brief run tests only `stop` here. `faultObjectsTest` also injects every kind of fault, and the test of
- * the guided tour covers the kill, pause and partition commands.
+ * A brief run (the shortened suite) tests only `stop` here. `faultObjectsTest` also injects every kind of
+ * fault, and the test of the guided tour covers the kill, pause and partition commands.
  */
 const selectedFaults = faultCases.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
 
@@ -129,6 +129,7 @@ const faultObjectsTest: ClusterTest = {
  */
 export const chaosFaultTests: readonly ClusterTest[] = [...commandTests, apiFaultTest, faultObjectsTest];
 
+/** Each row of `faultContract` specifies one fault and the effects that it must have. */
 const contractTest: ClusterTest = {
   title: 'node faults and pod faults have their specified effects',
   run: async (t, cluster) => {

@@ -21,9 +21,11 @@ export interface ComposeOptions {
   readonly project: string;
   /** The folder with docker-compose.yml. */
   readonly checkout: string;
-  /** `current` is the plugin `docker compose`. */
+  /**
+   * The Compose version: `current` for the `docker compose` plugin, or the standalone docker-compose 1.29.
+   */
   readonly version: 'current' | '1.29';
-  /** KUBELAB_PORT_PREFIX. Default: none. */
+  /** Sets KUBELAB_PORT_PREFIX, the first digit of all published ports: '2' turns 30080 into 20080. */
   readonly portPrefix?: string;
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -34,7 +36,7 @@ export interface ComposeOptions {
  */
 export interface ComposeCluster {
   readonly checkout: string;
-  /** The folder of the kubeconfig and of certs.d. */
+  /** The folder that contains the kubeconfig and the registry settings (certs.d). */
   readonly dataFolder: string;
   readonly kubeconfig: string;
   /** The name of the Docker network. */

@@ -1,4 +1,5 @@
-// End-to-end tests of kubelab under Docker Compose. They share one cluster and run in order.
+// End-to-end tests of kubelab under Docker Compose. They share one cluster and run in order. An incident is
+// kubelab's report of a failure and its recovery. A brief run (`isBrief`) is the shortened suite.
 
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
@@ -51,6 +52,7 @@ const cluster = await createComposeCluster({
   env: imageEnv,
 });
 blockUpstreamDns(cluster);
+/** Options for a shell whose PATH has Docker, but neither Node.js nor kubectl. */
 const dockerOnlyShell = { cwd: checkout.path, env: { ...cluster.env, PATH: checkout.dockerOnlyPath } };
 const cleanUps: (() => unknown)[] = [checkout.remove, cluster.remove];
 // Counts packets for pod or Service IPs that leak out of Docker's networks, which the host would forward
@@ -116,6 +118,10 @@ t.test("README's tour with Docker works word for word", async (t) => {
   await cluster.kubectl('delete', 'deployment,service', 'nginx');
 });
 
+/**
+ * The incident of the node that the README's tour kills, with its logs and resource usage. A later test
+ * checks that these records survive a restart.
+ */
 let nodeLoss:
   | { readonly id: number; readonly traces: Awaited<ReturnType<typeof readNodeLossRecords>> }
   | undefined;
@@ -145,11 +151,11 @@ t.test('starting one container leaves the other killed containers down', async (
   await cluster.compose('kill', 'etcd-raft-1', 'apiserver-1', 'scheduler-0', 'supervisor');
   await cluster.kubectl('config', 'set-context', 'mine', '--namespace=shop');
   await cluster.compose('start', 'scheduler-0');
-  t.match(await cluster.kubectl('config', 'get-contexts'), /mine +shop/, 'set-up keeps the kubeconfig');
+  t.match(await cluster.kubectl('config', 'get-contexts'), /mine +shop/, 'the set-up container keeps the kubeconfig');
   t.equal(
     (await cluster.compose('logs', 'set-up')).match(/certificates in/g)?.length,
     1,
-    'set-up does not repeat its message',
+    'the set-up container does not repeat its message',
   );
   const runningServices = await cluster.compose('ps', '--services', '--status=running');
   t.match(runningServices, 'scheduler-0');

@@ -4,7 +4,10 @@ import { isBrief } from '../src/brief.js';
 import { expectNoLabLeftovers, outageLabs } from '../src/labs.js';
 import type { ClusterTest } from './compose-cluster.js';
 
-/** Tests of the teaching commands (exercises, outage labs and the static site) under Docker Compose. */
+/**
+ * Tests the teaching commands under Docker Compose: troubleshooting exercises, outage labs (scripted failure
+ * scenarios) and the static website. The shortened suite (`isBrief`) runs only one lab.
+ */
 export const courseTests: readonly ClusterTest[] = [
   {
     title: 'an exercise fails its check until it is solved',

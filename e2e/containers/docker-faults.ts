@@ -1,5 +1,6 @@
 // Kills, pauses, stops and disconnects each kind of container with Docker while clients send load, and checks
-// that the cluster recovers without losing writes.
+// that the cluster recovers without losing writes. A `machine-N` container is the host of `node-N`. The
+// verdict is the result of kubelab's consistency checker. A brief run (`isBrief`) is the shortened suite.
 
 import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
@@ -20,7 +21,7 @@ interface DockerFault {
   heal(): Promise<unknown>;
 }
 
-/** A container under test. */
+/** A container into which faults are injected. */
 interface Victim {
   /**
    * The container's name, or a role that `kubelab which` resolves, such as `leader` or `active scheduler`.
@@ -108,7 +109,10 @@ function victimOf(instance: Instance): Victim {
 }
 
 const instances = instancesOf(topologyOf({ nodes: 2, containers: true }));
-/** One container of each kind, so a new kind is tested too. */
+/**
+ * One container of each component kind. The list is derived from the component descriptions, so it includes
+ * new kinds automatically.
+ */
 const victims: readonly Victim[] = [
   ...descriptions
     .flatMap((kind) => instances.find(({ description }) => description === kind) ?? [])
@@ -203,6 +207,7 @@ const perKindTests = victimGroups.map(
       }
       await writes.stop();
       const storedNames = await listNames(cluster.kubectl, 'configmaps');
+      // `what` is the name of the ConfigMap that a write created.
       const lostWrites = writes.attempts.filter(({ ok, what }) => ok && !storedNames.has(what));
       t.strictSame(
         lostWrites,
@@ -210,10 +215,10 @@ const perKindTests = victimGroups.map(
         `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`,
       );
       await untilEchoRuns(cluster);
-      // The verdict runs in chaos-0, so it must be restarted if chaos-0 was hit.
+      // The consistency checker runs in chaos-0, so it must be restarted if chaos-0 was hit.
       if (isTargeted('chaos-0')) await cluster.kubelab('verdict', 'start');
       await untilVerdictIsClean(cluster);
-      t.pass('the verdict is clean');
+      t.pass('the consistency checker reports no violations');
     },
   }),
 );

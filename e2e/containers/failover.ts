@@ -1,4 +1,5 @@
-// Tests failover times, and their reporting, on a shared Docker Compose cluster.
+// Tests failover times, and their reporting, on a shared Docker Compose cluster. A `machine-N` container is
+// the host of `node-N`. An incident is kubelab's report of a failure and its effect on clients.
 
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { isBrief } from '../src/brief.js';
@@ -54,6 +55,7 @@ const reportedOutageTest: ClusterTest = {
     );
     const readReportedEffect = () =>
       findIncident().then((found) => found?.state !== 'ongoing' && found?.effect);
+    // `noWrites` lists the time ranges in which the cluster accepted no writes.
     const { noWrites } = await until('the incident reports its effect', readReportedEffect, waitOptions);
     const reportedOutageMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
     t.ok(
@@ -80,6 +82,7 @@ const killedMachineTest: ClusterTest = {
       const containerId = await cluster.containerIdOf(node.replace('node', 'machine'));
       await docker('kill', containerId);
       const killedAtMs = performance.now();
+      // The replacement takes at least 10 s, so polling starts shortly before that.
       await sleep(9_000);
       await until(
         'there is a new pod',

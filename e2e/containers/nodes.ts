@@ -1,4 +1,6 @@
-// Tests pod isolation, networking, images and node failures on a shared Docker Compose cluster.
+// Tests pod isolation, networking, images and node failures on a shared Docker Compose cluster. The
+// `machine-N` container holds the network of `node-N`, at the subnet's address 100 + N. The Docker host has
+// the address 1.
 
 import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -67,6 +69,7 @@ const limitsTest: ClusterTest = {
     });
     const script =
       'node -p "process.constrainedMemory()"; cd /sys/fs/cgroup; cat cpu.max || cat cpu/cpu.cfs_quota_us';
+    // The expected values are 256Mi in bytes, and 900m as a CFS quota in microseconds.
     t.match(await cluster.kubectl('exec', 'limited', '--', 'sh', '-c', script), /^268435456\n90000\s/);
     const events = await cluster.kubectl('get', 'events', '--field-selector=reason=NotEnforced');
     t.match(events, /runs without IPC_LOCK.*cap_add: \[IPC_LOCK\]/);
@@ -95,7 +98,7 @@ const networkTest: ClusterTest = {
     t.match(
       resolvedIps,
       `${cluster.subnetPrefix}.102`,
-      "with dnsPolicy Default, a pod resolves its node's names",
+      "with dnsPolicy Default, a pod uses its node's DNS resolver",
     );
     const url = `http://${await readPodField(cluster, 'server', 'status.podIP')}`;
     t.match(await fetchFromPod(cluster, 'client', url), 'Welcome to nginx');

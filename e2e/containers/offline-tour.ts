@@ -11,7 +11,8 @@ import { dockerTour } from '../src/tours.js';
 import type { ComposeCluster } from './compose-cluster.js';
 
 /**
- * How long to wait after the kills: long enough for hanging DNS lookups of the dead containers to pile up.
+ * How long the test waits after the tour has killed containers. This is long enough for hanging DNS lookups
+ * of the dead containers to pile up.
  */
 const afterKillsMs = 61_000;
 
@@ -55,6 +56,7 @@ export async function takeTourWithDashboard(
       page.locator('[data-pod][title^=nginx-][title$=Running]').nth(1).waitFor(),
       'the dashboard shows the pods',
     );
+    // `.way-good` selects the SVG paths that show successful traffic.
     await t.resolves(
       page.locator('.way-good[d^=M]').first().waitFor({ state: 'attached' }),
       'the dashboard shows the traffic to the pods',

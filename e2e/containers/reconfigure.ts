@@ -18,7 +18,7 @@ async function expectChange(
   t.match(await cluster.runWrapper(command.split(' ')), { code: 0, stdout: `${expectedLine}\n` }, command);
 }
 
-/** Returns the times at which the containers of components have started, by their names. */
+/** Returns the start time of each component's container, by Compose service name. */
 async function readStartTimes({ compose }: ComposeCluster): Promise<Record<string, string>> {
   const ids = (await compose('ps', '--quiet')).trim().split('\n');
   const format = '--format={{index .Config.Labels "com.docker.compose.service"}} {{.State.StartedAt}}';
@@ -68,6 +68,7 @@ const resizeTest: ClusterTest = {
     await expectChange(t, cluster, 'remove node-1', 'node-1 removed');
     if (!isBrief) await expectChange(t, cluster, 'remove etcd-raft-4', 'etcd-raft-4 removed');
     await expectChange(t, cluster, 'remove node-4 --no-wait', 'node-4 will be removed');
+    // Killing the supervisor interrupts the removal, which `kubelab finish` must then complete.
     await compose('kill', 'supervisor');
     const suggestsFinish = async () => {
       const { stdout, stderr } = await cluster.runWrapper(['status']);
@@ -83,12 +84,13 @@ const resizeTest: ClusterTest = {
     t.notMatch(status, 'finish');
     const { 'cloud-controller-manager-2': movedStartTime, ...otherStartTimes } =
       await readStartTimes(cluster);
-    t.ok(movedStartTime, 'node-3 has taken the cloud-controller-manager of node-1');
+    t.ok(movedStartTime, 'a cloud-controller-manager on node-3 replaces the instance on node-1');
     t.has(startTimesAfterAdd, otherStartTimes, 'the other containers kept running');
     t.notMatch(Object.keys(otherStartTimes).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
     t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));
     await writes.stop();
     const storedNames = await listNames(kubectl, 'configmaps');
+    // `what` is the name of the ConfigMap that a write created.
     t.strictSame(
       writes.attempts.filter(({ ok, what }) => ok && !storedNames.has(what)),
       [],

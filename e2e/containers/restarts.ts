@@ -64,7 +64,8 @@ function perServiceTests(): ClusterTest[] {
       `docker compose rm -sf ${service} && docker compose up -d`,
     ]),
     ...services.map((service) => `${recreateCommand} --no-deps ${service}`),
-    // Without --no-deps, Compose also starts the dependencies: set-up and, for a node, its machine container.
+    // Without --no-deps, Compose also starts the dependencies: the `set-up` service and, for a node, its
+    // machine container.
     ...['etcd-raft-0', 'node-1'].map((service) => `${recreateCommand} ${service}`),
   ];
   return [

@@ -1,4 +1,5 @@
-// Tests that Services and the Ingress stay reachable from the host during failures under Docker Compose.
+// Tests that Services and the Ingress stay reachable from the host during failures under Docker Compose. The
+// `machine-N` container holds the network of `node-N`, at the subnet's address 100 + N.
 
 import { get } from 'node:http';
 import { get as getSecure } from 'node:https';
@@ -34,7 +35,10 @@ function sendRequest(cluster: ComposeCluster, defaultPort: number): Promise<numb
   });
 }
 
-/** Waits until six requests to each port succeed at once, which is two for each pod. */
+/**
+ * Waits until six requests to each port succeed together, which is two for each pod. Returns the elapsed
+ * milliseconds.
+ */
 async function untilServed(cluster: ComposeCluster, situation: string, timeoutMs: number): Promise<number> {
   const startedAtMs = performance.now();
   const ports = [echoPort, localPort, ingressPort, secureIngressPort].flatMap((port) =>

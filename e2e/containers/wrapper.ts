@@ -20,6 +20,7 @@ const idleContainerTest: ClusterTest = {
     await once(wrapper.stdout, 'data');
     t.ok(await isWatching(), 'the command runs in the idle container');
     wrapper.kill('SIGTERM');
+    // 143 is a shell's exit code after SIGTERM (128 + 15).
     t.strictSame(await once(wrapper, 'exit'), [143, null]);
     await untilWatchExits();
     t.match(

@@ -1,5 +1,6 @@
-// Runs the failover examples and the corpus of flawed applications KUBELAB_REPEAT times, and then the checks
-// in guards.ts. KUBELAB_SCENARIOS selects tests by space-separated parts of their names.
+// Runs the failover examples and the corpus of flawed applications KUBELAB_REPEAT times, and then guards.ts,
+// which checks that a failover test cannot pass by accident. KUBELAB_SCENARIOS selects tests by
+// space-separated parts of their names.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -19,6 +20,7 @@ const imageArchive = join(failoverExamples, 'databases.tar');
 const timeout = 1_000_000;
 
 t.setTimeout(0);
+// All examples outside web/ need the database image.
 if (exampleNames.some((name) => !name.startsWith('web/')) && !existsSync(imageArchive)) {
   const script = join(failoverExamples, '../../e2e/failover/build-image.sh');
   await mustRun('bash', [script, join(failoverExamples, 'Dockerfile'), imageArchive], { timeoutMs: timeout });

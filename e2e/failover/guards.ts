@@ -8,6 +8,7 @@ import type { Test } from 'tap';
 import { createScratchFolder, failoverExamples, kubelabEntry } from '../src/failover.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 
+/** A client reports each successful operation by printing "kubelab ok". */
 const reportOkScript = "setInterval(() => console.log('kubelab ok'), 100);";
 const exitOnSigterm = (code: number) => `process.on('SIGTERM', () => process.exit(${code}));`;
 const scriptContainer = (code: string) => ({ image: 'kubelab/node', args: ['-e', code] });
@@ -101,6 +102,7 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
 export async function checkGuards(t: Test): Promise<void> {
   const folder = await createScratchFolder(t);
   const scenarioFile = join(folder, 'test.json');
+  // This first run only creates the cluster and deploys the application. Its result is ignored.
   const setupScenario = {
     cluster: { nodes: 1 },
     manifests: [join(failoverExamples, 'web/naive-app.yaml')],

@@ -21,7 +21,10 @@ interface ContainerType {
   readonly services: readonly string[];
   /** False for containers that share the network of a machine container. Docker cannot disconnect those. */
   readonly hasOwnNetwork: boolean;
-  /** The role, as `kubelab which` takes it, of the instance to fail in single-instance cases. */
+  /**
+   * Selects the target when only one instance fails. `kubelab which` resolves this role, such as `leader`, to
+   * an instance.
+   */
   readonly role?: string | undefined;
 }
 
@@ -87,7 +90,7 @@ function buildDockerRows({ kind, services, hasOwnNetwork, role }: ContainerType)
   );
 }
 
-/** The arguments of `kubelab chaos inject`. POD stands for one of the three pods. */
+/** The arguments of `kubelab chaos inject`. POD stands for one of the three pods of examples/echo.yaml. */
 const chaosArgsByName = {
   'power-off': 'power-off node-1',
   'isolate-node': 'isolate node-1',

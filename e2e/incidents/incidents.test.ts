@@ -1,5 +1,5 @@
-// Checks that the outages in incident reports match what independent clients measure. Each row of the test
-// matrix is one fault on one type of container.
+// Checks that the outages in incident reports match what independent clients measure. Each case injects one
+// fault into one type of container. KUBELAB_ROWS selects cases by name.
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,8 +15,8 @@ import { type MatrixRow, matrixRows } from './fault-matrix.js';
 
 const faultDurationMs = 10_000;
 /**
- * The time for observations to reach history-0. The pause also prevents consecutive faults from being merged
- * into one incident.
+ * How long the test waits until history-0, the component that writes incident reports, has received all
+ * measurements. The pause also prevents consecutive faults from being merged into one incident.
  */
 const settleMs = 5_000;
 
@@ -92,6 +92,7 @@ async function spreadPods(): Promise<void> {
   await until('both nodes run a pod', isSpread, { timeoutMs: waitTimeoutMs });
 }
 
+/** Waits until each client has had five more successful requests. */
 async function untilServed(clients: readonly Client[]): Promise<void> {
   const sinceMs = Date.now();
   const areServed = async () => clients.every(({ successesMs }) => (successesMs.at(-5) ?? 0) > sinceMs);

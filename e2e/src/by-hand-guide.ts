@@ -1,3 +1,5 @@
+// Tests the commands of docs/start/by-hand.md, the guide in which readers assemble a cluster manually.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './cluster.js';

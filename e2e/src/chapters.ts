@@ -29,15 +29,15 @@ function readPageCommands(file: string, languages: readonly string[]): string[][
 }
 
 /**
- * Runs one command per second. Each command must give its expected result on the first try, within the lines
- * that are visible without scrolling.
+ * Runs one command per second. Each command must give the result that its trailing `#` comment describes, on
+ * the first try, within the lines that are visible without scrolling.
  */
 export async function runChapterInTab(t: Test, runLine: RunLine, file: string): Promise<void> {
   for (const commands of readPageCommands(file, ['sh'])) {
     t.strictSame(
       [...new Set(commands)],
       commands,
-      'the commands of a page are unique, so that each is marked as done separately',
+      'the commands of a page are unique, so that each is checked off separately in the UI',
     );
     for (const { line, comment } of commands.map(splitComment)) {
       await runLine('sleep 1');

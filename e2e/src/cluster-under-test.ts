@@ -12,6 +12,7 @@ const waitTimeoutMs = 120_000;
 
 /** The faults that a component reports about itself. */
 export interface ReportedFaults {
+  /** The active faults on the component's network links. */
   readonly links: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>>;
   readonly disk?: Readonly<Record<string, unknown>>;
   readonly skewMs: number;
@@ -27,6 +28,7 @@ export interface Component {
   readonly address: string;
 }
 
+/** The output of the consistency checker, `kubelab verdict -o json`. */
 interface Verdict {
   readonly state: string;
   readonly store: { readonly operations: number; readonly linearizable: boolean | null };
@@ -37,8 +39,9 @@ export const eventually = <T>(description: string, probe: () => Promise<T | unde
   until(description, probe, { timeoutMs: waitTimeoutMs, everyMs: 300 });
 
 /**
- * Reads the state of a cluster while a test injects faults. It queries the supervisor and the components
- * directly, because starting a command for each query would take most of the test's time.
+ * Reads the state of a cluster while a test injects faults. It queries the supervisor (the process that
+ * manages the components) and the components directly, because starting a command for each query would take
+ * most of the test's time.
  */
 export class ClusterUnderTest {
   readonly #cluster: TestCluster;

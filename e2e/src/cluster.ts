@@ -48,7 +48,9 @@ export interface TestCluster {
   readonly kubeconfig: string;
   /** TLS options for Node's https, with the certificate of a component or of `admin`. */
   certificate(name: string): { readonly ca: Buffer; readonly cert: Buffer; readonly key: Buffer };
+  /** Runs the kubelab CLI and returns its stdout. Rejects if the command fails. */
   kubelab(...args: readonly string[]): Promise<string>;
+  /** Runs the kubelab CLI and returns its exit code and output, even if the command fails. */
   kubelabResult(...args: readonly string[]): Promise<Result>;
   /** Starts a command that runs until it is stopped. */
   kubelabInBackground(...args: readonly string[]): BackgroundCommand;
@@ -78,6 +80,7 @@ interface ClusterConfig {
   readonly apiservers: number;
   readonly schedulers: number;
   readonly controllerManagers: number;
+  /** The component kinds that are not started. */
   readonly without?: readonly string[];
 }
 

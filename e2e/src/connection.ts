@@ -138,7 +138,7 @@ export class Connection {
   }
 
   /**
-   * Returns the body, or undefined for the `toleratedCodes` codes. Throws a RequestError for other failures.
+   * Returns the body, or undefined if the status is in `toleratedCodes`. Throws `Refusal` for other failures.
    */
   async callOrThrow(
     method: string,

@@ -9,6 +9,7 @@ import type { Test } from 'tap';
 import { root } from './cluster.js';
 import type { CommandOutput } from './guide-shell.js';
 
+/** Runs one shell command line, as a learner would type it. */
 export type RunLine = (line: string) => Promise<CommandOutput>;
 
 const chapterFolder = join(root, 'docs/course');
@@ -82,6 +83,7 @@ export async function testRepairs(t: Test, runLine: RunLine, name: string): Prom
   const { disk } = createRealWorld({ host: 'test' });
   const { scenario } = await readExerciseFile(disk, join(root, `examples/exercises/${name}.yaml`));
   t.ok(scenario.repairs.wrong.length > 0, 'the exercise lists at least one wrong fix');
+  // Skips the first entry, the exercise's own solution, which `testExercises` covers.
   for (const repair of repairsOf(scenario).slice(1)) {
     await mustRunLine(runLine, `kubelab exercise start ${name}`);
     t.equal(await verifyRepair(runLine, repair), undefined, repair.title);

@@ -13,6 +13,10 @@ export interface ReportedCase {
   readonly verdict: string;
   readonly failures: readonly string[];
   readonly faults: readonly { readonly fromMs: number }[];
+  /**
+   * The measured results. `failed` and `unknown` count the client's operations that failed or have an unknown
+   * outcome.
+   */
   readonly figures: Readonly<Record<'failed' | 'unknown' | 'outageMs' | 'lostWrites', number>> | null;
 }
 
@@ -68,6 +72,10 @@ export async function checkExample(
   return { fixes };
 }
 
+/**
+ * Recomputes the report's figures from the client's log, which has a line `TIME kubelab ok|fail|unknown` for
+ * each operation.
+ */
 function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): void {
   const faultAtMs = faults[0]?.fromMs ?? 0;
   const captureAll = (pattern: RegExp) => Array.from(log.matchAll(pattern), ([, text = '']) => text);

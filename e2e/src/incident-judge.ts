@@ -2,7 +2,7 @@
 
 import type { StateInterval, Timeline } from '@kubelab/history/availability';
 
-/** What an independent client saw. Times are milliseconds since the epoch. */
+/** The measurements of an independent client. Times are milliseconds since the epoch. */
 export interface ClientRecord {
   /**
    * The requested target, named as in `Timeline.target`: `api` or `service/NAMESPACE/NAME`. A Service is
@@ -10,6 +10,7 @@ export interface ClientRecord {
    */
   readonly target: string;
   readonly connections: 'new' | 'kept-alive';
+  /** The interval between the client's requests. */
   readonly periodMs: number;
   readonly timeoutMs: number;
   /** When each successful response arrived, in order. */
@@ -23,8 +24,13 @@ export interface Period {
 
 /** Shorter gaps between responses are latency, not outages. */
 const outageMsMin = 1_000;
+/** The report and the client's record are sampled at this interval. */
 const resolutionMs = 20;
 
+/**
+ * `not-observed` means that the report declares a gap in its data. `absent` means that the report says
+ * nothing about that time.
+ */
 type ReportedState = StateInterval['state'] | 'partial' | 'absent';
 
 function reportedStateAt(timelines: readonly Timeline[], target: string, timeMs: number): ReportedState {

@@ -87,6 +87,7 @@ export interface Kubectl {
   readonly path: string;
   /** Returns stdout, and rejects if the command fails. */
   (...args: readonly string[]): Promise<string>;
+  /** Returns the exit code and the output, even if the command fails. */
   result(args: readonly string[], input?: string): Promise<Result>;
   /** Applies a manifest's text, and rejects if that fails. */
   applyText(manifest: string): Promise<string>;

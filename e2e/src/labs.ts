@@ -1,4 +1,4 @@
-// Test helpers for labs: the guided fault scenarios that `kubelab scenario run` plays.
+// Test helpers for labs: the guided fault scenarios that `kubelab scenario run` executes.
 
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
@@ -86,6 +86,7 @@ export async function stepThroughLab(t: Test, lab: SteppedLab, runLine: RunLine)
   await expectNoLabLeftovers(t, runLine);
 }
 
+/** Retries a command until it gives the result that its trailing `#` comment describes. */
 export async function expectDocumentedResult(t: Test, runLine: RunLine, command: string): Promise<void> {
   const { line, comment } = splitComment(command);
   let result = await runLine(line);

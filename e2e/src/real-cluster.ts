@@ -43,9 +43,9 @@ const tunings = {
 };
 
 /**
- * Starts an upstream Kubernetes cluster to compare kubelab with. `programs` is the folder of kubelet and
- * kube-proxy. The caller must be in a new network namespace: this function changes the namespace's routes,
- * and the kubelets accept anonymous requests.
+ * Starts an upstream Kubernetes cluster to compare kubelab with. `programFolder` contains the kubelet and
+ * kube-proxy binaries. The caller must be in a new network namespace: this function changes the namespace's
+ * routes, and the kubelets accept anonymous requests.
  */
 export async function startRealCluster(
   programFolder: string,

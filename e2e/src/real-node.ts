@@ -50,7 +50,8 @@ export interface RealNode {
 }
 
 /**
- * Starts the sandbox and containerd. `programs` contain the Kubernetes binaries. The node has no network yet.
+ * Starts the sandbox and containerd. `programFolders` contain the Kubernetes binaries. The node has no
+ * network yet.
  */
 export async function startRealNode(name: string, programFolders: readonly string[]): Promise<RealNode> {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-real-node-'));

@@ -1,4 +1,6 @@
-// Records a release for the compatibility tests. See e2e/fixtures/compatibility/README.md.
+// Records a release's type declarations and facts for the compatibility tests. A fact is a short statement
+// about public behaviour, such as `exit code 0`. Declared facts come from the build, and observed facts come
+// from a running cluster. See e2e/fixtures/compatibility/README.md.
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { compatibilityCalls } from './compatibility/calls.js';

@@ -1,4 +1,5 @@
-// Helpers for end-to-end tests that read a cluster's recorded incidents, logs and resource usage.
+// Helpers for end-to-end tests that read a cluster's recorded incidents, logs and resource usage. An incident
+// is kubelab's report of a failure. Its main steps are the events that lead from the failure to the recovery.
 
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import type { LogLine } from '@kubelab/history/logs';
@@ -72,6 +73,7 @@ export async function waitForIncident(cluster: Cluster, component: string): Prom
  */
 export async function readNodeLossRecords(cluster: Cluster, id: number) {
   const incident: Incident = JSON.parse(await cluster.kubelab('incidents', String(id), '-o', 'json'));
+  // The subject has the form `pod/NAMESPACE/NAME`.
   const [, , pod] = incident.steps.find(({ kind }) => kind === 'pod.evicted')?.subject.split('/') ?? [];
   const output = await cluster.kubelab('logs', `pod/${pod}`, '-o', 'json');
   const lines: LogLine[] = output.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]));

@@ -33,6 +33,8 @@ export async function checkSecretIsRedacted(
   await until('the request is traced', createSecretAndCheckTrace, { timeoutMs: 60_000, everyMs: 1_000 });
   const output = await pendingTrace;
   const body = { data: { pin: '(hidden)' } };
+  // The outer `body` is the traced request, and `answer` is its response. Each contains the Secret as its
+  // HTTP body.
   t.has(JSON.parse(output), {
     body: { body },
     answer: { body: { code: 201, body } },

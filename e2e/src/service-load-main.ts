@@ -19,6 +19,7 @@ process.once('message', (config) => void runClients(config as LoadConfig));
 process.on('disconnect', () => process.exit(isStopping ? 0 : 1));
 
 async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void> {
+  // Any message after the configuration tells the clients to stop.
   process.on('message', () => {
     isStopping = true;
   });

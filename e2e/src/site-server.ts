@@ -19,7 +19,7 @@ const contentTypes = new Map([
 ]);
 
 export interface SiteServer {
-  /** Ends with a slash. */
+  /** The website's base URL, with a trailing slash. */
   readonly url: string;
   /** The files by their path in the site. */
   readonly files: ReadonlyMap<string, Buffer>;
@@ -29,8 +29,8 @@ export interface SiteServer {
 }
 
 /**
- * Runs `kubelab site`, and serves the generated static site with gzip under a path prefix, as a shared web
- * server would.
+ * Runs `kubelab site`, and serves the generated static website (kubelab's in-browser version) with gzip under
+ * a path prefix, as a shared web server would.
  */
 export async function serveSite(extraFiles: Readonly<Record<string, string>> = {}): Promise<SiteServer> {
   const files = await generateSiteFiles();

@@ -1,13 +1,14 @@
-// Runs in the browser, and defines findTextFaults(). text-layout.ts loads it.
+// Runs in the browser, and defines findTextFaults(), which lists dashboard text that overlaps, is cut off or
+// is too small. text-layout.ts injects this file into the page.
 
 /** Smaller differences come from rounding and from the side bearings of letters. */
 const tolerancePixels = 1.5;
 const fontPixelsMin = 8;
-/** These cover other content on purpose. */
+/** Matches elements that cover other content on purpose. */
 const overlaySelector = 'dialog, .topology-side, [role=listbox]';
-/** These have text for screen readers only. */
+/** Matches elements whose text is not checked, such as text for screen readers. */
 const ignoredSelector = '.visually-hidden, .skip, .o-cell, option, textarea, style, script';
-/** Text must stay inside of these. */
+/** Matches elements that their text must not overflow. */
 const containerSelector = 'button, .badge, .pod, .card, td';
 
 const sidesByAxis = { x: ['left', 'right'], y: ['top', 'bottom'] };
@@ -51,8 +52,9 @@ function lineBoxesOf(node) {
 }
 
 /**
- * Follows a line through the elements that clip it. `whole` is the part that can be scrolled into view, and
- * `seen` is the part in view now. An ellipsis shortens a line on purpose, so it does not count as clipping.
+ * Clips the box of a text line by each ancestor that limits its overflow. `whole` is the part that can be
+ * scrolled into view, and `seen` is the part in view now. An ellipsis shortens a line on purpose, so it does
+ * not count as clipping.
  */
 function clip(line, element) {
   const result = { whole: line, seen: line, isClipped: false };
@@ -106,6 +108,7 @@ function findVisibleTextNodes() {
 
 /** Returns the font size on the screen, which is smaller in a scaled diagram. */
 function fontPixels(element) {
+  // `.plane-layer` is the element that carries a diagram's zoom transform.
   const layer = element.closest('.plane-layer');
   const scale = layer === null ? 1 : new DOMMatrix(getComputedStyle(layer).transform).a;
   return scale * Number.parseFloat(getComputedStyle(element).fontSize);

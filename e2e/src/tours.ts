@@ -1,7 +1,7 @@
 // The commands that the README and docs/start/tour.md show, with their expected output. End-to-end tests run
 // them.
 
-/** A command of README, without its comment, and the result that README describes. */
+/** A documented shell command, without its trailing comment, and its expected result. */
 export interface Step {
   readonly command: string;
   /** Matches standard output followed by standard error. */
@@ -75,7 +75,7 @@ const nodeFailureSteps: readonly Step[] = [
 
 export const dockerTour: readonly Step[] = [...leaderKillSteps, ...nodeFailureSteps];
 
-/** docs/start/tour.md, in its form for Node.js. toDockerStep() derives the form for Docker. */
+/** The commands of docs/start/tour.md for a Node.js installation. `toDockerStep` rewrites them for Docker. */
 export const tourSteps: readonly Step[] = [
   { command: 'kubectl apply -f examples/echo.yaml', outputPattern: /deployment.apps\/echo created/ },
   { command: 'kubectl rollout status deployment/echo', outputPattern: /successfully rolled out/ },

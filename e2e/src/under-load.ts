@@ -40,6 +40,7 @@ export async function measureFaultUnderLoad(
   const storedNames = await until('the ConfigMaps can be listed', () => listNames(kubectl, 'configmaps'), {
     timeoutMs: waitTimeoutMs,
   });
+  // For a successful write, `what` is the ConfigMap's name.
   const lostWrites = writes.attempts
     .filter((attempt) => attempt.ok && !storedNames.has(attempt.what))
     .map((attempt) => attempt.what);

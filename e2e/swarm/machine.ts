@@ -10,7 +10,10 @@ const commandTimeoutMs = 180_000;
 /** A clean environment, so that the host's Docker settings cannot direct commands to the host's engine. */
 const env = { PATH: process.env.PATH, HOME: '/var/lib', DOCKER_HOST: 'unix:///run/docker.sock' };
 
-/** A simulated machine with a Docker engine (machine.sh). */
+/**
+ * A simulated host for the Docker Swarm test: a set of Linux namespaces with a separate Docker engine (see
+ * machine.sh).
+ */
 export class Machine {
   readonly number: number;
   readonly address: string;
@@ -34,7 +37,10 @@ export class Machine {
     return this.#process !== undefined;
   }
 
-  /** Each boot gets a new link name, because Linux removes the previous boot's namespace with a delay. */
+  /**
+   * Each boot gets a new name for its network interface, because Linux removes the previous boot's namespace
+   * with a delay.
+   */
   get #linkName(): string {
     return `m${this.number}-${this.#bootCount}`;
   }

@@ -56,7 +56,10 @@ export function kubectl(machine: Machine, ...args: readonly string[]): Promise<s
   return machine.run('kubectl', '--kubeconfig', kubeconfig, '--request-timeout=20s', ...args);
 }
 
-/** Calls the API at a machine's published port, as through a tunnel. With `json`, the method is POST. */
+/**
+ * Calls the API at a machine's published port, and verifies the certificate for `localhost`, as a client
+ * behind an SSH tunnel would. With `json`, the method is POST.
+ */
 export async function callApi(machine: Machine, path: string, json?: object): Promise<KubeJson> {
   const url = `https://${machine.address}:6443${path}`;
   const request = json === undefined ? {} : { method: 'POST', json };

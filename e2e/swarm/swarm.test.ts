@@ -1,5 +1,5 @@
-// Follows docs/tasks/swarm.md on three simulated machines, then checks that the cluster survives machine
-// failures.
+// Deploys kubelab with Docker Swarm, as docs/tasks/swarm.md describes, on three simulated machines, then
+// checks that the cluster survives machine failures.
 
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
@@ -51,7 +51,7 @@ function testStep(title: string, body: (t: Test) => Promise<void>): void {
   });
 }
 
-/** Returns the names of the ready pods of echo, with their nodes. */
+/** Returns the names of the ready pods of examples/echo.yaml, with their nodes. */
 async function listReadyPods(machine: Machine): Promise<Map<string, unknown>> {
   const list = await callApi(machine, '/api/v1/namespaces/default/pods?labelSelector=app%3Decho');
   const ready = list
@@ -103,7 +103,7 @@ const serviceClientScript = `(async () => {
   }
 })()`;
 
-/** Waits until each service has its task, and each component and each node is ready. */
+/** Waits until each Swarm service has a running task, and each component and each node is ready. */
 async function untilClusterReady(): Promise<void> {
   const areRunning = async () => {
     const lines = await firstMachine.run('docker', 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}');
@@ -154,6 +154,7 @@ async function findLostWrites(writers: ReadonlyMap<Machine, Load>, machine: Mach
     waitOptions,
   );
   const storedNames = new Set(list.items().map((item) => item.at('metadata.name')));
+  // For a successful write, `what` is the ConfigMap's name.
   return acknowledgedWrites.map(({ what }) => what).filter((name) => !storedNames.has(name));
 }
 
@@ -189,7 +190,7 @@ testStep('the commands of docs/tasks/swarm.md start a cluster on three machines'
 });
 
 testStep(
-  'the web page has a link, and the rules of "Access" close the ports to other machines',
+  "the dashboard has a sign-in link, and the documented firewall rules block other machines",
   async (t) => {
     const loginLink = (await firstMachine.runScript(findGuideCommands('kubelab.mjs dashboard'))).trim();
     t.match(loginLink, /^https:\/\/127.0.0.1:6498\/login\?token=/);

@@ -22,7 +22,10 @@ metadata: { name: nginx }
 spec: { type: NodePort, selector: { app: nginx }, ports: [{ port: 80, nodePort: 30081 }] }
 `;
 
-/** postgres accepts a root-owned key that is group-readable. Helm charts set that up in these two ways. */
+/**
+ * PostgreSQL accepts a root-owned TLS key if the key is group-readable. These are the two ways in which Helm
+ * charts grant that access: with a non-root user, or with only fsGroup.
+ */
 const databases = [
   { name: 'as-user', securityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 2_000 }, keyMode: 0o400 },
   { name: 'from-root', securityContext: { fsGroup: 999 }, keyMode: 0o640 },
@@ -144,6 +147,7 @@ async function assertPodLister(t: Test, { kubectl }: Session): Promise<void> {
     /Succeeded|Failed/.exec(await kubectl('get', ...podArgs, '-o=jsonpath={.status.phase}'))?.[0];
   t.equal(await until('the restricted pod terminates', terminalPhase, { timeoutMs }), 'Succeeded');
   const logs = await kubectl('logs', ...podArgs);
+  // The pod runs as UID 100, with no capabilities, no privilege escalation, and a seccomp filter.
   t.match(logs, /^100\n.*CapBnd:\s+0+\n.*NoNewPrivs:\s+1\nSeccomp:\s+2\n/s, 'the pod is restricted');
   t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'the pod can list pods');
 }
@@ -168,6 +172,6 @@ export async function runApplications(t: Test, session: Session): Promise<void> 
   await session.kubelab('down');
   await session.up();
   for (const { name } of databases)
-    t.equal(await query(session, name, 'table notes'), `kept by ${name}\n`, 'data survives down and up');
+    t.equal(await query(session, name, 'table notes'), `kept by ${name}\n`, 'the data survives a cluster restart');
   await assertNginx(t, session);
 }

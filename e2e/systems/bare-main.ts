@@ -43,10 +43,13 @@ mkdirSync(cacheFolder, { recursive: true });
 const directory = mkdtempSync(join(cacheFolder, 'bare-'));
 try {
   const root = join(directory, 'root');
+  // enter.sh mounts a folder of test inputs. This command needs none, so the folder stays empty.
   const suppliesFolder = join(directory, 'supplies');
   mkdirSync(suppliesFolder);
   await installDebian(bareSystem, root);
   await installNodeAndCheckout(root);
+  // enter.sh runs a command inside the root file system. The empty argument requests no deviations from stock
+  // Debian.
   const enterCommand = [
     join(checkout, 'e2e/systems/enter.sh'),
     root,

@@ -63,6 +63,10 @@ export async function installSystem(system: System, root: string): Promise<void>
   ]);
 }
 
+/**
+ * Adds the unprivileged account. 'with ids' gives it subordinate UID and GID ranges, which 'without ids'
+ * omits.
+ */
 function addUser({ user }: RootFileSystem, root: string): void {
   const { name, id, home } = ordinaryUser;
   appendFileSync(join(root, 'etc/passwd'), `${name}:x:${id}:${id}::${home}:/bin/bash\n`);

@@ -44,7 +44,7 @@ export class Session {
     return stderr + stdout;
   }
 
-  /** Returns the notes that `up` prints about this system. */
+  /** Starts the cluster, and returns the `note:` and `warning:` lines that `kubelab up` prints. */
   async up(): Promise<string> {
     // Replication works the same on every system, so only one system starts a replicated control plane.
     const configArgs = this.system.runsApplications ? [] : writeConfigFlags(homedir(), unreplicatedConfig);

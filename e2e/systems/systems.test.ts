@@ -1,5 +1,5 @@
-// Builds a root file system for each Linux system in table.ts and runs session-main.ts inside it.
-// KUBELAB_SYSTEMS selects systems by name.
+// Builds a root file system for each Linux system in table.ts and runs session-main.ts inside it, which
+// installs kubelab and tests a cluster. KUBELAB_SYSTEMS selects systems by name.
 
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ t.before(async () => {
   writeLayout(join(suppliesFolder, 'images'), { greeter: greeterImage, ...extraImages });
 });
 
-/** Returns the arguments of bash that run session-main.ts in the system. */
+/** Returns the bash arguments that enter the system's root file system and run session-main.ts there. */
 function sessionArguments(system: System, root: string): string[] {
   const { name, id, home } = accountOf(system);
   const enterCommand = [

@@ -20,7 +20,7 @@ export interface System {
   readonly upFlags: readonly string[];
   /** The OCI runtime that must run the containers. */
   readonly runtime: 'crun' | 'runc' | 'built-in';
-  /** Whether the user also runs nginx, postgres and a client of the API. */
+  /** Whether the test also runs nginx, PostgreSQL and a pod that calls the API. */
   readonly runsApplications?: true;
 }
 
@@ -38,8 +38,9 @@ export type Trait =
 const defaults = { nodePrefix: '/usr', traits: [], missingPrograms: [], upFlags: [] } as const;
 
 /**
- * Not all combinations are tested. Each runtime runs with each kind of user. The built-in launcher also runs
- * with each variation of programs and files, because it depends on them the most.
+ * Not all combinations are tested. Each runtime runs with each kind of user. kubelab's built-in runtime also
+ * runs with each variation of the host's programs and files, because it depends on them more than crun and
+ * runc do.
  */
 export const systems: readonly System[] = [
   {

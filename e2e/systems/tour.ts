@@ -70,8 +70,8 @@ async function assertRuntime(t: Test, { kubectl, kubeconfig, system }: Session):
   const findArgs = ['-path', '*/runtime-state/container/*', '-printf', '%f\\n'];
   const files = (await run('find', [dirname(kubeconfig), ...findArgs])).stdout.split('\n');
   const countFiles = (name: string) => files.filter((file) => file === name).length;
-  // Without subordinate ids, the container with a USER needs a user namespace, so the built-in launcher runs
-  // it.
+  // Without subordinate ids, the container with a USER needs a user namespace, so kubelab's built-in runtime
+  // runs it. The other three containers are the echo pods.
   const expectedContainerCount = system.user === 'without ids' ? 3 : 4;
   for (const [runtime, name] of Object.entries(stateFiles))
     t.equal(

@@ -11,7 +11,7 @@ import { until } from '../src/run.js';
  * images.
  */
 // The cluster has a single apiserver, because Prometheus scrapes only one (docs/tasks/addons.md), and that
-// apiserver must have watchers to report.
+// apiserver must serve watches, so that the watch metrics have values.
 const cluster = testCluster({ port: 27_843, nodes: 1, config: unreplicatedConfig });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 60_000, everyMs: 500 };

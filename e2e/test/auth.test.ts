@@ -7,7 +7,7 @@ import { type HttpResponse, readResponse } from '../src/http.js';
 import { until } from '../src/run.js';
 
 /**
- * Authentication and authorization in a cluster of processes, for users and pods:
+ * Tests authentication and authorization in a multi-process cluster, for users and pods:
  * certificates, tokens and roles. kubectls.test.ts has the commands that need a stock kubectl.
  */
 const cluster = testCluster({ port: 17_640, nodes: 1, config: unreplicatedConfig });
@@ -47,8 +47,8 @@ spec:
 `;
 
 /**
- * A program that calls the API like any program in a pod: by the Service's address,
- * with the mounted token and CA.
+ * A program that calls the API like any program in a pod: by the Service's address, with the mounted token
+ * and CA. The pod runs as a host process, so KUBELAB_MOUNTS maps its mount paths to host folders.
  */
 const apiClientScript = `
 const { readFileSync } = require('node:fs');

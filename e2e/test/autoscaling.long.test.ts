@@ -3,7 +3,7 @@ import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 import { type ServiceLoad, startServiceLoad } from '../src/service-load.js';
 
-/** The HorizontalPodAutoscaler with the CPU usage of real processes. */
+/** Tests the HorizontalPodAutoscaler with the CPU usage of real processes. */
 const cluster = testCluster({ port: 17_243, nodes: 2 });
 t.teardown(() => cluster.remove());
 

@@ -45,6 +45,7 @@ spec:
   - {name: notes, image: busybox, command: [sleep, '3600'], volumeMounts: [{name: a, mountPath: /a}, {name: b, mountPath: /b}]}
   volumes: [{name: a, persistentVolumeClaim: {claimName: notes}}, {name: b, persistentVolumeClaim: {claimName: disk}}]`;
 
+/** Returns the host path of the file `note` in the first provisioned volume below `folder`. */
 function testFilePath({ dataDirectory }: TestCluster, folder = 'volumes'): string {
   const volumesFolder = join(dataDirectory, folder);
   return join(
@@ -103,6 +104,7 @@ t.test(
     writeFileSync(testFilePath(cluster, 'volumes/disks'), 'on a disk');
     t.match(await cluster.kubelab('backup', '--volumes', backupPath), /^saved revision \d+ and 2 volumes/);
     t.equal(statSync(backupPath).mode & 0o777, 0o600);
+    // The guide's first block saves an etcdctl snapshot. Its second block restores that snapshot.
     await runGuideBlock(0);
     writeFileSync(testFilePath(cluster), 'changed');
     await kubectl('create', 'configmap', 'lost');
@@ -201,7 +203,7 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
   ]);
 });
 
-t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { timeout }, async (t) => {
+t.test("an etcdctl snapshot can be restored with the documented commands, or with `kubelab restore`", { timeout }, async (t) => {
   await kubectl('create', 'configmap', 'lost');
   t.match(await runGuideBlock(1), /restored revision 1000000\d{3} for etcd-raft-2/);
   t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
@@ -212,7 +214,7 @@ t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { tim
 });
 
 t.test(
-  'a new cluster with other addresses and fewer components runs the workloads',
+  'a backup can be restored into a new cluster with other addresses and fewer components',
   { timeout },
   async (t) => {
     await newCluster.kubelab('restore', backupPath, '--yes');

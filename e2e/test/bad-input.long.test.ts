@@ -1,4 +1,5 @@
-// Tests how kubelab handles user mistakes and damaged data. The tests share one cluster and run in order.
+// Tests how kubelab handles user mistakes and damaged data. The tests share one cluster and run in order. The
+// supervisor is the process that starts and monitors the components.
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -96,7 +97,7 @@ const lastWalSegmentOf = (member: string) => {
 };
 
 t.test(
-  'a torn log tail is recovered; a corrupt log is refused while the cluster keeps running',
+  'etcd repairs a truncated WAL, and the cluster starts without a member whose WAL is corrupt',
   async (t) => {
     await cluster.down();
     const tornSegment = lastWalSegmentOf('etcd-raft-0');

@@ -90,10 +90,12 @@ const mistakesByCommand = new Map<string, (t: Test) => Promise<void>>([
   [
     'kubelab by-hand certificates --port 10443',
     async (t) => {
-      // A by-hand cluster has no supervisor to claim its subnet, so the test claims it.
+      // Reserves the pod subnet against parallel tests by listening on its lock address. A manually built
+      // cluster does not do that itself.
       await listen(subnetClaimAddress(subnetOf(port)));
       await expectRefused(t, 'kubelab by-hand start apiserver-0', /needs etcd.*by-hand start etcd-raft-0/);
       await expectRefused(t, 'kubelab up', /built by hand/);
+      // etcd-raft-0 listens on the base port plus 21.
       const portHolder = await listen({ host: '127.0.0.1', port: port + 21 });
       await expectRefused(
         t,

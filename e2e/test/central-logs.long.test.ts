@@ -138,6 +138,7 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
     json: { metadata, roleRef, subjects },
   });
   const dashboardClient = await connectAs('dashboard-0');
+  // The dashboard queries logs on behalf of the user in `as`, whose permissions then apply.
   const as = { commonName: 'alice', organizations: [] };
   const visibleLines = await until(
     'the role applies',
@@ -175,5 +176,6 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
   );
   const lines = await queryLogLines({ selector: 'app=counter', limit: 10_000 });
   t.match(lines.pop(), /^end \d+$/);
+  // The remaining lines must count from 0 without a gap or a duplicate.
   t.strictSame(lines, Array.from(lines.keys(), String));
 });

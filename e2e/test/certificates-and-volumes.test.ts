@@ -99,8 +99,8 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
           name: 'main',
           image: 'busybox',
           args: ['-c', command],
-          // Containers that run as processes have no mounts of their own. The working
-          // directory leads to the volume instead.
+          // Containers that run as processes have no mounts of their own. The runtime instead maps this
+          // working directory to the volume's host folder.
           workingDir: '/data',
           volumeMounts: [{ name: 'data', mountPath: '/data' }],
         },

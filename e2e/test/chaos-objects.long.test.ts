@@ -4,8 +4,9 @@ import { ClusterUnderTest, eventually } from '../src/cluster-under-test.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 
 /**
- * Injects every kind of fault as an API object, also while the chaos engine is killed. Afterwards, the
- * consistency checker (`kubelab verdict`) must report no violations.
+ * Injects every kind of fault as an API object, also while the chaos engine (chaos-0, the component that
+ * injects faults) is killed. Afterwards, the consistency checker (`kubelab verdict`) must report no
+ * violations.
  */
 const cluster = testCluster({ port: 22_443, nodes: 2 });
 const inspector = new ClusterUnderTest(cluster);
@@ -102,7 +103,7 @@ t.test('a restarted chaos engine still heals faults, and reapplies them to a res
   t.match(await cluster.kubelab('chaos', 'heal'), /no fault was active/);
 });
 
-t.test('impossible faults are refused, and the cluster is healthy in the end', async (t) => {
+t.test('an unsupported link fault is rejected, and the cluster is healthy after all faults', async (t) => {
   const linkFaultArgs = ['link', 'endpoint-0', 'apiserver-0', '--block'];
   const { code, stderr } = await cluster.kubelabResult('chaos', 'inject', ...linkFaultArgs);
   t.equal(code, 2);

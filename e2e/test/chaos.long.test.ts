@@ -54,6 +54,7 @@ t.test('process faults kill, restart, pause and stop components', async () => {
 });
 
 t.test('a new leader is elected when a partition isolates the leader', async () => {
+  // An isolated member has link faults towards both other members.
   const isIsolated = async (name: string) =>
     Object.keys((await inspector.activeFaultsOf(name)).links).length === 2;
   for (const flags of [[], ['--one-way']])
@@ -114,6 +115,7 @@ t.test('disk faults replace the leader or crash a member, and clock faults shift
   });
 });
 
+// A pod fault deletes `--count` pods, which the Deployment then replaces.
 t.test('pods', async (t) => {
   const podsBefore = await listEchoPods();
   const output = await cluster.kubelab('chaos', 'inject', 'pod', 'default/app=echo', '--count', '2');
@@ -125,7 +127,7 @@ t.test('pods', async (t) => {
   });
 });
 
-t.test('both apiservers share the --count of an API fault, and `chaos list` shows its hits', async (t) => {
+t.test('both apiservers share the --count of an API fault, and `chaos list` counts affected requests', async (t) => {
   const conflictFaultArgs = [
     'api',
     'fail',
@@ -146,6 +148,7 @@ t.test('after all faults the cluster is ready, and clients have seen only correc
   await inspector.untilFaultFree();
   await cluster.untilReady();
   await inspector.untilVerdictIsClean(t);
+  // `f1` is the ID of the first fault that this file injected.
   const report: unknown = JSON.parse(await cluster.kubelab('chaos', 'report', 'f1', '-o', 'json'));
   t.match(report, { faultId: 'f1', leaderlessMs: Number, lostWrites: 0, failedRequests: Number });
   const reportText = await cluster.kubelab('chaos', 'report', 'f1');

@@ -79,7 +79,7 @@ const deployment: V1Deployment = {
   },
 };
 
-t.test('create, read, list, replace, delete', async (t) => {
+t.test('the client creates, lists, replaces and deletes a ConfigMap', async (t) => {
   const createdConfigMap = await coreApi().createNamespacedConfigMap({
     namespace,
     body: { metadata: { name: 'cm', labels: { set: 'one' } }, data: { a: '1' } },
@@ -117,7 +117,7 @@ t.test('create, read, list, replace, delete', async (t) => {
   t.match(deleteStatus, { status: 'Success', details: { name: 'cm', kind: 'configmaps' } });
 });
 
-t.test('all four kinds of patch', async (t) => {
+t.test('JSON, strategic merge, merge and apply patches work', async (t) => {
   await appsApi().createNamespacedDeployment({ namespace, body: deployment });
   const patch = (strategy: string, body: unknown) =>
     appsApi().patchNamespacedDeployment(
@@ -223,8 +223,8 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
 });
 
 /**
- * Creates ConfigMaps `PREFIX-0`, `PREFIX-1` and so on while `kill` kills components, and
- * repeats each write until it succeeds.
+ * Creates ConfigMaps `PREFIX-0`, `PREFIX-1` and so on while `killInRound` kills components, and repeats each
+ * write until it succeeds.
  */
 async function writeDuringKills(
   prefix: string,

@@ -8,7 +8,10 @@ import { fetchHelmAndKubectl, fetchPrometheus, requirePythonClient } from '../sr
 import { curl } from '../src/http.js';
 import { mustRun, runInBackground, until } from '../src/run.js';
 
-/** Clients that share no code with kubelab: Helm, Kubernetes' Python client, and Prometheus. */
+/**
+ * Tests the API with clients that share no code with kubelab: Helm, Kubernetes' Python client, and
+ * Prometheus.
+ */
 const cluster = embeddedCluster({ nodes: 1 });
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-clients-'));
 
@@ -152,7 +155,8 @@ t.test(
     await kubectl('create', 'namespace', 'watched');
     await kubectlInNamespace('apply', '-f', writeClusterIpEcho(folder));
     await kubectlInNamespace('create', 'ingress', 'echo', '--rule=echo.localhost/=echo:80');
-    // For the role `endpointslice`, Prometheus 2.34 needs a version that Kubernetes 1.25 has removed.
+    // For the role `endpointslice`, Prometheus 2.34 needs an API version that Kubernetes 1.25 has removed, so
+    // that role is not tested.
     const roles = ['endpoints', 'ingress', 'node', 'pod', 'service'];
     const scrapeJobs = roles.map((role) => ({
       job_name: role,

@@ -27,7 +27,7 @@ t.test('`kubelab up` waits until all components are ready, and prints the addres
   t.equal(components.filter((component) => component.role === 'leader').length, 1);
 });
 
-t.test('`which` prints the holder of a role, and a placeholder for an unknown name', async (t) => {
+t.test('`kubelab which` resolves "leader" or a kind to component names, and fails for an unknown name', async (t) => {
   const { name } = await cluster.waitForRole('etcd-raft', 'leader');
   t.equal(await cluster.kubelab('which', 'leader'), `${name}\n`);
   t.equal(await cluster.kubelab('which', 'kubelet'), 'node-1\nnode-2\n');

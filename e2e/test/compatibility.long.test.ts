@@ -29,7 +29,8 @@ await withSession(root, async ({ cluster, observe }) => {
 });
 
 async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
-  // The session's Deployment "broken" fails with an error message that contains this Secret value.
+  // The first test has applied the Deployment "broken". It fails with an error message that contains this
+  // Secret value.
   const secretValue = 'planted-zebra';
   const podsJson = await cluster.kubelab('kubectl', 'get', 'pods', '-l', 'app=broken', '-o', 'json');
   t.match(podsJson, secretValue);
@@ -49,6 +50,7 @@ async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
     t.match(output, 'broken', `${name} covers the workload`);
     t.notMatch(output, secretValue, name);
   }
+  // "(not kept)" is the placeholder for redacted text.
   t.match(outputs.why, 'server (not kept)');
 }
 

@@ -2,7 +2,7 @@ import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { until } from '../src/run.js';
 
-/** The workload controllers with real processes, tested with kubectl. */
+/** Tests the workload controllers through kubectl, with pods that run as real processes. */
 const cluster = embeddedCluster({ nodes: 2 });
 const waitOptions = { timeoutMs: 60_000 };
 t.teardown(() => cluster.remove());
@@ -45,7 +45,7 @@ ${workloadYaml('StatefulSet', 'db', 'replicas: 2\n  serviceName: db')}
 ${workloadYaml('DaemonSet', 'agent', 'updateStrategy: { type: RollingUpdate }')}
 `;
 
-t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
+t.test('Deployments, StatefulSets, DaemonSets, Jobs and CronJobs run their pods', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
   await kubectl.applyText(manifest);

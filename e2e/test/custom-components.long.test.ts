@@ -8,7 +8,8 @@ import { mustRun, until } from '../src/run.js';
 
 /**
  * Runs kube-scheduler, kube-controller-manager and the programs in examples/own as components of a kubelab
- * cluster.
+ * cluster. Instances 0 and 1 of each kind are kubelab's, instance 2 is the upstream binary, and instance 3 is
+ * the example program.
  */
 const cluster = testCluster({ port: 11_443, nodes: 2 });
 const kubectl = cluster.kubectl();
@@ -168,6 +169,8 @@ t.test('the replacement components roll out a Deployment with a local volume, in
 });
 
 t.test('`pause` stops a custom program, which exits when its wrapper process is killed', async (t) => {
+  // kubelab runs a custom program through a wrapper process with two children: the program, and a watchdog
+  // that kills the program if the wrapper exits.
   const childPids = await childPidsOf('scheduler-3');
   await cluster.kubelab('pause', 'scheduler-3');
   t.match(childPids.map(processStateOf).sort(), ['S', 'T'], 'the program is stopped, the watchdog is not');

@@ -10,9 +10,9 @@ import { until } from '../src/run.js';
 skipFileIf(missingKubectl());
 
 /**
- * CustomResourceDefinitions with the oldest and the newest kubectl that use OpenAPI v3 for `kubectl
- * explain`. The CRDs are the CronTab from Kubernetes' documentation, and one with validation rules
- * like those of database operators.
+ * Tests CustomResourceDefinitions with the oldest and the newest supported kubectl that is installed. The
+ * CRDs are the CronTab from Kubernetes' documentation, and a database CRD with validation rules like those of
+ * database operators.
  */
 const cluster = embeddedCluster({ nodes: 1 });
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-crd-'));

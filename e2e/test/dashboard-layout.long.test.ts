@@ -68,7 +68,7 @@ async function findLayoutProblems(name: string): Promise<string[]> {
   return problems;
 }
 
-t.test('the topology keeps a failure visible while a client repeats a change', waitOptions, async (t) => {
+t.test('repeated ConfigMap changes do not push a failure out of the topology view\'s activity list', waitOptions, async (t) => {
   await page.goto(`${site.url}#/?seed=1`);
   await clickButton('Terminal');
   const deployCommand = (name: string, image: string) =>
@@ -78,6 +78,7 @@ t.test('the topology keeps a failure visible while a client repeats a change', w
     `${deployCommand('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`,
   );
   await clickButton('Kill the leader');
+  // `.happenings` is the list of recent activity in the topology view.
   await page.locator('.happenings li', { hasText: 'is back after' }).waitFor();
   await runInTerminal(
     'for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway',
@@ -147,6 +148,7 @@ t.test('after a reload, the Raft view lists the earlier election', waitOptions, 
 });
 
 t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
+  // `/start/N` opens page N of the introductory guide. Each `.elector` element shows one etcd member.
   await openView('/start/4', '.guide ~ main .pod');
   t.strictSame(await findLayoutProblems('first-steps'), [], 'first steps');
   await openView('/start/10', '.elector-leader');

@@ -6,7 +6,8 @@ import { until } from '../src/run.js';
 
 /**
  * Tests the dashboard's object views in a browser, against a real cluster. Most pods belong to the Deployment
- * "crowd" and run on hollow nodes, which start no processes.
+ * "crowd" and run on hollow nodes, which start no processes. CSS classes with the prefix `o-` belong to the
+ * object views.
  */
 const cluster = testCluster({ port: 18_043, nodes: 1 });
 const waitOptions = { timeoutMs: 60_000 };
@@ -200,7 +201,7 @@ t.test(
     t.match(
       await page.getByRole('alert').textContent(),
       /Correct the filter/,
-      'a wrong selector says what to do',
+      'an invalid selector shows a hint',
     );
     await navigate('#/objects/pods/default/nobody');
     t.match(await page.getByRole('alert').textContent(), /there is no Pod called nobody/);
@@ -265,7 +266,7 @@ t.test('users who cannot list namespaces can type a namespace name', { timeout: 
   await page.unroute('**/api/v1/namespaces', respondForbidden);
 });
 
-t.test('deletions need a confirmation, and missing objects are reported', { timeout: 150_000 }, async (t) => {
+t.test('an object is deleted only after a confirmation', { timeout: 150_000 }, async (t) => {
   const { page, open: navigate } = currentDashboard();
   await cluster.kubectl()('create', 'configmap', 'short-lived', '--from-literal=a=b');
   await navigate('#/objects/configmaps/default/short-lived');

@@ -10,8 +10,8 @@ import { testCluster } from '../src/cluster.js';
 import { sleep, until } from '../src/run.js';
 
 /**
- * The dashboard in a browser: all live views, a killed component and its recovery,
- * and users without permissions.
+ * Tests the dashboard in a browser: all live views, a killed component and its recovery, and users without
+ * permissions.
  */
 const cluster = testCluster({ port: 18_243, nodes: 1 });
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-dashboard-'));
@@ -106,7 +106,7 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
 });
 
 t.test(
-  'the dashboard sends a Content Security Policy, and proxied programs get a stricter one',
+  'the dashboard sends a Content Security Policy, and sandboxes proxied API responses',
   async (t) => {
     const cookie = await fetchSessionCookie(await createSignInLink());
     const page = await fetch(`${origin}/`);
@@ -129,6 +129,7 @@ t.test('requests of the dashboard are made as the signed-in user', async (t) => 
     body: JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }),
   });
   t.match(await review.json(), { status: { userInfo: { username: 'kubernetes-admin' } } });
+  // Port 18244 is apiserver-0, and port 18298 is the dashboard's HTTPS port.
   const certificate = (name: string) => cluster.certificate(name);
   const response = await fetchStatusAs(certificate('dashboard-0'), 18_244, '/api/v1/secrets');
   t.equal(response, 403, 'dashboard-0 itself may read nothing');
@@ -138,11 +139,11 @@ t.test('requests of the dashboard are made as the signed-in user', async (t) => 
     'a client certificate authenticates over HTTPS',
   );
   const statusForNode = await fetchStatusAs(certificate('node-1'), 18_298, '/dashboard/traces');
-  t.equal(statusForNode, 403, 'only operators may read traces');
+  t.equal(statusForNode, 403, 'a node may not read traces');
   t.equal(
     await fetchStatusAs(certificate('node-1'), 18_298, '/dashboard/message'),
     403,
-    'only operators may open messages',
+    'a node may not read message bodies',
   );
 });
 
@@ -301,6 +302,7 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
   await kubectl('rollout', 'status', 'deployment/victim', `--timeout=${waitTimeoutMs}ms`);
   await open('#/chaos');
   await page.getByRole('button', { name: 'Start watching' }).click();
+  // "Start watching" has started the consistency checker, whose result appears in `.verdict`.
   const kindButtons = page.locator('.fault-kinds button');
   t.strictSame(
     (await kindButtons.allTextContents()).sort(),
@@ -361,7 +363,7 @@ t.test('while an apiserver is paused, lists are updated through the other apiser
 });
 
 t.test(
-  'a lab is run from the dashboard: its steps pass, and its goal is checked',
+  'a lab (a guided fault scenario) runs from the dashboard, and all its steps pass',
   { timeout: 240_000 },
   async (t) => {
     const { page, open } = currentDashboard();

@@ -14,8 +14,9 @@ const replicasMax = 30;
 /**
  * How long requests may fail after a node is lost. Connections to its pods fail until they are removed from
  * the endpoints. kube-proxy tries the next pod if one refuses a connection, so only connections that were
- * already open break. If the node served the shared address of a Service, another node takes over within 250
- * ms. The limit is generous, because the machine may be busy.
+ * already open break. All nodes run on one host, so a single kube-proxy listens on each Service address. If
+ * that kube-proxy dies, another takes over within 250 ms. The limit is generous, because the machine may be
+ * busy.
  */
 const outageMsMax = 5_000;
 const waitOptions = { timeoutMs: 90_000 };

@@ -13,8 +13,8 @@ import {
 import { run } from '../src/run.js';
 
 /**
- * Runs the same commands of Debian's etcdctl against one member of kubelab's store and one member of
- * Debian's etcd. Exit codes and output must be equal, except for values that always differ between
+ * Runs the same commands of Debian's etcdctl against one member of kubelab's etcd implementation and one
+ * member of Debian's etcd. Exit codes and output must be equal, except for values that always differ between
  * clusters: IDs, sizes and times.
  */
 const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-compared-'));
@@ -111,7 +111,7 @@ async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<
 
 type Tap = Pick<typeof t, 'strictSame'>;
 
-t.test('keys', async (t) => {
+t.test("put, get and del behave as in etcd", async (t) => {
   const puts = ['a 1', 'b 2', 'c 3', 'dir/a x', 'dir/b y', 'dir/c z', 'dir0 not'].map((line) =>
     commandLine(`put ${line}`),
   );
@@ -164,7 +164,7 @@ t.test('keys', async (t) => {
   );
 });
 
-t.test('transactions', async (t) => {
+t.test("transactions behave as in etcd", async (t) => {
   const txn = (input: string): Command => ({ args: ['txn'], input });
   const putLines = (count: number) =>
     Array.from({ length: count }, (_, index) => `put t/${index} v`).join('\n');
@@ -187,7 +187,7 @@ t.test('transactions', async (t) => {
   ]);
 });
 
-t.test('leases', async (t) => {
+t.test("lease commands behave as in etcd", async (t) => {
   await assertSameResults(t, [
     commandLine('lease grant 600'),
     commandLine('lease timetolive LEASE0'),
@@ -214,7 +214,7 @@ t.test('leases', async (t) => {
   ]);
 });
 
-t.test('compaction, watches of history, maintenance', async (t) => {
+t.test('compaction, watches from compacted revisions and maintenance commands behave as in etcd', async (t) => {
   await assertSameResults(t, [
     commandLine('put h 1'),
     commandLine('put h 2'),
@@ -237,7 +237,7 @@ t.test('compaction, watches of history, maintenance', async (t) => {
   ]);
 });
 
-t.test('members', async (t) => {
+t.test("member commands behave as in etcd", async (t) => {
   await assertSameResults(t, [
     commandLine('member remove 1234'),
     commandLine('member promote 1234'),

@@ -18,8 +18,8 @@ import {
 import { run } from '../src/run.js';
 
 /**
- * Moves snapshots between kubelab's store and etcd, with etcdctl and with kubelab's own restore command. Also
- * tests the quota, and `etcdctl check perf`.
+ * Moves snapshots between two stores, kubelab's etcd implementation and real etcd, with etcdctl and with
+ * kubelab's own restore command. Also tests the quota, and `etcdctl check perf`.
  */
 const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-snapshot-'));
 const tempPath = (name: string): string => join(tempFolder, name);
@@ -226,7 +226,8 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   await t.rejects(restoreMember(corruptOptions), /spoilt\.db is damaged/);
 });
 
-t.test('a bumped revision is compacted, and survives another snapshot', async (t) => {
+t.test('--bump-revision raises the revision and compacts the history, and a later snapshot keeps it', async (t) => {
+  // own.db is the snapshot of kubelab's store that the first test saved.
   const bumpOptions = { ...(await memberOptions('bumped')), snapshot: tempPath('own.db') };
   const bumpFlags = ['--bump-revision', '5000000000'];
   for (const restoreFlags of [bumpFlags, ['--mark-compacted']])

@@ -45,7 +45,7 @@ t.before(async () => {
 
 t.teardown(() => cluster.remove());
 
-t.test('put, get with its flags, del', async (t) => {
+t.test('put, get and del support their flags', async (t) => {
   t.equal(await etcdctl('put', 'k/a', '1'), 'OK\n');
   await etcdctl('put', 'k/b', '2');
   await etcdctl('put', 'k/c', '3');
@@ -81,7 +81,7 @@ t.test('put, get with its flags, del', async (t) => {
   );
 });
 
-t.test('txn: all kinds of compares, both branches', async (t) => {
+t.test('txn evaluates its comparisons, and runs the success or the failure branch', async (t) => {
   await etcdctl('put', 't', 'x');
   const script = 'value("t") = "x"\nversion("t") > "0"\n\nput t y\nget t\n\nget t\n\n';
   t.equal(await etcdctl.withInput(script, 'txn'), 'SUCCESS\n\nOK\n\nt\ny\n');
@@ -120,7 +120,7 @@ t.test('watch: from a revision, by prefix, with previous values', async (t) => {
   await watch.stop();
 });
 
-t.test('interactive watch: several on one stream, progress, invalid commands', async (t) => {
+t.test('an interactive session runs several watches, reports progress and rejects invalid commands', async (t) => {
   const commands = 'watch i/\\nbogus\\nwatch i/a i/z\\nprogress\\n';
   // Repeat the put, because it is not known when the watches have started.
   const putLoop = 'for at in 1 2 3 4 5; do sleep 1; etcdctl put i/b now >/dev/null; done';
@@ -208,7 +208,7 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
   );
 });
 
-t.test('member list, transfer of leadership, add and remove of a member that never started', async (t) => {
+t.test('leadership can be transferred, and an unstarted member can be added, updated and removed', async (t) => {
   t.match(await etcdctl('member', 'list'), /^[0-9a-f]{1,16}, started, etcd-raft-0, https:/m);
   const statuses: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
   const follower = statuses.find((endpoint) => endpoint.Status.leader !== endpoint.Status.header.member_id);
@@ -273,6 +273,7 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
         new RegExp(`^${memberId}, started, ${name}, .*, true$`, 'm').test(await etcdctl('member', 'list')),
       { timeoutMs: 10_000 },
     );
+    // The two booleans are the columns IS LEADER and IS LEARNER.
     t.match(await learner.etcdctl('endpoint', 'status'), /, false, true, \d+, \d+, \d+, /);
     await etcdctl('put', 'for/learner', 'too');
     t.equal(await learner.etcdctl('get', 'for/learner', '--consistency=s', '--print-value-only'), 'too\n');
@@ -294,7 +295,7 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
   t.equal((await etcdctl('member', 'list')).trim().split('\n').length, 3);
 });
 
-t.test('lock, elect, make-mirror', async (t) => {
+t.test('the lock, elect and make-mirror commands work', async (t) => {
   t.equal((await etcdctl('lock', 'mutex', 'echo', 'held')).trim().split('\n').at(-1), 'held');
   const candidate = etcdctlInBackground('elect', 'office', 'alice');
   await until('alice is elected', async () => candidate.output().stdout.includes('alice'), {
@@ -336,7 +337,7 @@ t.test('lock, elect, make-mirror', async (t) => {
   await mirror.stop();
 });
 
-t.test('users, roles, permissions on ranges', async (t) => {
+t.test('a role restricts its user to a key range', async (t) => {
   await etcdctl('user', 'add', 'root:secret');
   await etcdctl('role', 'add', 'root');
   await etcdctl('user', 'grant-role', 'root', 'root');

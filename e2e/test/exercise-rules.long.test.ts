@@ -4,8 +4,9 @@ import t from 'tap';
 import { mustRunLine, type RunLine, readCourseFile, testRepairs } from '../src/course.js';
 
 /**
- * Tests exercises in the simulated browser cluster: alternative solutions, cleanup, permissions and custom
- * exercise files.
+ * Tests the course's troubleshooting exercises in the simulated browser cluster: alternative solutions,
+ * cleanup, permissions and custom exercise files. chaos-0 is the component that sets up and checks exercises.
+ * `runsInTab` marks exercises that work in the browser.
  */
 const simulation = await startRun();
 const runCommand: RunLine = (line) => runShell(simulation, line);

@@ -5,6 +5,8 @@ import { startLearnerShell } from '../src/learner-shell.js';
 /**
  * Runs the course's level 3 exercises on a real cluster with a real kubectl. course.long.test.ts runs the
  * same exercises on the simulated browser cluster. Each level has its own file to limit the run time.
+ * `runsInTab` marks exercises that also work in the browser; exercises.long.test.ts covers the rest. 15643 is
+ * the cluster's port.
  */
 const runCommand = await startLearnerShell(t, 15_643);
 

@@ -4,8 +4,9 @@ import { testExercises, testRepairs } from '../src/course.js';
 import { startLearnerShell } from '../src/learner-shell.js';
 
 /**
- * Runs the exercises that the simulated browser cluster cannot run, on a real cluster. Also runs the exercise
- * "forbidden", whose objects the chaos engine has no permission to create.
+ * Runs the course exercises that do not work in the browser (`runsInTab` is false) on a real cluster at port
+ * 28843. Also runs the exercise "forbidden", because chaos-0, the component that sets up exercises, has no
+ * permission to create its objects.
  */
 const runCommand = await startLearnerShell(t, 28_843);
 
@@ -14,6 +15,6 @@ t.test('each exercise fails its check until its solution is applied', (t) =>
 );
 
 if (!isBrief)
-  t.test('the backup exercise is not solved by recreating the application', (t) =>
+  t.test('the backup exercise "wrong-terminal" is not solved by recreating the application', (t) =>
     testRepairs(t, runCommand, 'wrong-terminal'),
   );

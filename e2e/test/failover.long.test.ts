@@ -13,6 +13,7 @@ import { mistakes } from '../failover/corpus/corpus.js';
 import { checkExample, createScratchFolder, failoverExamples, kubelabEntry } from '../src/failover.js';
 import { mustRun } from '../src/run.js';
 
+// Containers need either root's capabilities ('rights') or an unprivileged user namespace.
 const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), [
   process.getuid?.() === 0 ? 'rights' : 'user-namespace',
 ]);

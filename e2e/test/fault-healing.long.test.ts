@@ -1,3 +1,6 @@
+// Tests that injected faults can still be removed (healed) after crashes. chaos-0 is the component that
+// injects faults.
+
 import { join } from 'node:path';
 import { nodeResourceNames } from '@kubelab/kubelet';
 import t from 'tap';
@@ -9,6 +12,8 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   if (process.getuid?.() !== 0) return void t.pass(t.name, { skip: 'needs root' });
   const cluster = await startCluster(t, { port: 7_943, nodes: 2, proxyMode: 'userspace' });
   const { kubelab, kubectl } = cluster;
+  // The pod `frozen` will be paused, `cut` will be isolated from the network, and the node of `lost` will be
+  // powered off.
   const nodeByPod = { frozen: 'node-1', cut: 'node-1', lost: 'node-2' };
   await Promise.all(Object.entries(nodeByPod).map(([name, node]) => startServer(cluster, name, node)));
   const pidOf = async (name: string) => String((await cluster.component(name)).pid);

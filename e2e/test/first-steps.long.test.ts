@@ -47,6 +47,7 @@ const prompt = page.getByLabel('Command', { exact: true });
 const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click();
 const outputOf = (command: string) =>
   page.locator('.transcript-run[data-code]', { hasText: command }).last().locator('pre').textContent();
+/** Returns the caption of the stepper, the control that advances a Raft election one message at a time. */
 const stepperTextOf = (tab: Page) =>
   tab.locator('.stepper[aria-busy=false] .stepper-words strong').textContent();
 
@@ -79,7 +80,7 @@ t.test('the first screen has one container, and no mention of the control plane'
   );
 });
 
-t.test('a step is completed by its result, whether it is clicked or typed', waitOptions, async (t) => {
+t.test('a clicked or typed command counts as done only if it gives the expected result', waitOptions, async (t) => {
   await goToNextSlide('is a pod');
   await page.locator('.command', { hasText: 'delete' }).click();
   await page.locator('.command', { hasText: 'exec' }).click();

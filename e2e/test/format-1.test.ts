@@ -9,9 +9,10 @@ import { createMemberPki, findFreePorts, startMember } from '../src/etcd.js';
 skipFileIf(missingPrograms('etcdctl'));
 
 /**
- * Opens `fixtures/format-1`, which commit faf4f41 wrote: the first release of the file formats
- * (docs/architecture.md, "State on disk"). Every later version must be able to open this data. Never change
- * the fixture. It holds an etcd member's data at revision 28, with 24 keys under `key/`.
+ * Tests that kubelab's etcd can open `fixtures/format-1`, a data directory in the first released on-disk
+ * format, written by commit faf4f41 (docs/architecture.md, "State on disk"). Every later version must be able
+ * to open this data. Never change the fixture. It holds an etcd member's data at revision 28, with 24 keys
+ * under `key/`.
  */
 const fixtureFolder = join(root, 'e2e/fixtures/format-1');
 const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-format-1-'));

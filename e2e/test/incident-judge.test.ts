@@ -19,9 +19,10 @@ function findProblems(state: StateInterval['state'], toMs: number): readonly str
   return compareWithClient(client, [timeline], { fromMs: 0, toMs: 20_000 }).problems;
 }
 
-t.test('`judge` rejects timelines that hide an outage or misreport its duration', async (t) => {
+t.test('`compareWithClient` rejects timelines that hide an outage or misreport its duration', async (t) => {
   t.strictSame(findProblems('down', 15_500), []);
   t.strictSame(findProblems('not-observed', 15_000), []);
+  // The outage counts as 9,800 ms, because half a request interval is subtracted at each end.
   t.strictSame(findProblems('up', 15_000), ['9800 ms of the outage are reported as up, and 0 ms not at all']);
   t.strictSame(findProblems('down', 12_000), [
     '0 ms of the outage are reported as up, and 2900 ms not at all',

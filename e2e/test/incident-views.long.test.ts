@@ -7,8 +7,9 @@ import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 
 /**
- * Kills the etcd leader, and checks the incident in the CLI reports, the saved HTML file, a recording and the
- * dashboard.
+ * Kills the etcd leader, and checks how the resulting incident (kubelab's report of a failure and its
+ * recovery) appears in the CLI reports, the saved HTML file, a message recording and the dashboard. history-0
+ * is the component that builds these reports.
  */
 const cluster = testCluster({ port: 24_043, nodes: 1 });
 const recordingPath = join(cluster.dataDirectory, 'kill.ndjson');
@@ -71,6 +72,7 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
   await dashboard.open('#/incidents');
   await page.click(`a[href="#/incidents/${incidentId}"]`);
   await page.waitForSelector('.story-band >> text=Writes to the API');
+  // Each step of the timeline links to the step that caused it.
   await page.click('#step-2 >> text=because of 1');
   await page.waitForSelector('#step-1.is-chosen');
   t.equal(await page.evaluate("getComputedStyle(document.querySelector('#step-1')).display"), 'grid');

@@ -15,6 +15,7 @@ import { killComponent, measureFaultUnderLoad } from '../src/under-load.js';
 
 /**
  * Kills the process of each component in turn, and then a whole node, and checks that the cluster recovers.
+ * An incident is kubelab's report of a failure and its recovery.
  */
 const cluster = testCluster({ port: 16_443 });
 
@@ -158,7 +159,7 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
   nodeIncidentId = incident.id;
   t.strictSame(mainStepKindsOf(incident), nodeFailureSteps, 'the incident has each step');
   const history = await cluster.kubelab('trace', 'deployment/echo');
-  t.notMatch(history, /not traced/, 'each revision of the Deployment has a reason');
+  t.notMatch(history, /not traced/, 'each change of the Deployment has a trace');
   await cluster.kubelab('start', node, '--whole-node');
   await cluster.untilReady();
   await until('the node is Ready again', async () => /\sReady\s/.test(await kubectl('get', 'node', node)), {

@@ -16,7 +16,7 @@ const cluster = embeddedCluster({ nodes: 2 });
 t.before(() => cluster.up());
 t.teardown(() => cluster.remove());
 
-t.test('kubectl manages the example from start to end', async (t) => {
+t.test('each kubectl applies, inspects, scales and deletes examples/echo.yaml', async (t) => {
   const manifest = writeClusterIpEcho(cluster.directory);
   for (const path of kubectlsToTest()) {
     await t.test(path.split('/').at(-1) ?? path, async (t) => {
@@ -76,7 +76,7 @@ current-context: x
   });
 }
 
-t.test('a token of kubectl create token is valid until its account is deleted', async (t) => {
+t.test('a token from `kubectl create token` is valid until its service account is deleted', async (t) => {
   const adminKubectl = cluster.kubectl();
   await adminKubectl('create', 'serviceaccount', 'robot');
   const robotKubectl = kubectlWithToken((await adminKubectl('create', 'token', 'robot')).trim());
@@ -116,6 +116,7 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
     const kubectl = cluster.kubectl(path);
     const title = path.split('/').at(-1) ?? path;
     await kubectl('create', 'clusterrole', 'part', '--verb=get', '--non-resource-url=/metrics');
+    // The ClusterRole `whole` aggregates the rules of the ClusterRole `part`.
     await kubectl('create', 'clusterrole', 'whole', '--aggregation-rule=acme.com/whole=true');
     await kubectl('create', 'clusterrolebinding', 'whole', '--clusterrole=whole', '--group=devs');
     await kubectl('label', 'clusterrole', 'part', 'acme.com/whole=true');

@@ -14,7 +14,9 @@ import { expectDocumentedResult, expectNoLabLeftovers, promptPattern, stepThroug
 
 /**
  * Tests the labs (guided fault scenarios), their suggested commands and scenario cleanup. They run in virtual
- * time on the simulated browser cluster. chaos-0 is the component that executes scenarios.
+ * time on the simulated browser cluster. chaos-0 is the component that executes scenarios. During a scenario
+ * it gets temporary permissions through the role `kubelab:scenario-loan`. The step `store: leave 0 MiB`
+ * exhausts etcd's quota.
  */
 const simulation = await startRun();
 const runCommand: RunLine = (line) => runShell(simulation, line);
@@ -25,6 +27,8 @@ const runsUntilCancelled = (line: string) => / (-w|--follow|logs -f)\b/.test(lin
 
 /** Starts a command, and collects its output. */
 async function startCommand(line: string) {
+  // A command's ID is its index among the simulation's recorded user inputs. Later inputs refer to that ID in
+  // `of`.
   const command: { id: number; output: string; code?: number } = {
     id: simulation.marks().length,
     output: '',
@@ -90,7 +94,10 @@ t.test("the labs' faults are recorded as resolved incidents", async (t) => {
 const priorityClassStep = (metadata: string) =>
   `apply: { apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: { ${metadata} }, value: 5 }`;
 
-/** Writes a scenario file with these steps, and returns the command that runs it. */
+/**
+ * Writes a scenario file with these steps, and returns the command that runs it. `verdict: false` turns off
+ * the consistency checker.
+ */
 function writeScenario(...steps: readonly string[]): string {
   simulation.cluster.user.files.set(
     'own.yaml',
@@ -154,7 +161,8 @@ t.test('a scenario gets no temporary grant for objects that belong to others', o
 });
 
 /**
- * Runs a scenario or exercise with the certificate of an operator, and returns the last event or the refusal.
+ * Runs a scenario or exercise as a user in the group kubelab:operators, and returns the last event or the
+ * error. `head` holds the request's parameters.
  */
 async function runAs(commonName: string, method: string, head: object): Promise<string> {
   const { wire, tls, components } = simulation.cluster.user;

@@ -11,7 +11,8 @@ const cluster = testCluster({ port: 26_843, nodes: 2 });
 t.teardown(() => cluster.remove());
 t.before(async () => {
   await cluster.up();
-  // A user who followed the README has this pod. The labs must pass although their pods have the same label.
+  // A user who followed the README already has a pod from examples/web.yaml. The labs must pass although
+  // their pods have the same label as that pod.
   await cluster.kubelab('kubectl', 'apply', '-f', join(root, 'examples/web.yaml'));
 });
 

@@ -9,7 +9,10 @@ import { fetchPrometheus } from '../src/foreign-clients.js';
 import { curl } from '../src/http.js';
 import { type BackgroundCommand, runInBackground, until } from '../src/run.js';
 
-/** The ways in which users read logs and metrics: `kubelab logs`, the dashboard, and their own Prometheus. */
+/**
+ * Tests the ways in which users read logs and metrics: `kubelab logs`, the dashboard, and their own
+ * Prometheus.
+ */
 const cluster = testCluster({ port: 7_243, nodes: 1 });
 const waitOptions = { timeoutMs: 90_000, everyMs: 300 };
 const prometheusAddress = '127.0.0.1:7240';

@@ -5,7 +5,7 @@ import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 
 /**
- * Tests NetworkPolicies in the process runtime.
+ * Tests NetworkPolicies in the process runtime, where pods are host processes.
  * services/kubelet/test/runtime-suite/namespace-policies.test.ts tests packet filtering in the namespace
  * runtime.
  */
@@ -58,8 +58,8 @@ t.test('a policy decides which pods reach a Service, and `kubelab why` names the
   await waitForResult('200');
   await apply(policyAllowing('other'));
   await waitForResult('ECONNRESET');
-  // Without NODE_OPTIONS, the client connects from the machine's address, like a non-Node.js program. The
-  // policy must still block it.
+  // The runtime uses NODE_OPTIONS to make Node.js connect from the pod's IP. Without that variable, the
+  // client connects from the machine's address, like a non-Node.js program. The policy must still block it.
   t.equal(
     await sendRequest('--unset=NODE_OPTIONS', `ECHO_SERVICE_PORT=${await detectClusterIpHttpPort()}`),
     'ECONNRESET',

@@ -1,3 +1,5 @@
+// Tests that a user without root can run a cluster with real containers, Services and resource limits.
+
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -35,7 +37,10 @@ const cgroupRoots = existsSync('/sys/fs/cgroup/cgroup.controllers')
 /** The name of the cgroup that is delegated to `testUser`, or '' if there is none. */
 let delegatedCgroup = '';
 
-/** Returns false if this machine's cgroups cannot be written, as in most containers. */
+/**
+ * Creates a cgroup that `testUser` owns. Returns false if this machine's cgroups cannot be written, as in
+ * most containers.
+ */
 async function delegateCgroup(): Promise<boolean> {
   const name = `kubelab-test-${process.pid}`;
   const script = `for root in $roots; do
@@ -132,7 +137,7 @@ echo.on('message', (data, { port, address }) => echo.send(data, port, address))
 require('http').createServer((_, answer) => answer.end('user ' + process.getuid())).listen(80, () => {
   try { process.initgroups(33, 33); process.setgid(33); process.setuid(33) } catch (error) { console.log(error.code) }
   console.log('started') })`;
-/** Needs twice its memory limit, and would run forever. */
+/** This script allocates twice the pod's memory limit, and runs until it is killed. */
 const memoryHogScript = "const text = Buffer.alloc(200e6, 'x'); setInterval(() => text.fill('y'), 1000)";
 const manifest = JSON.stringify({
   apiVersion: 'v1',
@@ -218,6 +223,8 @@ t.test('an ordinary user can run real containers', async (t) => {
   const response = await until('the NodePort responds', () => curl(`http://127.0.0.1:${nodePort}/`), {
     timeoutMs,
   });
+  // `kubelab up` prints this warning if the user has no subordinate IDs. The server then cannot switch to UID
+  // 33.
   const hasSingleUid = startResult.stderr.includes('images that switch users');
   t.equal(response.body, hasSingleUid ? 'user 0' : 'user 33', 'the server responds as the expected user');
   const loadBalancerIp = await kubectl(

@@ -17,7 +17,9 @@ import { packKubelab } from '../src/package.js';
 import { untilSubnetIsFree } from '../src/port-locks.js';
 import { mustRun } from '../src/run.js';
 
-/** Installs the package like a user, in an empty folder outside of the checkout. */
+/**
+ * Tests the kubelab npm package by installing it as a user would, in an empty folder outside of the checkout.
+ */
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-package-'));
 const waitOptions = { timeoutMs: 300_000 };
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));
@@ -75,7 +77,7 @@ t.test('the `npm pack` tarball contains the command, the library and its types',
   t.match(
     await kubelab('pause', 'scheduler-0'),
     /scheduler-0 paused/,
-    'programs that components start are included',
+    'the package includes the helper programs that components start',
   );
   t.match(await kubelab('resume', 'scheduler-0'), /scheduler-0 resumed/);
 });

@@ -89,6 +89,8 @@ t.test(
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));
     cpSync(join(root, 'dist/load-program.cjs'), join(folder, 'load-program.cjs'));
     writeFileSync(join(folder, 'part.cjs'), "console.log(require('node:v8').cachedDataVersionTag());");
+    // The script changes V8's flags, and then loads part.cjs after the delay in milliseconds that its
+    // argument gives.
     const mainScript =
       "require('./load-program.cjs').limitInlining(); setTimeout(() => require('./part.cjs'), +process.argv[2]);";
     writeFileSync(join(folder, 'main.js'), mainScript);

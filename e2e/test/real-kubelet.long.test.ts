@@ -19,6 +19,7 @@ import { mustRun, run, runInBackground, until } from '../src/run.js';
 
 const waitOptions = { timeoutMs: 120_000 };
 const [machineIp, nodeIp] = ['192.168.77.1', '192.168.77.2'];
+// 'rights' stands for root's capabilities.
 const missingRequirements = [
   ...(await unmetRequirements(createRealWorld({ host: 'test' }), ['rights'])),
   ...missingNodePrerequisites(),
@@ -98,7 +99,7 @@ t.teardown(async () => {
   await cluster.remove();
 });
 
-t.test('kubeadm joins with the printed commands', async (t) => {
+t.test('the node joins with the commands that `kubelab join-command` prints', async (t) => {
   await connectToHost(node);
   await cluster.up('--runtime', 'namespace', '--advertise-address', machineIp);
   await writeBusyboxImage(join(cluster.dataDirectory, 'busybox'));
@@ -148,7 +149,7 @@ t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', as
   t.match(await readField('csr/renewal', '.status.conditions[0].message'), 'self kubelet client');
 });
 
-t.test('logs, exec and attach', async (t) => {
+t.test('logs, exec and attach work through the upstream kubelet', async (t) => {
   t.equal(await kubectl('logs', 'real'), 'started\n');
   t.match((await kubectl.result(['logs', 'real', '--previous'])).stderr, 'previous terminated container');
   const logFollower = kubectl.background('logs', '--follow', '--tail=1', 'real');
@@ -178,7 +179,7 @@ t.test('logs, exec and attach', async (t) => {
   t.match((await kubectl.result(['exec', 'real', '--', 'absent'])).stderr, 'executable file not found');
 });
 
-t.test('port-forward and proxies', async (t) => {
+t.test('port-forward and the pod, Service and node proxies reach the upstream node', async (t) => {
   for (const [port, webSockets] of Object.entries({ 18080: 'true', 18081: 'false' })) {
     const env = { KUBECONFIG: cluster.kubeconfig, KUBECTL_PORT_FORWARD_WEBSOCKETS: webSockets };
     const portForward = runInBackground(kubectl.path, ['port-forward', 'real', `${port}:8080`], { env });
@@ -213,6 +214,7 @@ t.test('pods reach the API, DNS, and the pods and Services of the other node', a
   );
 });
 
+// `kubectl top` must report the usage that the upstream kubelet measures.
 t.test('top', async (t) => {
   t.match(
     await until('the node is measured', () => kubectl('top', 'node', 'real-1'), waitOptions),

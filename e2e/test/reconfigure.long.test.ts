@@ -1,4 +1,5 @@
-// Adds, removes and replaces etcd members and nodes in a running cluster. The tests build on each other.
+// Adds, removes and replaces etcd members and nodes in a running cluster. The tests build on each other. The
+// supervisor is the process that starts the components and carries out these changes.
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -78,6 +79,7 @@ t.test(
     await untilPodsReady(kubectl, 3);
     t.equal(await finishVerdict(), 'clean');
 
+    // For a successful write, `what` is the ConfigMap's name.
     acknowledgedWrites = writes.attempts.filter(({ ok }) => ok).map(({ what }) => what);
     await cluster.kubelab('backup', dataPathOf('backup.tar'));
     t.ok(acknowledgedWrites.length > 10, `${acknowledgedWrites.length} writes`);

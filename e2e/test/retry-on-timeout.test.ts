@@ -3,6 +3,8 @@ import t from 'tap';
 import { retryOnTimeout } from '../src/retry-on-timeout.js';
 import type { Result } from '../src/run.js';
 
+// These are the CLI's messages for a component that gave no response. "busy" and "unresponsive" are timeouts,
+// but "down" is not.
 const [busyMessage = '', unresponsiveMessage = '', downMessage = ''] = (
   ['busy', 'unresponsive', 'down'] as const
 ).flatMap((reason) => describeMissing([{ name: 'history-0', reason }]));
@@ -21,6 +23,7 @@ t.test('only a read-only command that reports a timeout is repeated', async (t) 
   t.equal(await countAttempts('incidents', { stderr: busyMessage }), 2);
   t.equal(await countAttempts('why web', { stdout: unresponsiveMessage }), 2);
   t.equal(await countAttempts('incidents', { stderr: downMessage }), 1);
+  // Only `kubelab why` reports timeouts on stdout. Other commands may merely quote an old timeout there.
   t.equal(await countAttempts('logs', { stdout: busyMessage }), 1);
   for (const commandLine of ['kill leader', 'trace apply -f web.yaml', 'trace --bodies'])
     t.equal(await countAttempts(commandLine, { stderr: busyMessage }), 1, commandLine);

@@ -43,7 +43,7 @@ t.before(async () => {
   await cluster.up();
 });
 
-t.test('eight replicas come up and respond at both addresses', async (t) => {
+t.test('eight replicas come up and start receiving load at the NodePort and the ClusterIP', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl.applyText(manifest);
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=90s');

@@ -67,6 +67,7 @@ t.test('pending pods are explained, and scheduling survives a failover', { timeo
   t.equal(whyResult.code, 1);
   const [decision] = kubeJson({ items: JSON.parse(whyResult.stdout) }).items();
   t.equal(decision?.at('outcome'), 'unschedulable');
+  // `refused` lists the filter plugins that rejected nodes, each with the nodes that it rejected.
   t.equal(decision?.at('refused.0.plugin'), 'NodeAffinity');
   t.strictSame(
     new Set([decision?.at('refused.0.nodes.0'), decision?.at('refused.0.nodes.1')]),

@@ -1,5 +1,5 @@
-// Tests the library's simulated nodes. They run no containers: pod rules determine each pod's readiness, exit
-// code and log.
+// Tests the library's simulated nodes. These nodes run no containers. Instead, "pod rules" match pods by name
+// or image, and set their readiness, exit code and log.
 
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -58,6 +58,7 @@ const clusterKubectl = createKubectl(defaultKubectl(), {
 });
 const kubectl = (...args: string[]) => clusterKubectl.result(['-n', 'shop', ...args]);
 
+/** Waits until the values at the JSONPath `path`, sorted and joined with spaces, equal `expected`. */
 function waitForField(resource: string, path: string, expected: string): Promise<unknown> {
   const hasExpectedValue = async () => {
     const { code, stdout } = await kubectl('get', resource, '-o', `jsonpath={${path}}`);

@@ -10,8 +10,8 @@ import { type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js'
 import { until } from '../src/run.js';
 
 /**
- * exec, attach, cp, port-forward and proxy with every kubectl on this machine. Versions up to 1.29 use SPDY
- * for all of them. Newer ones use WebSocket: for commands since 1.30, and for port-forward since 1.31.
+ * Tests exec, attach, cp, port-forward and proxy with every kubectl on this machine. Versions up to 1.29 use
+ * SPDY for all of them. Newer ones use WebSocket: for commands since 1.30, and for port-forward since 1.31.
  */
 const cluster = embeddedCluster({ nodes: 1 });
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-streams-'));
@@ -52,7 +52,10 @@ const listKubectls = () =>
   kubectlsToTest().map((path) => ({ name: path.split('/').at(-1) ?? path, kubectl: cluster.kubectl(path) }));
 const mainContainerArgs = ['box', '-c', 'main'];
 
-/** Runs kubectl in a terminal and returns its output and exit code. */
+/**
+ * Runs kubectl in a terminal of 29 rows and 87 columns, and types `input` once `prompt` appears. Returns the
+ * output and exit code.
+ */
 async function runInTerminal(kubectl: Kubectl, args: readonly string[], prompt: RegExp, input: string) {
   const child = await world.processes.spawnInteractive({
     command: kubectl.path,
@@ -112,7 +115,7 @@ t.test('exec: output, errors, input, exit code', async (t) => {
   }
 });
 
-t.test('exec -it: the terminal has the size of the local one', async (t) => {
+t.test('exec -it: the container\'s terminal has the size of the local terminal', async (t) => {
   for (const { name, kubectl } of listKubectls()) {
     const args = [
       'exec',

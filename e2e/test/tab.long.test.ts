@@ -1,5 +1,5 @@
-// Tests the simulated cluster that runs in a browser tab. A run that is recorded in Node.js must replay to
-// the same state in Chromium and Firefox.
+// Tests the simulated cluster that runs in a browser tab. A replay link (the `moment` URL parameter) records
+// a simulation. A link that is created in Node.js must replay to the same state in Chromium and Firefox.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { advanceTime, callComponent, linkOf, runShell, startRun } from '@kubelab/tab/testing';
@@ -16,8 +16,8 @@ const firstViewBytesMax = 1_000_000;
  * the cluster's state.
  */
 const readReplayLinkScript = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
-// The Firefox test opens report.html, which embeds the site and reports the replay link in a request to this
-// server.
+// The Firefox test opens report.html, which embeds kubelab's static website and reports the replay link in a
+// request to this server.
 const site = await serveSite({
   'report.html': `<iframe></iframe><script>
     document.querySelector('iframe').src = './' + location.hash;
@@ -25,7 +25,10 @@ const site = await serveSite({
   </script>`,
 });
 
-/** Returns the link to a run in Node.js, without the browser bundle and its shims. */
+/**
+ * Runs commands in a simulated cluster in Node.js, without the browser bundle and its shims, and returns the
+ * replay link.
+ */
 async function recordRunInNodeJs(): Promise<string> {
   const [, siteJson] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
   const simulation = await startRun(11, JSON.parse(String(siteJson)));
@@ -44,6 +47,8 @@ async function recordRunInNodeJs(): Promise<string> {
     const { code, output } = await runShell(simulation, line);
     if (code !== 0) throw new Error(`${line}: ${output}`);
   }
+  // The link must also replay actions other than shell commands: starting the consistency checker, and
+  // dropping a message.
   await callComponent(simulation, 'chaos-0', 'verdict.start');
   const [heartbeat] = (await simulation.step('all')).pending;
   await simulation.apply({ type: 'drop', message: heartbeat?.id ?? 0 });
@@ -71,13 +76,14 @@ t.test('Chromium replays a link, rewinds, and keeps the cluster across a reload'
 
   await page.goto(site.url);
   await page.locator('.command:enabled').waitFor();
+  // `.plane` is the control plane diagram.
   await page.locator('.plane').waitFor();
   const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
   t.ok(bytes <= firstViewBytesMax, `the first view loads ${bytes} bytes`);
   t.strictSame(
     site.requests.filter(({ url }) => /\/(texts|patterns|part)-[\w-]*[0-9a-f]{8}\./.test(url)),
     [],
-    'the start needs none of the parts that load on demand',
+    'the first view requests no lazily loaded file',
   );
 
   await page.goto(`${site.url}#/start?moment=${replayLink}`);

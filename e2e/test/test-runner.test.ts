@@ -1,3 +1,6 @@
+// Tests the repository's test runner (scripts/test-runner): test selection, skips, isolation between files
+// and Ctrl-C.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -44,6 +47,8 @@ const projectFiles = {
 
 t.test('a changed file selects the tests that depend on it', async (t) => {
   const root = t.testdir(projectFiles);
+  // In the result, `near` lists the tests to run locally now. Whole-cluster tests (`clusters`) and `long`
+  // tests are left to CI. `steps` names the CI steps to run, where `swarm` is the step for e2e/swarm.
   const selectTests = (path: string) => testsForChange(new FileGraph(root, [path]), [path]);
   const [addTest, samplesTest] = ['add', 'samples'].map((name) => `packages/sums/test/${name}.test.ts`);
   const [programTest, clusterTest] = ['services/shop/test/program.test.ts', 'e2e/test/up.test.ts'];
@@ -69,7 +74,7 @@ t.test('a changed file selects the tests that depend on it', async (t) => {
   t.strictSame(
     selectTests('tsconfig.base.json').near,
     [clusterTest, addTest, samplesTest, programTest],
-    'common settings',
+    'a shared configuration file selects the tests of every workspace',
   );
 });
 
@@ -83,7 +88,10 @@ t.test('changes include new files, and both names of a moved file', async (t) =>
   t.throws(() => changedFiles(cwd, 'typo'), /cannot list the changes since typo/);
 });
 
-/** Returns the arguments of Node.js that run `files` as one group. */
+/**
+ * Returns `node` arguments that make the test runner run `files` in one shared process. The exit code is the
+ * number of failed files.
+ */
 function runnerArguments(folder: string, ...files: string[]): string[] {
   const script = `const { runTests } = await import('${runnerUrl}');
     const options = { jobs: 1, limitSeconds: 60, env: process.env, groupOf: () => 'all' };

@@ -5,7 +5,8 @@ import { until } from '../src/run.js';
 
 /**
  * Tests the dashboard's topology view in a browser: its layout, and what it shows when the leader, a node or
- * a pod fails.
+ * a pod fails. In the CSS selectors, `.plane` is the control plane diagram, `.node` is one component in a
+ * diagram, `.machine` is a Kubernetes node, and `.happenings` is the list of recent events.
  */
 const cluster = testCluster({ port: 25_843, nodes: 2 });
 const waitTimeoutMs = 90_000;
@@ -105,6 +106,7 @@ t.test(
         },
         { timeoutMs: waitTimeoutMs },
       );
+    // `.way-good` is the line that the diagram draws for a successful connection.
     await requestUntilDrawn('path.way-good[d^=M]');
     await page.locator('[data-service="default/shop"]').click();
     t.match(await page.locator('.endpoints li').textContent(), /^shopready.* on node-\d/);
@@ -205,7 +207,7 @@ t.test('the details of a failing pod show the reason', async (t) => {
   t.strictSame(errors, []);
 });
 
-t.test('a click on a pod offers its faults', async (t) => {
+t.test('a click on a pod shows the faults that can be injected into it', async (t) => {
   await open('#/');
   await page.locator('.pod-ready[aria-label^=mover-]').click();
   const faultPanel = page.getByRole('region', { name: 'Faults' });

@@ -6,7 +6,11 @@ import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 import { checkSecretIsRedacted } from '../src/secret-redaction.js';
 
-/** `kubelab trace apply` must give one connected trace, from the request until the Service responds. */
+/**
+ * `kubelab trace apply` must give one connected trace, from the request until the Service responds. This file
+ * also tests the other `kubelab trace` commands. history-0 is the component that stores spans and object
+ * revisions.
+ */
 const cluster = testCluster({ port: 23_443, nodes: 2 });
 
 t.teardown(() => cluster.remove());
@@ -73,6 +77,7 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     if (isAwaited && span.endMs > parent.endMs + clockSlackMs)
       t.fail(`${spanDescription} outlasts its caller`);
   }
+  // The loop follows the parent links from the first proxied byte up to the root span.
   const ancestors: SpanRecord[] = [];
   for (let ancestor = spans.find(({ name }) => name === 'first proxied byte'); ancestor !== undefined; )
     ancestor = spansById.get(ancestors[ancestors.push(ancestor) - 1]?.parentSpanId ?? '');
@@ -255,6 +260,7 @@ t.test('no message shows a token or a key, not even during a backup', { timeout:
   await kubectl('create', 'configmap', 'the-end');
   for (const text of ['default/token', 'tokenreviews', 'secrets/default/keys', 'backup.snapshot', 'the-end'])
     await waitForOutput(text);
+  // The test searches for 20 characters from inside each secret, both as plain text and in base64.
   const secretFragments = [token, key].flatMap((secret) =>
     [secret, btoa(secret)].map((form) => form.slice(60, 80)),
   );

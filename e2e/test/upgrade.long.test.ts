@@ -135,5 +135,6 @@ t.test('a rollback finds the earlier ReplicaSet, and the current startup flags a
       /"verb":"create".*"kube-controller-manager\/.*"resource":"pods"/.test(line),
     ),
   );
+  // With `--timings=kubernetes`, a new pod tolerates not-ready and unreachable nodes for 300 s each.
   t.equal(await kubectl('run', 'new', '--image=a', '-o=jsonpath={..tolerationSeconds}'), '300 300');
 });

@@ -61,6 +61,7 @@ t.test('a deleted pod keeps its chart, with the rollout and an incident on the a
 
 t.test('component charts share the keyboard cursor, and dragging zooms the time range', async (t) => {
   await open('#/usage?of=components');
+  // The `questions` chart shows DNS queries.
   for (const metric of ['commit', 'fsync', 'requests', 'queued', 'pending', 'connections', 'questions'])
     await t.resolves(locateChart(metric).locator('canvas').waitFor(), metric);
   await locateChart('cpu').getByRole('slider').press('Home');
@@ -73,6 +74,7 @@ t.test('component charts share the keyboard cursor, and dragging zooms the time 
   await page.mouse.up();
   await page.waitForURL(/sinceMs=/);
   const query = new URLSearchParams(page.url().split('?')[1]);
+  // The drag covers 40% of the chart's width, which corresponds to 6 minutes.
   t.equal(Math.round((Number(query.get('untilMs')) - Number(query.get('sinceMs'))) / 60_000), 6);
   t.strictSame(errors, []);
 });

@@ -20,6 +20,7 @@ interface Verdict {
     readonly counterexample?: {
       readonly property: string;
       readonly message: string;
+      /** The lines of text that list the operations in the counterexample. */
       readonly story: readonly string[];
       readonly html?: string;
     };
@@ -27,7 +28,7 @@ interface Verdict {
 }
 
 t.test(
-  'a member with a planted bug does not start without KUBELAB_TEST_ONLY',
+  'an etcd member with an injected bug does not start without KUBELAB_TEST_ONLY',
   { timeout: 120_000 },
   async (t) => {
     const { code, stderr } = await cluster.kubelabResult(

@@ -58,6 +58,7 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   await createObject(writerPod('node-2'));
   const uid = (await kubectl.json('get', 'pvc', 'data')).at('metadata.uid');
   const logPath = join(cluster.dataDirectory, `volumes/disks/pvc-${uid}/log`);
+  /** Returns `NODE PID` for each successive writer of the log, without consecutive duplicates. */
   const readWriterSequence = () => {
     const lines = existsSync(logPath) ? readFileSync(logPath, 'utf8').split('\n').slice(0, -1) : [];
     return lines.filter((line, index) => line !== lines[index - 1]);
@@ -74,6 +75,8 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   await kubectl('delete', 'pod', 'node-2', '--force', '--ignore-not-found');
   await until('the second pod writes', async () => readWriterSequence().length > 1, waitOptions);
   const [, oldPid] = readWriterSequence()[0]?.split(' ') ?? [];
+  // State Z (zombie) means that the process has exited. A process that no longer exists is treated the same
+  // way.
   const processStat = existsSync(`/proc/${oldPid}`) ? readFileSync(`/proc/${oldPid}/stat`, 'utf8') : ') Z';
   t.match(processStat, /\) Z/, 'the old writer has exited');
 

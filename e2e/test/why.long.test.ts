@@ -33,6 +33,10 @@ async function untilWhyPrints(args: string, expected: RegExp): Promise<number> {
   return code;
 }
 
+/**
+ * Waits until `kubelab incidents` lists an incident (a recorded failure) for `subject` in the given state.
+ * Returns its report as JSON.
+ */
 async function untilIncident(subject: string, state: IncidentSummary['state']): Promise<string> {
   const findIncident = async () => {
     const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));

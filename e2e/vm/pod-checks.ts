@@ -59,6 +59,7 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
  * and stime in proc_pid_stat(5).
  */
 async function checkCpu(t: Test, shell: Shell): Promise<void> {
+  // The pod sleeps until SIGUSR1, and then spins. The no-op `: NAME` lets pgrep find its process.
   const buildBusyPod = (name: string, resources: object) =>
     buildPod(name, `: ${name}; trap 'while :; do :; done' USR1; sleep 3600 & wait`, { resources });
   await shell(

@@ -58,12 +58,13 @@ export class Arguments {
   }
 
   #validateValue(name: string, placeholder: string): void {
+    // Each getter throws if the value is invalid. The results are not needed here.
     if (placeholder === '') this.isEnabled(name);
     else if (placeholder === '=DURATION') this.durationMs(name);
     else if (/^=(COUNT|NUMBER|SECONDS|LINES|PERCENT)$/.test(placeholder)) this.integer(name);
   }
 
-  /** The values of a flag that can be repeated, and takes lists with commas. */
+  /** The values of a flag that can be repeated, with comma-separated values split into items. */
   list(name: string): string[] {
     return this.allValues(name).flatMap((list) => (list === '' ? [] : list.split(',')));
   }

@@ -29,6 +29,7 @@ export async function builtInKubectl(
   const context = { ...baseContext, verbs: [...ownVerbs, ...extraVerbs] };
   const errors: KubectlError[] = [];
   await runCommand(context, argv, errors).catch((error: unknown) => errors.push(toKubectlError(error)));
+  // kubectl words an error differently (`amongOthers`) when it reports several errors.
   for (const { text, amongOthers } of errors)
     if (text !== '') context.terminal.progress(errors.length > 1 ? amongOthers : text);
   return errors.at(-1)?.exitCode ?? 0;
@@ -65,14 +66,18 @@ async function runCommand(
     unknownFlagHint,
   );
   if (wantsHelp || args.isEnabled('help')) return context.terminal.print(formatVerbHelp(context, verb));
-  // For a verb that runs no command, `--` only ends the flags.
+  // Unless the verb's usage has `-- COMMAND`, as in `exec`, the arguments after `--` are ordinary positional
+  // arguments.
   if (!/-- [A-Z]/.test(verb.usage)) args.positionals.push(...args.command.splice(0));
   await resolveTemplate(context, args);
   const session = new Session(context, args, verb);
   await verb.run(session).finally(() => errors.push(...session.errors));
 }
 
-/** Returns the words before the first flag of a verb. The common flags may come between them. */
+/**
+ * Splits off the leading words, such as `get pods`, up to the first verb-specific flag. Common flags between
+ * those words move to `remainingArgs`.
+ */
 function splitLeadingWords(argv: readonly string[]): { words: string[]; remainingArgs: string[] } {
   const [words, globalFlags, rest]: [string[], string[], string[]] = [[], [], [...argv]];
   for (let word = rest[0]; word !== undefined; word = rest[0]) {

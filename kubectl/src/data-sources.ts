@@ -1,3 +1,5 @@
+// Reads the data of a new ConfigMap or Secret from literals, files and env files.
+
 import { splitKeyValue } from './arguments.js';
 import { KubectlError, RefusedError } from './contract.js';
 import type { Session } from './session.js';

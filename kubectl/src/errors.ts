@@ -49,6 +49,7 @@ export function toKubectlError(error: unknown, messagePrefix = ''): KubectlError
       ? causeLines.map((line) => `\n* ${line}`).join('')
       : (causeLines[0] ?? error.message);
   const prefix = `The ${kind ? `${kind} "${name}"` : 'request'} is invalid: `;
+  // If the command reports several errors, kubectl prints the plain form (`amongOthers`) instead.
   return new KubectlError(causeText, { prefix, amongOthers: plainError.text });
 }
 

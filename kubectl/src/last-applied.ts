@@ -76,8 +76,8 @@ const membersOf = (fieldSet: unknown) =>
   isObject(fieldSet) ? Object.entries(fieldSet).filter(([key]) => key !== '.') : [];
 
 /**
- * Returns the part of `value` that the managedFields set (FieldsV1) covers. The last parameter holds the
- * other managers' sets.
+ * Returns the part of `value` that the managedFields set (FieldsV1) covers. `otherSets` holds the other
+ * managers' sets. Each FieldsV1 key has a two-character prefix, such as `f:` or `k:`.
  */
 function extractOwnedFields(value: unknown, fieldSet: unknown, otherSets: readonly unknown[]): unknown {
   const members = membersOf(fieldSet);

@@ -1,3 +1,5 @@
+// Helpers for kubectl commands that select a pod or container, such as `logs`, `exec` and `attach`.
+
 import {
   type Container,
   isObject,

@@ -1,3 +1,5 @@
+// Implements kubectl's output formats (`-o`).
+
 import { goJson, goText, type KindInfo, type KubeObject } from '@kubelab/api';
 import { columns, renderLine, type Terminal } from '@kubelab/terminal';
 import type { Arguments } from './arguments.js';
@@ -70,7 +72,10 @@ export function createListPrinter(terminal: Terminal, args: Arguments): Printer 
   };
 }
 
-/** Returns the printer that `-o` selects. Returns undefined for tables and messages. */
+/**
+ * Returns the printer that `-o` selects. Returns undefined without `-o`, in which case the command prints its
+ * default table or message.
+ */
 export function createObjectPrinter(
   terminal: Terminal,
   args: Arguments,

@@ -34,6 +34,7 @@ export interface Verb {
   run(session: Session): Promise<void>;
 }
 
+/** Returns the verb's name without its aliases: `create namespace|ns` becomes `create namespace`. */
 export function titleOf({ name }: Pick<Verb, 'name'>): string {
   return name.replace(/\|\S+/g, '');
 }
@@ -202,8 +203,8 @@ export class Session {
   }
 
   /**
-   * If exactly one error has been collected, makes it print without the "Error from server" prefix in case
-   * more errors follow. This matches kubectl.
+   * Reproduces a kubectl quirk. If exactly one error has been collected so far, that error loses its "Error
+   * from server" prefix when it is printed together with later errors.
    */
   shortenErrors(): void {
     const [firstError, secondError] = this.errors;

@@ -37,7 +37,7 @@ interface TargetOptions {
   /** Whether to use the objects and labels in the `-f` files instead of reading them from the server. */
   readonly usesFileContents?: boolean;
   readonly ignoresMissing?: boolean;
-  /** For a verb whose `--selector` has another meaning. */
+  /** Set this option if the verb's `--selector` does not select its targets, as in `kubectl expose`. */
   readonly ignoresSelector?: boolean;
 }
 
@@ -161,7 +161,7 @@ export function objectsIn(response: KubeObject): KubeObject[] {
   return response.items.map((item) => ({ ...type, ...item }));
 }
 
-/** Queries the server for a target, or for its table. */
+/** Fetches the target's object or list. With `tableOptions`, the server returns a Table instead. */
 export function readTarget(
   session: Session,
   target: Target,

@@ -13,8 +13,8 @@ import {
 import { KubectlError } from './contract.js';
 
 /**
- * The three versions of an object that a patch is computed from. The patch sets what differs between `live`
- * and `wanted`, and removes the fields that are in `earlier` but not in `wanted`.
+ * The three versions of an object that a patch is computed from. The patch sets the fields in which `desired`
+ * differs from `live`, and removes the fields that are in `original` but not in `desired`.
  */
 interface Versions<T = unknown> {
   readonly original: T;
@@ -24,6 +24,7 @@ interface Versions<T = unknown> {
 
 /** Returns a strategic merge patch, or a merge patch for a custom kind. Undefined if nothing differs. */
 export function threeWayPatch(kind: KindInfo, versions: Versions<JsonObject>) {
+  // Custom resources have no built-in schema, so they do not support strategic merge patches.
   const type = kind.schema === '' ? 'merge' : 'strategic';
   const patch = type === 'merge' ? jsonMergePatch(versions) : diffMaps(kind.schema, versions);
   return isEmpty(patch) ? undefined : ({ type, patch } as const);

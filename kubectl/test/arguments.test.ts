@@ -1,3 +1,5 @@
+// Tests the built-in kubectl's argument parser, and the text layout of tables and `kubectl describe`.
+
 import { columns, renderLine } from '@kubelab/terminal';
 import t from 'tap';
 import { Arguments } from '../src/arguments.js';

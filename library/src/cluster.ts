@@ -42,7 +42,10 @@ export interface ApiserverOverrides {
   openStore?(world: World, config: ApiserverConfig): Promise<Store>;
 }
 
-/** The environment of a cluster: its own World and the resources of this process that it may use. */
+/**
+ * The environment of a cluster: its own World (clock, timers, disk and network) and the resources of this
+ * process that it may use.
+ */
 export interface Host {
   readonly world: World;
   /** An absolute path of an existing, empty directory. stop() deletes it. */
@@ -232,9 +235,9 @@ async function startApi(
 }
 
 /**
- * Prepares the cluster for the first test: waits for the service account of `default`, if its controller
- * runs, and applies `objects`. The controller of Fault objects starts first, because `objects` may contain
- * Faults.
+ * Prepares the cluster for the first test: waits for the default namespace's ServiceAccount, if the
+ * serviceaccount controller runs, and applies `objects`. The controller for Fault custom resources starts
+ * first, because `objects` may contain Faults.
  */
 async function prepareCluster(
   startup: StartupState,

@@ -9,6 +9,7 @@ const host = '127.0.0.1';
 
 export interface EmbeddedDashboardOptions
   extends Pick<NodeOptions, 'world' | 'credentials' | 'componentConfig'> {
+  /** The folder with the dashboard's built static files. */
   readonly siteDirectory: string;
   /** The apiserver's URL. */
   readonly server: string;

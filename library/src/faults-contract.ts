@@ -89,7 +89,10 @@ export interface InjectedFault {
   readonly hits: number;
   /** Warnings about what the fault cannot affect at the moment, and why. */
   readonly warnings: readonly string[];
-  /** Ends the fault: delayed requests and events continue, and held watches end with 410. Idempotent. */
+  /**
+   * Ends the fault: delayed requests and events continue, and watches that `holdWatch` has stalled end with
+   * 410. Idempotent.
+   */
   heal(): Promise<void>;
   /** Supports `await using fault = await cluster.inject(...)`. */
   [Symbol.asyncDispose](): Promise<void>;

@@ -25,7 +25,10 @@ export interface FaultTargets {
   readonly proxies: readonly { add(id: string, fault: PodNetworkFault): Promise<ComponentFault> }[];
 }
 
-/** Gives kubelab's own commands the apiserver's faults and observers. It is not part of the public API. */
+/**
+ * Returns the apiserver's fault injection interface, for kubelab's CLI commands. This function is not part of
+ * the public API.
+ */
 export function apiFaultsOf(cluster: Cluster): ApiFaultControl {
   return internalsOf(cluster).apiFaults;
 }

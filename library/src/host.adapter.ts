@@ -13,6 +13,7 @@ import type { StartOptions } from './options.js';
 import type { ClaimSubnet } from './subnets.js';
 
 const defaultImageDirectory = fileURLToPath(new URL('../../../images', import.meta.url));
+/** The folder with the dashboard's built static files. */
 const siteDirectory = fileURLToPath(new URL('../../../services/dashboard/dist/site', import.meta.url));
 
 /**

@@ -1,3 +1,5 @@
+// Tests fault injection through Fault custom resources in an in-process cluster from startCluster().
+
 import { fileURLToPath } from 'node:url';
 import { type CustomResourceDefinition, configMapKind, crdKind } from '@kubelab/api';
 import { createInProcessTransport } from '@kubelab/apiserver';

@@ -14,7 +14,7 @@ const echoServerScript = `const host = process.env.POD_IP, udp = dgram.createSoc
 udp.on('message', (data, from) => udp.send(data, from.port, from.address)).bind(${port}, host);
 net.createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => {}).pipe(socket)).listen(${port}, host);`;
 
-t.test('faults in a cluster of startCluster()', async (t) => {
+t.test('faults can be injected into an in-process cluster', async (t) => {
   const cluster = await startCluster({ nodes: 1 });
   t.teardown(() => cluster.stop());
   const config = new KubeConfig();
@@ -32,7 +32,7 @@ t.test('faults in a cluster of startCluster()', async (t) => {
     t.equal(fault.hits, 1);
   });
 
-  await t.test('an informer misses an object while its watch is held, and lists again', async (t) => {
+  await t.test('an informer misses an object while its watch is stalled, and lists again', async (t) => {
     const fault = await cluster.inject({ ...secretRequests, effect: 'holdWatch' });
     const informer = makeInformer(config, '/api/v1/namespaces/default/secrets', () =>
       coreApi.listNamespacedSecret({ namespace }),

@@ -1,4 +1,5 @@
-// Own process: this test file measures memory and counts open handles.
+// Own process: this test file measures memory and counts open handles. It tests startCluster(), which runs a
+// cluster inside the test process.
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -166,7 +167,7 @@ t.test('many embedded clusters are independent', async (t) => {
   t.equal(
     (await callApi(firstCluster, 'GET', '/api/v1/namespaces', undefined, otherKubeconfig)).code,
     401,
-    "another cluster's certificate",
+    "another cluster's certificate is rejected",
   );
 });
 

@@ -1,4 +1,5 @@
-// Own process: this test file counts open handles.
+// Own process: this test file counts open handles. It tests the `crds` and `manifests` options of
+// startCluster(), with a sample custom resource named Site.
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -40,6 +41,7 @@ const withoutScheduler = { scheduler: false } satisfies StartOptions;
 
 /**
  * Creates a typical operator project: a CRD, a kustomization, notes, and manifests that depend on each other.
+ * Returns a function that resolves paths in the project.
  */
 function createProject(t: Test) {
   const folder = t.testdir({

@@ -1,3 +1,6 @@
+// Each in-process cluster reserves one of 31 loopback subnets for its pods. The cluster claims a subnet by
+// listening on one of its addresses.
+
 import { createServer } from 'node:net';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { createRealWorld } from '@kubelab/world';

@@ -33,6 +33,7 @@ const buildOnlyPattern = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_m
 await import('./cluster.mjs');
 const { componentKinds } = await importSource('packages/topology/src/index.ts');
 const cachedPrograms = [...componentKinds, 'kubelab'];
+// Importing a build script runs it. tab.mjs bundles the cluster that runs in a browser.
 await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
 const cacheFiles = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
 for (const path of [...matchFiles(files), ...extraFiles, ...cacheFiles]) copyToOutput(path);

@@ -8,8 +8,8 @@ import { readWithoutTypes } from './sources.mjs';
 const originalSuffix = '?original';
 
 /**
- * The code that loads parts at run time. `kubelab site` adds a build ID to each file name: `worker-BUILD.js`
- * loads `part-NAME-BUILD.js`.
+ * The code that loads parts at run time. `atOnce` is a synchronous stand-in for Promise.resolve(). The
+ * command `kubelab site` adds a build ID to each file name: `worker-BUILD.js` loads `part-NAME-BUILD.js`.
  */
 const loaderSource = String.raw`
 self.parts = {};

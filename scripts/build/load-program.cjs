@@ -10,7 +10,10 @@ const findExecFlag = (name) => process.execArgv.find((flag) => flag.startsWith(`
 const setFlag = (flag) => require('node:v8').setFlagsFromString(flag);
 if (findExecFlag('max-semi-space-size') !== undefined) setFlag('--max-semi-space-size=0');
 
-/** Flags that V8 reads while it runs. They are off until the start has loaded Node.js' modules. */
+/**
+ * Flags that V8 reads while it runs. They are set only after startup, when Node.js' own modules have been
+ * loaded.
+ */
 const lateFlags = [];
 const lateFlagsAfterMs = 2_000;
 
@@ -39,7 +42,7 @@ exports.limitInlining = () =>
     '--max-inlined-bytecode-size=460 --max-inlined-bytecode-size-cumulative=920 --turbo-loop-peeling',
   );
 
-/** Runs work that reads or writes compiled code. */
+/** Runs `work` with V8's default flags, which reading or writing a code cache requires. */
 function withDefaultFlags(work) {
   for (const { defaultFlag } of lateFlags) setFlag(defaultFlag);
   try {

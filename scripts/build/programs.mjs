@@ -99,6 +99,9 @@ const entryPlugin = (name) => {
 const programsByPath = new Map(Object.entries(programs).map(([name, main]) => [join(root, main), name]));
 const siblingProgramPattern = /new URL\('([^']+-main\.js)', import\.meta\.url\)/g;
 
+/**
+ * A placeholder for the project's root. It is replaced by a relative path once the chunk's location is known.
+ */
 const rootMark = 'project-root:';
 
 /**

@@ -1,6 +1,6 @@
-// Bundles the cluster for a Web Worker: tab/dist/worker/worker.js. Modules of Node.js are replaced by those
-// in tab/src/substitutes. Functions without a substitute throw when they are called. `--sizes` lists the
-// largest parts, and `--readable` keeps the names for a profiler.
+// Bundles the simulated cluster that runs in a browser tab, as a Web Worker: tab/dist/worker/worker.js.
+// Modules of Node.js are replaced by those in tab/src/substitutes. Functions without a substitute throw when
+// they are called. `--sizes` lists the largest parts, and `--readable` keeps the names for a profiler.
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
@@ -164,6 +164,7 @@ writeFileSync(
   collectLicenses([re2jsPath, ...modules.map(([id]) => id)]) +
     readFileSync(join(root, 'tab/jq-licenses.txt'), 'utf8'),
 );
+// Collects the texts of `kubectl explain` into texts.json.
 const descriptionsFolder = join(root, 'packages/api/dist/src/descriptions');
 const require = createRequire(join(descriptionsFolder, 'texts.js'));
 const textFiles = readdirSync(descriptionsFolder).flatMap((name) =>

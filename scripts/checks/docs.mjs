@@ -69,7 +69,10 @@ function* findUnknownNames({ root, files }, page, text) {
   }
 }
 
-/** Finds `member` in `file.ts`, and `file.ts` `member`, `member` in tables. */
+/**
+ * Finds identifiers that a page attributes to a source file. Prose says "NAME in FILE", and tables list the
+ * names after the file.
+ */
 function findMentionedMembers(text) {
   const proseMentions = [...text.matchAll(/`([\w.#]+)`\s+in\s+`([\w./-]+\.tsx?)`/g)].map(
     ({ 1: member, 2: path, index }) => ({ member, path, index }),

@@ -1,7 +1,7 @@
 // Finds assertions that cannot fail: in a pattern of t.match() or t.has(), `[]` matches any array.
 import { parseAst } from 'rolldown/parseAst';
 
-/** These take a pattern as their second argument. */
+/** The tap assertions that take a pattern as their second argument. */
 const partialAssertions = new Set([
   'match',
   'matchStrict',

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listTextFiles } from './text-files.mjs';
 
+/** Pairs of a forbidden command pattern and the message that reports it. */
 const rules = [
   [
     /\b(npx|npm\s+(exec|x|install|i))\s+((?!--no\s)-[\w=-]+\s+)*kubelab(?![\w/-])/g,

@@ -38,8 +38,8 @@ const ranks = [
 ];
 
 /**
- * The folders of a program in their order: a folder may import those before it. Top-level files may import
- * all folders, unless the list places them earlier with a `.` entry.
+ * Each program's folders, from the lowest layer to the highest: a folder may import those before it.
+ * Top-level files may import all folders, unless the list places them earlier with a `.` entry.
  */
 const layers = {
   'cli/src/': ['host', 'cluster', 'features', 'actions', 'flags', 'commands', '.', 'reference'],
@@ -81,7 +81,10 @@ const layers = {
   ],
 };
 
-/** Patterns of code that does I/O directly instead of through packages/world. */
+/**
+ * Code that does I/O directly instead of through packages/world. Each row has a pattern, the accessed
+ * resource and the replacement.
+ */
 const directIoPatterns = [
   [/\bDate\.now\(|\bnew Date\(\)|\bperformance\.now\(|\bprocess\.hrtime/, 'the clock', 'world.clock'],
   [/(?<![.\w])(setTimeout|setInterval|setImmediate)\(/, 'timers', 'world.timers'],
@@ -139,7 +142,7 @@ function checkWorkspace(workspace) {
     const name = relative(root, path);
     const lines = readFileSync(path, 'utf8').split('\n');
     if (name.endsWith('.cts')) {
-      // These files contain prose, not code.
+      // The .cts files contain prose, not code.
       checkSizes(name, lines);
       continue;
     }

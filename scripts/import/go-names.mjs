@@ -18,7 +18,7 @@ function namedTypeEntries(struct, fields) {
 const zeroMarks = { [goKinds.bool]: '!', [goKinds.string]: '"', [goKinds.struct]: '+' };
 const nullableKinds = [goKinds.interface, goKinds.map, goKinds.pointer, goKinds.slice];
 
-/** Returns the fields of the internal struct that belongs to a type. */
+/** Returns a table entry for each field of the API type's internal (unversioned) Go struct. */
 function internalFieldEntries(structs, name) {
   const internalStruct = structs.get(
     name.replace(/^io\.k8s\.api\.(\w+)\.v\d\./, 'io.k8s.kubernetes.pkg.apis.$1.'),
@@ -48,6 +48,7 @@ const printedRoots =
 /** Returns the rows of the two tables in packages/api/src/generated/go-names.ts. */
 export function buildGoNameTables(schema, structs) {
   const printedTypes = new Set(printedRoots);
+  // Adds the nested types: a field's `inner` is the name of the struct that it contains.
   for (const name of printedTypes) for (const { inner } of schema.get(name) ?? []) printedTypes.add(inner);
   const buildRows = (typeNames, fieldsOf) =>
     [...typeNames]

@@ -41,8 +41,12 @@ function stringAt(binary, offset) {
 export function readStructs(binary) {
   const dataSection = findElfSection(binary, '.data.rel.ro');
   const dereference = (pointer) => readUint64(binary, pointer) - dataSection.address + dataSection.offset;
+  // Byte offsets in a type descriptor: 23 kind, 40 name, and for structs 56 field array, 64 field count, 80
+  // package path.
   const kindOf = (type) => binary[type + 23] & 31;
   const nameAt = (offset) => stringAt(binary, dataSection.offset + binary.readInt32LE(offset) + 1).text;
+  // A field descriptor has 24 bytes. In the flags of its name, 2 means that a tag follows, and 8 that the
+  // field is embedded.
   const fieldAt = (offset) => {
     const [flags, type] = [binary[dereference(offset)], dereference(offset + 8)];
     const { text: name, end } = stringAt(binary, dereference(offset) + 1);

@@ -25,6 +25,7 @@ const nonStringTypes = {
 
 export function generateInterfaces(schema, resources) {
   const storedTypes = resources.filter(({ isStored }) => isStored).map(({ type }) => type);
+  // Core and RBAC kinds come first, so that their types get the names without a group prefix.
   const kinds = [
     ...storedTypes.filter((type) => /\.(core|rbac)\./.test(type)),
     ...storedTypes.filter((type) => !skippedVersions.includes(type)),
@@ -59,12 +60,14 @@ function assignInterfaceNames(schema, roots) {
     const group = type.split('.').at(-3);
     const isTaken = [...interfaceNames.values()].includes(shortName(type));
     interfaceNames.set(type, `${isTaken ? group[0].toUpperCase() + group.slice(1) : ''}${shortName(type)}`);
+    // A field's `inner` is the name of the struct that it contains, if any.
     for (const { inner } of sortedFields(schema.get(type))) visit(inner);
   };
   for (const root of roots) visit(root);
   return interfaceNames;
 }
 
+/** Converts a schema type to TypeScript. In the schema, `[]T` is a list, `{}T` a map and `@T` a struct. */
 function formatType(type, interfaceNames) {
   if (type.startsWith('[]')) {
     const itemType = formatType(type.slice(2), interfaceNames);

@@ -2,7 +2,7 @@
 // protobuf codec.
 import { resolveType, shortName } from './go-sources.mjs';
 
-/** Lists that are wrapped in a message of their own. */
+/** Go list types that protobuf encodes as a separate wrapper message. */
 const wrappedListTypes = ['ExtraValue', 'Verbs'];
 
 /** Returns rows such as `['apps/v1.Deployment', '1metadata:ObjectMeta 2spec:DeploymentSpec']`. */
@@ -25,7 +25,8 @@ function formatField(sources, field, schemaFields = []) {
   const { protobuf } = field.tags;
   const { prefix, name } = resolveType(sources, field.type, wrappedListTypes);
   // A struct field that a later Kubernetes version added counts as a pointer, so that earlier versions do not
-  // write it as an empty message.
+  // write it as an empty message. (`since` is the version that added the field, and `inner` is its struct
+  // type.)
   const isAddedStruct = schemaFields.some(({ name, since, inner }) => name === field.name && since && inner);
   const type = `${prefix || (isAddedStruct ? '*' : '')}${shortName(name)}`.replace(/\{\}(.*)/, '{$1}');
   const jsonName = field.isInline ? '^' : field.name || /name=(\w+)/.exec(protobuf)[1];

@@ -43,6 +43,7 @@ export function buildSchema(sources) {
 function toSchemaField(sources, field) {
   const { prefix, name } = resolveType(sources, field.type);
   const scalar = untypedPattern.test(name) ? 'any' : scalarTypes[shortName(name)];
+  // `inner` names the struct that the field contains. It is undefined for scalars.
   const inner = scalar === undefined && name !== 'byte' ? name : undefined;
   const type = `${prefix.replaceAll('*', '')}${scalar ?? `@${name}`}`.replace('[]@byte', 'bytes');
   const isOptional = field.markers.includes('optional') || field.options.includes('omitempty');

@@ -29,6 +29,7 @@ const clients = [
   'kube-proxy-2',
 ];
 const messageKinds = ['AppendEntries', 'store.txn', 'GET', 'watch MODIFIED'];
+/** The [sender, receiver] pairs that carry the synthetic traffic. */
 const edges = [
   ...etcdMembers.flatMap((from) => etcdMembers.filter((to) => to !== from).map((to) => [from, to])),
   ...etcdMembers.flatMap((member) =>
@@ -46,7 +47,10 @@ const edges = [
 ];
 
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
-/** The first visit: the browser is running and has an empty cache, and a link signs the user in. */
+/**
+ * Opens the dashboard through a sign-in link with an empty browser cache, and prints the load's size and
+ * duration.
+ */
 async function measureFirstLoad() {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   const page = await context.newPage();
@@ -90,6 +94,7 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
     if (!String(text).includes('"traffic"')) socket.send(text);
   });
   const timer = setInterval(() => {
+    // Each entry consists of four numbers: edge index, message kind index, message count and bytes.
     const flow = [];
     const count = Math.round(Number(messagesPerSecond) / updatesPerSecond / messagesPerEdge);
     for (let at = 0; at < count; at += 1)

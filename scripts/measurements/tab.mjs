@@ -37,6 +37,7 @@ async function measure(browser) {
   const usageBefore = await readUsage(devtools);
   await page.waitForTimeout(idleMs);
   const usageAfter = await readUsage(devtools);
+  // A "moment" is the saved replay position, from which the tab can reconstruct the simulated cluster.
   const { moment } = JSON.parse(
     await page.evaluate(() => sessionStorage.getItem(`kubelab-moment:${location.pathname}`)),
   );
@@ -70,7 +71,8 @@ async function undoAndReload(page, devtools) {
     await page.keyboard.press('Enter');
     await page.getByText(`pod/${name} created`).waitFor();
   }
-  // Waits until the spare workers have caught up, as they would have in a real session.
+  // Spare web workers replay the cluster in the background to speed up undo. Waits until they have caught up,
+  // as they would have in a real session.
   for (let busyMs = Number.POSITIVE_INFINITY; busyMs > 400; ) {
     const usageBefore = await readUsage(devtools);
     await page.waitForTimeout(3_000);
@@ -89,8 +91,8 @@ async function undoAndReload(page, devtools) {
 }
 
 /**
- * Opens the site and waits for the cluster to be ready, which is when the replay position appears in
- * sessionStorage. Animations are disabled, because this browser would render them without a GPU.
+ * Opens the in-browser cluster and waits for the cluster to be ready, which is when the replay position
+ * appears in sessionStorage. Animations are disabled, because this browser would render them without a GPU.
  */
 async function openSite(browser, hash) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce' });
@@ -100,6 +102,10 @@ async function openSite(browser, hash) {
   return { page, readyMs: await readyHandle.jsonValue() };
 }
 
+/**
+ * Returns the CPU milliseconds of the web workers (`worker`) and of the whole tab (`all`), and the tab's
+ * memory.
+ */
 async function readUsage(devtools) {
   const { processInfo } = await devtools.send('SystemInfo.getProcessInfo');
   for (const { id, cpuTime } of processInfo.filter(({ type }) => type === 'renderer')) {

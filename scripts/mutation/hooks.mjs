@@ -1,4 +1,5 @@
-// Hooks for Node.js' module loader. They replace modules in memory, so no mutant reaches the disk.
+// Node.js module loader hooks for mutation testing. They substitute the mutated modules in memory, so no file
+// on disk is changed.
 let codeByUrl;
 
 export function initialize(modules) {

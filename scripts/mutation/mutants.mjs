@@ -1,5 +1,5 @@
-// Finds the mutants of a TypeScript file, and compiles the file so that each mutant can be switched on at run
-// time.
+// Mutation testing: generates the mutants (small deliberate bugs) for a TypeScript file, and compiles the
+// file so that each mutant can be switched on at run time.
 import { parseSync, transformSync } from 'rolldown/utils';
 
 const swapPairs = [

@@ -1,5 +1,5 @@
-// Loads test files without running them, then runs single tests on request (runner.mjs). Each response lists
-// the mutants whose expressions were reached.
+// The child process of mutation testing. It loads test files without running them, then runs single tests on
+// request (runner.mjs). Each response lists the mutants whose expressions were reached.
 import { register } from 'node:module';
 import t from 'tap';
 

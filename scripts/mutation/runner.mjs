@@ -1,5 +1,5 @@
-// A process that has loaded an area's tests (runner-main.mjs). It serves many mutants, because loading the
-// modules takes longer than most tests.
+// Controls the child process (runner-main.mjs) that runs tests during mutation testing. One process is reused
+// for many mutants, because loading the modules takes longer than most tests.
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';

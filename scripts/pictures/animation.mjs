@@ -1,7 +1,7 @@
 // Records the README animation, docs/images/failover.webp: `node scripts/page-film.mjs`, after `npm run
-// build`. It needs img2webp (Debian: webp). The cluster runs in a tab, in slow motion, and each frame lasts
-// as long as it did on the cluster's clock. So the animation plays in real time, even if this machine was
-// busy.
+// build`. It needs img2webp (Debian: webp). The cluster runs in a browser tab, in slow motion, and each frame
+// lasts as long as it did on the cluster's clock. So the animation plays in real time, even if this machine
+// was busy.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -49,7 +49,7 @@ try {
 }
 if (statSync(outputPath).size > bytesMax) throw new Error(`${outputPath} has more than ${bytesMax} bytes`);
 
-/** Adds frames until `isDone`, which gets the scene's length so far. */
+/** Adds frames until `isDone`, which receives the milliseconds recorded by this call, returns true. */
 async function recordScene(isDone) {
   const startMs = await readClusterTimeMs();
   for (let nowMs = startMs; !(await isDone(nowMs - startMs)); ) {

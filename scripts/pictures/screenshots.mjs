@@ -46,6 +46,7 @@ const sampleObjects = [
   { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'too-big' }, spec: buildPodSpec('true', '500') },
 ];
 
+/** Returns a function that navigates to `hash` and waits until `selector` appears. */
 const createOpener = (hash, selector) => async (page) => {
   await page.goto(`${origin}/${hash}`);
   await page.locator(selector).first().waitFor();

@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { bundles, workspaceOf } from './file-graph.mjs';
 
-/** A change to one of these can break any test. */
+/** A change to one of these files can break any test. */
 const globalFiles = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
 
 /**
@@ -50,9 +50,9 @@ export function changedFiles(root, commit) {
 }
 
 /**
- * Groups the tests that depend on the `changedPaths` files. `near` tests run now. `long` tests and
- * whole-cluster tests (`clusters`) are left to the CI `steps`, because they take minutes and nearly every
- * change to a service or package affects them.
+ * Groups the tests that depend on `changedPaths`. The closely related, quick tests (`near`) run now. `long`
+ * tests and whole-cluster tests (`clusters`) are left to the CI `steps`, because they take minutes and nearly
+ * every change to a service or package affects them.
  * @param {import('./file-graph.mjs').FileGraph} graph
  * @param {readonly string[]} changedPaths
  * @returns {{ near: string[], clusters: string[], long: string[], steps: string[] }}
@@ -62,6 +62,7 @@ export function testsForChange(graph, changedPaths) {
   const affectedFiles = graph.usersOf(paths);
   const isPackageOrService = (/** @type {string} */ path) => /^(packages|services)\//.test(path);
   const affectedByOtherChanges = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));
+  // Tests that use the bundled programs or the simulated control plane count as whole-cluster tests.
   const clusterDependents = graph.usersOf([bundles, 'sim/src/kubernetes/control-plane.ts']);
   const changedWorkspaces = new Set(paths.map(workspaceOf));
   const shouldRunNow = (/** @type {string} */ test) =>

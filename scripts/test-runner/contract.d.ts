@@ -23,6 +23,7 @@ export interface ProcessOptions {
 }
 
 export interface RunOptions extends ProcessOptions {
+  /** The number of test processes that run in parallel. */
   readonly jobs: number;
   /** If at most this many files fail, each is retried alone. */
   readonly again?: number;
@@ -32,6 +33,9 @@ export interface RunOptions extends ProcessOptions {
   readonly waitsMuch?: (file: string) => boolean;
   /** Files in the same group share a process. */
   readonly groupOf?: (file: string) => string | undefined;
-  /** Returns a promise that the file waits for. The file fails if the promise resolves to false. */
+  /**
+   * Returns the setup, such as a build, that must finish before the test file starts. The file fails if the
+   * promise resolves to false.
+   */
   readonly setUpOf?: (file: string) => Promise<boolean> | undefined;
 }

@@ -7,7 +7,10 @@ import { posix } from 'node:path';
 
 const { dirname, join } = posix;
 
-/** Stands for the output of the bundlers: the programs, the dashboard and the tab's worker. */
+/**
+ * Stands for the output of the bundlers: the programs, the dashboard and the web worker of the in-browser
+ * cluster.
+ */
 export const bundles = '(bundles)';
 const bundledEntry = /^(packages|services|cli|tab)\/.*src\/.*main\.tsx?$|^library\/src\/index\.ts$/;
 const bundledData =

@@ -116,6 +116,8 @@ function selectByWords() {
 function selectByChange(changedPaths) {
   if (changedPaths.length === 0)
     return { tests: [], notes: [`nothing has changed since ${words[0] ?? 'HEAD'}`] };
+  // `near` lists the closely related tests, `clusters` the whole-cluster tests, and `steps` the affected CI
+  // steps.
   const { near, clusters, long, steps } = testsForChange(graph, changedPaths);
   const [tests, skippedShortTests, skippedLongTests] = values.long
     ? [long, [...near, ...clusters], []]

@@ -14,7 +14,7 @@ const stopSignals = /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']);
 export class ProcessTree {
   /** True after a signal. The runner is about to exit, and must start no more tests. */
   isInterrupted = false;
-  /** @type {Map<number, number | undefined>} From each pid to the runner's child that it descends from. */
+  /** @type {Map<number, number | undefined>} Maps each pid to its ancestor among the runner's children. */
   #ancestors = new Map();
   /** @type {Map<number, Map<number, number>>} CPU seconds of daemons, by group leader and pid. */
   #daemonCpuByGroup = new Map();

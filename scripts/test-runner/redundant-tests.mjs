@@ -18,8 +18,8 @@ const redundantPatterns = [
   /^e2e\/test\/(applications|machines)\.long/,
   // The real-kubelet test also combines kubelab's components with those of Kubernetes.
   /^e2e\/test\/(real-apiserver|custom-components)\.long/,
-  // Covered by, respectively: the backup in the Compose test, and the etcdctl, central-logs, labs and
-  // exercises tests.
+  // The Compose test's backup covers etcdctl-snapshot. The etcdctl, central-logs, labs and exercises tests
+  // cover the other four.
   /^e2e\/test\/(etcdctl-snapshot|etcdctl-compared|logs|labs-in-tab|exercise-rules)\.long/,
   // The dashboard and tab tests open the same views in a browser.
   /^e2e\/test\/(usage-and-raft-views|dashboard-(objects|layout)|topology|first-steps)\.long/,

@@ -44,8 +44,8 @@ interface Member {
   state: ReplicatedState | undefined;
   role: string;
   /**
-   * 0 for an initial member, otherwise its position in the order of joining. New members ask
-   * the other members for their id.
+   * 0 for an initial member, otherwise its position in the order of joining. A joining member gets its member
+   * ID from its peers.
    */
   readonly joinOrder: number;
   /** The contents of the member's database that survive a crash. */
@@ -75,10 +75,11 @@ export class SimulatedStore {
   /** Number of starts per host, including earlier members on the same host. */
   readonly #startCounts = new Map<string, number>();
   #joinCount = 0;
-  /** Hashes of the replicated state by applied index. They must be equal on all members. */
+  /** Hashes of the replicated state by applied index. The hashes must be equal on all members. */
   readonly #hashByIndex = new Map<number, { readonly hash: string; readonly memberName: string }>();
   /** The timeline of the run, one line per event. */
   readonly timeline: string[] = [];
+  /** The virtual times at which a member became leader. */
   readonly electedAtMs: number[] = [];
   /** The first property that was violated. */
   violation: Violation | undefined;
@@ -201,8 +202,8 @@ export class SimulatedStore {
   }
 
   /**
-   * Flips a bit in the member's log. Returns a description for the timeline; undefined if the log is too
-   * short for the damage to be noticed.
+   * Flips a bit in the member's write-ahead log. `position` in [0, 1) selects the bit. Returns a description
+   * for the timeline; undefined if the log is too short for the damage to be noticed.
    */
   corruptLog(name: string, position: number): string | undefined {
     const member = this.#members.get(name);

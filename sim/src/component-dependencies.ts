@@ -9,7 +9,10 @@ import { createLinks } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { SimulationRecorder } from './recording.js';
 
-/** What a simulation records about its components. The timeline is the text log of a simulation run. */
+/**
+ * Selects the information that a simulation records about its components. The timeline is the text log of a
+ * simulation run.
+ */
 export interface ObservationOptions {
   /** Adds the components' logs to the timeline. */
   readonly withLogs: boolean;
@@ -26,8 +29,8 @@ export interface ObservationOptions {
 export type ComponentDependencies = Pick<ComponentConfig, 'name' | 'telemetry' | 'links' | 'debug'>;
 
 /**
- * Starts a component inside the simulation, after creating its telemetry, links and debug service. This is
- * the simulated counterpart of runComponent().
+ * Starts a component inside the simulation, after creating its telemetry, its `links` (the injected network
+ * faults of its connections) and its debug service. This is the simulated counterpart of runComponent().
  */
 export function runSimulated(
   world: World,

@@ -24,7 +24,9 @@ export function emptyDurableData(): DurableData {
   return { state: undefined, records: new Map(), meta: new Map() };
 }
 
-/** The changes of one commit, and the versions that compaction removed before it. */
+/**
+ * The changes of one commit, including the key versions that compaction removed since the previous commit.
+ */
 interface Batch {
   readonly state: BackendState | undefined;
   readonly wasCleared: boolean;
@@ -189,10 +191,12 @@ export class DurableBackend implements Backend {
   }
 }
 
+/** Identifies a version of an etcd key by its main revision and sub-revision. */
 function keyOf({ main, sub }: Version): string {
   return `${main}.${sub}`;
 }
 
+/** Copies a key version into a record. Its body is in a slab, a large buffer that many versions share. */
 function encodeRecord(version: Version): Buffer {
   const { slab, offset, bodyLength } = version;
   const record = Buffer.alloc(recordBytes(version));

@@ -113,6 +113,7 @@ export class RaftInvariants {
   }
 }
 
+/** Returns the length and the 32-bit FNV-1a hash of the data. */
 function fingerprint(data: Uint8Array): string {
   let hash = 0x811c9dc5;
   for (const byte of data) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;

@@ -1,5 +1,6 @@
-// The entry point of `npm run sim`, the deterministic simulator. A seed determines a whole run. A planted bug
-// is inserted on purpose, to verify that the simulator detects it.
+// The entry point of `npm run sim`, the deterministic simulator. A seed determines a whole run, including its
+// schedule: the faults and clients that take part. A story is the timeline of a run or an incident, as text.
+// A planted bug is inserted on purpose, to verify that the simulator detects it.
 
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -26,6 +27,10 @@ import { shrinkSchedule } from './shrink.js';
 const nightlySeeds = 10_000;
 /** Each planted bug must be caught within this many seeds, as docs/design/simulation.md promises. */
 const plantedSeedsMax = 2_000;
+/**
+ * The default number of seeds for `--stories`, which checks incident reports against the results that clients
+ * got.
+ */
 const incidentSeeds = 25;
 const bugColumnWidth = 26;
 

@@ -42,6 +42,7 @@ export class EtcdAdmin {
     });
   }
 
+  /** Adds a member, unless the cluster already has `membersMax` members. */
   grow(): void {
     this.#startChange(async () => {
       const possibleNames = Array.from({ length: membersMax }, (_, index) => memberNameOf(index));
@@ -141,6 +142,8 @@ export class EtcdAdmin {
   }
 
   async #rejectOnCrash<T>(name: string, operation: Promise<T>): Promise<T> {
+    // A member's incarnation identifies its current process, so a different value means that the member
+    // crashed.
     const incarnation = this.#store.incarnation(name);
     let isSettled = false;
     const waitForCrash = async (): Promise<never> => {

@@ -20,7 +20,7 @@ export interface RecorderOptions {
   readonly simulation: Simulation;
   /** All hosts that may exist. */
   readonly components: readonly string[];
-  /** Receives whole lines. */
+  /** Receives the text of the recording, in whole lines. */
   readonly write: (text: string) => void;
 }
 
@@ -57,6 +57,7 @@ export class SimulationRecorder {
     tracer.onEnd((span) => this.#addEntry({ t: this.#simulation.nowMs, span }));
   }
 
+  /** Records a line of free text. In every entry, `t` is the virtual time in ms since the run started. */
   recordNote(note: string): void {
     this.#addEntry({ t: this.#simulation.nowMs, note });
   }
@@ -86,7 +87,7 @@ export class SimulationRecorder {
     name: string,
     current: { readonly up: boolean; readonly role: string; readonly ready: boolean },
   ): void {
-    // Forget the last status, so that the first status after a restart is recorded.
+    // Forget the last Raft record, so that the first Raft state after a restart is recorded.
     if (!current.up) this.#lastRaftRecords.delete(name);
     const previous = this.#lastStatuses.get(name);
     const state = !current.up ? 'stopped' : current.ready ? 'running' : 'starting';

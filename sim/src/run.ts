@@ -31,6 +31,7 @@ const stateComparisonIntervalMs = 400;
 /** Interval of the checks whether all members have reached the same state. */
 const convergenceCheckIntervalMs = 20;
 const prefix = 'key/';
+/** The timeout of a client request. */
 const deadlineMs = 3_000;
 const shortDeadlineMs = 150;
 const leaseTtlSeconds = 1;
@@ -59,11 +60,14 @@ export interface RunResult {
   readonly operations: number;
   readonly virtualMs: number;
   readonly violation: Pick<Finding, 'property' | 'message' | 'story'> | undefined;
-  /** Parts of the history that the checker could not decide. */
+  /** Parts of the clients' operation history that were too long for the linearizability checker to decide. */
   readonly undecided: readonly string[];
   /** The timeline of the run, one line per event. */
   readonly story: readonly string[];
-  /** The schedule of this run, from which shrinking starts. */
+  /**
+   * The schedule of this run, which lists its faults and clients. A failing run is minimized by omitting some
+   * of them.
+   */
   readonly schedule: Schedule;
   /** An HTML page that shows the counterexample. */
   readonly page: string | undefined;
@@ -238,7 +242,7 @@ class SimulationRun {
 
   /**
    * Watchers are part of the checks and are never omitted: one stays connected, one reconnects often, and one
-   * watches only the register keys.
+   * watches only the keys under `register/`.
    */
   #startWatchers(): Promise<void>[] {
     const startWatcher = (
@@ -285,7 +289,8 @@ class SimulationRun {
     if (this.#hasViolation()) return undefined;
     if (haveLeasesExpired === undefined)
       return timeoutViolation('leases', 'a lease that nobody renews did not end');
-    // Ignores compacted watches, because each of them continued under another name.
+    // Watches that a compaction cancelled are ignored, because the watcher has replaced each with a new
+    // watch.
     const laggingWatches = () =>
       this.#history.watches.filter(
         (watch) => watch.compactRevision === undefined && watch.completeRevision < revision,
@@ -334,6 +339,7 @@ class SimulationRun {
 
   async #requireNoLeases(store: Store): Promise<true> {
     const key = new TextEncoder().encode(`${prefix}lease/`);
+    // '0' follows '/' in ASCII, so the range covers all keys under `lease/`.
     const rangeEnd = new TextEncoder().encode(`${prefix}lease0`);
     const { count } = await store.range({ key, rangeEnd, countOnly: true });
     if (count > 0) throw new StoreError('unavailable', `${count} leases are left`, { retryable: true });

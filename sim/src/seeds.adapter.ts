@@ -15,7 +15,7 @@ export interface SeedRange {
 export interface SeedTotals {
   readonly passed: number;
   readonly failed: number;
-  /** Seeds whose process exited or did not finish. */
+  /** Seeds whose worker process crashed or timed out. */
   readonly crashed: readonly number[];
   readonly seconds: number;
 }
@@ -76,7 +76,10 @@ function startWorker({ from, count, jobs, planted, flags = [] }: SeedRange): Chi
   });
 }
 
-/** Resolves to the seed at which the process exited. */
+/**
+ * Passes each result that the worker prints to `recordResult`. When the worker exits, resolves to the first
+ * of its seeds without a result.
+ */
 function readResults<R>(
   child: ChildProcess,
   from: number,

@@ -11,14 +11,16 @@ export interface Settings {
    * If true, members store their state in a database, as in production; otherwise in memory and in snapshots.
    */
   readonly durableState: boolean;
+  /** The number of Raft log entries between two snapshots. */
   readonly snapshotEntries: number;
+  /** The number of entries that stay in the log after a snapshot. */
   readonly snapshotKeepEntries: number;
   /**
    * Longest time between two faults. With short times the Raft group is often interrupted; with
    * long ones it makes more progress.
    */
   readonly faultEveryMsMax: number;
-  /** Selects the member that crashes permanently at the end, in [0, 1). */
+  /** A position in the member list, in [0, 1). That member crashes permanently at the end of the run. */
   readonly lastCrash: number;
 }
 

@@ -3,9 +3,9 @@ import type { StoreBug } from '../src/planted/bugs.js';
 import { runSeed } from '../src/run.js';
 
 /**
- * For each bug, a seed that exposes it, and the violated property. Changes of messages or random numbers may
- * change which seed exposes a bug; the test then tries the following seeds, and `npm run sim -- --planted
- * all` prints new values.
+ * For each bug, a seed that exposes it, and the violated property. A code change that affects the simulated
+ * messages or random numbers may change which seed exposes a bug; the test then tries the following seeds,
+ * and `npm run sim -- --planted all` prints new values.
  */
 const exposingSeeds: Readonly<Record<StoreBug, { seed: number; property: string }>> = {
   ackBeforeFsync: { seed: 13, property: 'leader completeness' },

@@ -8,6 +8,7 @@ const minutes = 1;
 
 t.test('a cluster under faults keeps its invariants, converges, and replays identically', async (t) => {
   const firstRun = await runClusterSeed({ seed: 2, minutes });
+  // `story` is the run's timeline, with one line per event.
   if (firstRun.violation !== undefined) t.comment(firstRun.story.join('\n'));
   t.strictSame(firstRun.violation, undefined, 'every property holds');
   const { faults, clients } = firstRun.schedule;
@@ -22,7 +23,7 @@ t.test('a cluster under faults keeps its invariants, converges, and replays iden
   checkRecording(t, lines.join(''), faults.length);
 });
 
-t.test('a planted bug in a controller is detected', async (t) => {
+t.test('the simulation detects a deliberately injected controller bug', async (t) => {
   const statefulSetRun = await runClusterSeed({ seed: 1, minutes, plantedBug: 'unorderedStatefulSet' });
   t.equal(statefulSetRun.violation?.property, 'order');
   const rolloutRun = await runClusterSeed({ seed: 2, minutes: 2, plantedBug: 'rolloutIgnoresSurge' });
@@ -41,6 +42,6 @@ function checkRecording(t: Test, text: string, faultCount: number): void {
   const injectedFaultIds = entries.flatMap((entry) =>
     'fault' in entry && entry.fault.state === 'active' ? entry.fault.id : [],
   );
-  // An entry of the schedule may have several faults: f3, f3.1.
+  // One scheduled fault can be recorded as several, with IDs such as f3 and f3.1. Only the first is counted.
   t.equal(injectedFaultIds.filter((id) => !id.includes('.')).length, faultCount);
 }

@@ -1,5 +1,6 @@
 // Tests `explore`, which searches all states of a small Raft group, within given bounds, for safety
-// violations.
+// violations. In the bounds, `campaigns` counts elections, and `deviations` counts lost or reordered
+// messages. A violation's `story` lists the steps that lead to it.
 
 import t from 'tap';
 import { explore } from '../src/explore/explore.js';

@@ -77,6 +77,7 @@ class ClusterFixture {
     return (await listRequest).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
   }
 
+  /** Advances virtual time until the condition holds, and returns the elapsed seconds. */
   async secondsUntil(description: string, condition: () => boolean | Promise<boolean>): Promise<number> {
     const startedAtMs = this.simulation.nowMs;
     while (this.simulation.nowMs < startedAtMs + 120_000) {
@@ -110,7 +111,7 @@ t.test('a machine failure is detected within 7 s, and other nodes stay Ready', a
   t.ok(recoverySeconds < 2, `back after ${recoverySeconds} s`);
 });
 
-t.test('a kubelet that restarts immediately does not make its node NotReady', async (t) => {
+t.test('a kubelet that restarts within 3 s does not make its node NotReady', async (t) => {
   for (let round = 0; round < 3; round += 1) {
     scene.cluster.crash('node-1');
     await scene.advanceSeconds(3);

@@ -1,3 +1,6 @@
+// Tests the simulator's flag validation. `--planted` injects a deliberate bug, and a single run can have only
+// one.
+
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';

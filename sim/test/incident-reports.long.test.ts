@@ -3,7 +3,9 @@ import t, { type Test } from 'tap';
 import { IncidentCluster, type ObservedEvent } from '../src/incidents/incident-cluster.js';
 
 // Compares the incident reports of the history service (history-0) with the events that an independent
-// observer recorded in the simulation.
+// observer recorded in the simulation. A report lists steps, such as an election or an eviction. Its `open`
+// field lists the remaining problems. An incident is 'recovered' when the cluster works again, and 'resolved'
+// when the failed component is back too.
 
 /** KUBELAB_STORY_SEEDS=50 runs 50 seeds instead of one. */
 const seeds = Array.from({ length: Number(process.env.KUBELAB_STORY_SEEDS ?? 1) }, (_, at) => at + 1);
@@ -204,6 +206,8 @@ for (const seed of seeds)
         setting: '--node-restart-grace-period-ms',
         value: '5 s',
       });
+      // `wait` describes the timer that delayed a step: `value` is its duration here, and `kubernetes` is the
+      // upstream default.
       t.match(findStep(incident, 'pod.evicted')?.wait, { value: '30 s', kubernetes: '300 s' });
       const traceIds = new Set(evictionSteps.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
       t.match([...traceIds], [/^[0-9a-f]{32}$/], 'the failover is traced');
@@ -267,7 +271,7 @@ for (const seed of seeds)
       t.equal(
         findStep(nodeIncident, 'connection.lost')?.instance,
         'node-2',
-        "the node's own steps arrive afterwards",
+        "the node delivers its recorded steps after the partition heals",
       );
       t.strictSame(mainStepKinds(managerIncident), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });
@@ -292,7 +296,7 @@ for (const seed of seeds)
       t.equal(findStep(incident, 'lease.lost')?.instance, activeInstance);
     });
 
-    await t.test('the store loses its majority', async (t) => {
+    await t.test('etcd loses its quorum', async (t) => {
       const followers = cluster.store.members().filter((name) => name !== cluster.store.leader());
       const incident = expectOneIncident(
         t,

@@ -8,6 +8,8 @@ import type { HistoryBug } from '../src/planted/bugs.js';
 // Injects faults into a simulated cluster and compares the incident reports with what clients observed
 // (`truth`). These cases are a sample of `npm run sim -- --stories`.
 
+// The argument is the simulation's seed. In the schedules below, `gapMs` is the delay after the previous
+// fault.
 const trial = await IncidentTrial.start(1);
 
 await t.test('a lost quorum is reported, and waiting for a restart is not counted as a timer', async (t) => {
@@ -21,6 +23,7 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
     (firstIncident?.recoveredMs ?? Number.NaN) - (firstIncident?.startMs ?? 0) < 1_000,
     'the first incident keeps its recovery time',
   );
+  // `effect.noticed` is the report's description of the impact on clients.
   t.match(secondIncident, {
     effect: {
       failure: /so etcd lost its quorum\.$/,
@@ -34,7 +37,7 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
   t.ok(incidents.every((incident) => timerWaitMs(incident) < 2_500));
 });
 
-await t.test('the incidents of a dead node and a paused leader agree with the clients', async (t) => {
+await t.test('reports of a node crash and a paused leader match what clients observed', async (t) => {
   const { truth, incidents } = await trial.runSchedule([
     { action: 'kill', role: 'node', gapMs: 0, durationMs: 16_000 },
     { action: 'pause', role: 'leader', gapMs: 7_000, durationMs: 5_000 },
@@ -67,7 +70,7 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
   t.strictSame(
     findMismatches(truth, await trial.replayIncidents(incidents, undefined)),
     [],
-    'a restart changes no incident',
+    'the reports still match after the history service restarts',
   );
   for (const [bug, checkPattern] of checksByBug)
     t.match(

@@ -3,12 +3,13 @@ import t from 'tap';
 import { checkNoDuplicatePods } from '../src/kubernetes/invariants.js';
 import { Machine } from '../src/kubernetes/machine.js';
 
-t.test('one pod name on two nodes violates the identity check until a machine fails', async (t) => {
+t.test('a pod that runs on two nodes is reported as a duplicate until one machine is powered off', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const machines = new Map(
     [1, 2].map((number) => [`node-${number}`, new Machine(simulation, `node-${number}`, number)]),
   );
   const violations: (string | undefined)[] = [];
+  // Each simulated machine starts a pod named db-0. The node's name serves as the pod's UID.
   for (const [uid, machine] of machines) {
     machine.onContainerStart = () => violations.push(checkNoDuplicatePods(machines)?.message);
     const sandbox = machine.RunPodSandbox({

@@ -1,3 +1,5 @@
+// Runs three etcd members in this process with real sockets, TLS and disks, instead of simulated ones.
+
 import { debugService } from '@kubelab/component';
 import { startEtcdRaft } from '@kubelab/etcd-raft';
 import { ensurePki, loadTls } from '@kubelab/pki';
@@ -9,7 +11,7 @@ import t from 'tap';
 
 const toBytes = (text: string) => new Uint8Array(Buffer.from(text));
 
-t.test('three members elect a leader, commit, replace a killed leader, and a watch continues', async (t) => {
+t.test('three members elect a leader, commit, replace a stopped leader, and a watch continues', async (t) => {
   const directory = t.testdir();
   const world = createRealWorld({ host: 'test' });
   const memberNames = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];

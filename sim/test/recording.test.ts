@@ -1,3 +1,6 @@
+// Tests the trace recording of an etcd simulation run. A run's `story` is its timeline as text lines, which
+// the recording stores as `note` entries.
+
 import { parseRecording } from '@kubelab/telemetry';
 import t from 'tap';
 import { type RunResult, runSeed } from '../src/run.js';
@@ -29,7 +32,7 @@ t.test('recording does not change a run, and the recording is complete', async (
   t.match(partition?.fault, { groups: [[String], [String, String]] }, 'a partition names its sides');
 });
 
-t.test('the last note of a recording reports the violation that a planted bug caused', async (t) => {
+t.test('the last note of a recording reports the violation that an injected bug caused', async (t) => {
   let lines: string[] = [];
   let violation: RunResult['violation'];
   for (let seed = 1; violation === undefined && seed <= 20; seed += 1) {

@@ -1,3 +1,5 @@
+// Checks that the etcd simulation is deterministic. A run's `hash` covers all of its events.
+
 import t from 'tap';
 import { runSeed } from '../src/run.js';
 

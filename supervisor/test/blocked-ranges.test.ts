@@ -1,6 +1,7 @@
 // Checks that packets for pod and Service addresses never leak to a machine's default route. Each test builds
 // two machines and a router from network namespaces, sends datagrams, and counts those that reach the
-// router's external interface.
+// router's external interface. The assertions labelled 'the counter works' are controls: they show that
+// packets do leak without the protection.
 
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -96,7 +97,7 @@ async function testSwarm(t: Test) {
   t.throws(
     () => firstMachine.run('echo >/dev/tcp/10.244.2.7/9'),
     /refused/,
-    'pods that are processes are reached',
+    'a pod of the process runtime is reachable',
   );
 }
 
@@ -137,6 +138,7 @@ async function testProcessCluster(t: Test) {
     'the ranges stay blocked after another cluster with the same ranges stops',
   );
   t.match(listUnreachableRoutes(), 'fd6b:7562:6500::/48');
+  // The second call checks that unblocking is idempotent.
   for (const options of [cluster, cluster]) await unblockRanges(world, options);
   t.equal(listUnreachableRoutes(), '');
   t.equal(countLeaks('10.64.2.7'), 1, 'the counter works');
@@ -147,6 +149,7 @@ async function testProcessCluster(t: Test) {
   await unblockRanges(world, joinableCluster);
   t.equal(listUnreachableRoutes(), '');
 
+  // Each hollow (simulated) node has a /24 from 10.128.0.0 on, so 259 nodes end with 10.129.2.0/24.
   const hollowCluster = { ...cluster, hollowNodes: 259 };
   const originalRules = firstMachine.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
   for (const options of [hollowCluster, hollowCluster]) await blockRanges(world, options);

@@ -1,3 +1,6 @@
+// Tests that the CLI's client distinguishes a slow supervisor from one that is not running. The simulated
+// host 'command' runs the client. A handshake takes three times the link's `delayMs`.
+
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';

@@ -3,7 +3,7 @@ import t from 'tap';
 import { topologyOf } from '../src/cluster/cluster-options.js';
 import { composeDeployment } from '../src/cluster/container-deployment.js';
 
-t.test('in docker compose, only history-0 has the supervisor among its peers', async (t) => {
+t.test('in docker compose, only the history service has the supervisor in its list of peer addresses', async (t) => {
   const deployment = composeDeployment(topologyOf({ nodes: 1 }));
   const callers = instancesOf(deployment.topology).filter((instance) =>
     JSON.stringify(peerFlagsOf(deployment, instance)).includes('supervisor=supervisor:'),

@@ -13,6 +13,7 @@ t.test('an oversized output file is truncated, and still shows why the component
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-output-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const realWorld = createRealWorld({ host: 'supervisor' });
+  // Makes the periodic file size check run every 20 ms.
   const timers = {
     ...realWorld.timers,
     setInterval: (work: () => void) => realWorld.timers.setInterval(work, 20),
@@ -90,6 +91,7 @@ t.test('a component reports that it is ready, and waiting callers get a response
       ports: [],
     },
   );
+  // `nextStatus(n)` waits for a change if exactly n components have announced that they are ready.
   const pendingStatus = progress.nextStatus(0);
   await component.start();
   t.match(

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { allocatorSettings, environmentOf } from '../src/processes/process-settings.js';
 
-t.test('only components that connect to other servers read the system CA certificates', async (t) => {
+t.test('only components that connect to servers outside the cluster read the system CA certificates', async (t) => {
   const baseEnv = { PATH: '/bin', SSL_CERT_FILE: '/etc/ssl/all.pem' };
   t.strictSame(environmentOf('scheduler', baseEnv), { ...allocatorSettings, PATH: '/bin' });
   t.strictSame(environmentOf('kubelet', baseEnv), { ...allocatorSettings, ...baseEnv });

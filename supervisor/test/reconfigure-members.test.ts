@@ -6,6 +6,7 @@ import t from 'tap';
 import type { Change } from '../src/control/reconfigure-contract.js';
 import { SimulatedStore } from './reconfigure-store.js';
 
+// `own` has the new instance's settings.
 const addMember: Change = { action: 'add', kind: 'etcd-raft', own: {} };
 const removeMember = (number: number): Change => ({
   action: 'remove',

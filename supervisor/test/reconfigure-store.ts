@@ -24,7 +24,10 @@ const operatorTls = fakeTls('kubernetes-admin', 'kubelab:operators');
  */
 export class SimulatedStore {
   readonly simulation;
-  /** The content of cluster.json. */
+  /**
+   * The content of cluster.json. `own` has per-member settings, in which `phase` marks an unfinished
+   * membership change.
+   */
   storedOptions: ClusterOptions = {
     port: 6443,
     nodes: 1,
@@ -35,7 +38,9 @@ export class SimulatedStore {
   reconfigurer!: Reconfigurer;
   /** Members that cannot start. */
   readonly brokenMembers = new Set<string>();
+  /** The value is undefined while the member is starting. */
   readonly #runningMembers = new Map<string, { ready(): boolean } | undefined>();
+  /** How often each member's data was erased. The count is part of the data directory's name. */
   readonly #diskGenerations = new Map<string, number>();
   readonly #startedMembers = new Set<string>();
 
@@ -118,6 +123,7 @@ export class SimulatedStore {
     const peers = this.memberNames.filter(
       (other) => other === name || !this.storedOptions.own?.[other]?.phase,
     );
+    // A member that fails to start is restarted after 250 ms, as the supervisor would do.
     startEtcdRaft(context.world, {
       ...context,
       name,

@@ -1,3 +1,6 @@
+// Tests the parts of a rootless cluster: ID mappings, forwarding of host ports into the cluster, and the
+// egress proxy, through which components reach the host's network.
+
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
@@ -182,7 +185,7 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
   for (const socket of [target, ...clients]) socket.close();
 });
 
-t.test('the egress socket opens connections with CONNECT, and refuses everything else', async (t) => {
+t.test('the egress socket opens connections with CONNECT, checks host ports, and rejects other requests', async (t) => {
   // The path of a socket is limited to 107 bytes.
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
@@ -240,6 +243,7 @@ t.test('the egress socket carries datagrams, and disconnects when the target ref
   client.write(
     `CONNECT 127.0.0.1:${target.address().port} HTTP/1.1\r\nKubelab-Protocol: UDP\r\n\r\n\0\x01a\0\x02b`,
   );
+  // Each datagram has a two-byte length prefix. The second datagram, 'bc', is split across two writes.
   while (!receivedText.includes('a!')) await once(client, 'data');
   client.write('c');
   while (!receivedText.includes('bc!')) await once(client, 'data');

@@ -1,3 +1,5 @@
+// Tests `ServicePublisher`, which opens the NodePorts of a rootless cluster on the host.
+
 import type { Service } from '@kubelab/api';
 import { Client, EventRecorder } from '@kubelab/client';
 import { MemoryApi } from '@kubelab/client/memory-api';
@@ -14,7 +16,7 @@ const service: Service = {
   spec: { type: 'NodePort', ports: [{ port: 80, nodePort: 30_080 }] },
 };
 
-t.test('a refused address is remembered only while a Service uses it', async (t) => {
+t.test('a NodePort that is in use causes one Event, and another after the Service is recreated', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('supervisor');
   const { log } = silentTelemetry(world, 'cli', 'supervisor');
@@ -40,5 +42,6 @@ t.test('a refused address is remembered only while a Service uses it', async (t)
   await passMinute();
   api.put('services', service);
   await passMinute();
+  // `args()` returns only the calls since it was last called.
   t.equal(recorded.args().length, 1, 'the refusal is reported again for a new Service');
 });

@@ -21,6 +21,7 @@ t.test('clusters with different ports have different addresses', async (t) => {
     loopbackAddresses(port),
   );
   t.equal(new Set(clusterAddresses.map((addresses) => addresses.serviceCidr)).size, clusterAddresses.length);
+  // Samples every 97th base port. The pod range must always be between 127.64 and 127.95.
   for (let port = 1; port < 65_535 - portSpan; port += 97) {
     const secondOctet = Number(loopbackAddresses(port).podCidr(1).split('.')[1]);
     t.ok(secondOctet >= 64 && secondOctet < 96, `${port}`);
@@ -43,7 +44,7 @@ t.test('pods with their own namespaces have addresses outside of the loopback ne
   t.notMatch(argsOf('process'), /--runtime/);
 });
 
-t.test('components that need the network of the machine get the egress socket', async (t) => {
+t.test('components that need the host network get the egress proxy\'s socket', async (t) => {
   const cluster = { port: defaultPort, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
   const specs = components({ ...cluster, runtime: 'namespace', egressSocket: '/data/egress' });
   t.strictSame(

@@ -11,9 +11,9 @@ import type { Tty } from './pods/system/tty.js';
  * only operations of its `World`, and must not use dynamic import(), Node.js streams, Intl or module-level
  * state.
  *
- * The dashboard reads `kubelet.containerLogs`, `kubelet.stats` and `kubelet.page` from outside the
- * simulation, even while it is paused. So these methods must respond immediately, draw no random numbers, and
- * change nothing.
+ * The dashboard calls the RPC methods `kubelet.containerLogs`, `kubelet.stats` and `kubelet.page` from
+ * outside the simulation, even while it is paused. So these methods must respond immediately, draw no random
+ * numbers, and change nothing.
  */
 
 /** The user's machine, which is a host of the simulation. */
@@ -22,7 +22,7 @@ export interface ShellContext {
   /** The user's certificate, with the groups system:masters and kubelab:operators. */
   readonly tls: TlsMaterial;
   readonly api: ApiTransport;
-  /** The wire addresses of all components. */
+  /** The RPC addresses of all components. */
   readonly components: Readonly<Record<string, Address>>;
   /** Serves `supervisor.status` and `supervisor.control`. */
   readonly supervisor: Address;

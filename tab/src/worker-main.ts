@@ -25,7 +25,8 @@ let server: DashboardServer | undefined;
 async function handleMessage(message: ToWorker, post: PostToDashboard): Promise<void> {
   switch (message.type) {
     case 'trail':
-      // Replays the run up to an earlier time, so that a later rewind can continue from there.
+      // This worker trails behind the live run, so that a rewind need not replay from the start. The message
+      // has the website's version and files ("site") and the encoded run ("moment").
       await replayer.replayTo(
         message.site,
         momentBefore(decodeMoment(message.moment), Math.round(message.atMs * 1_000)),

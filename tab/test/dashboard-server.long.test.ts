@@ -1,3 +1,6 @@
+// Tests the Web Worker backend of the dashboard for the cluster that is simulated in a browser. The call
+// 'moment' returns the link text from which the run can be replayed.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';

@@ -17,9 +17,12 @@ import { DashboardServer } from '../src/view/dashboard-server.js';
  */
 export class FakeDashboard {
   readonly server: DashboardServer;
+  /** The states that the server has reported, such as 'replaying' and 'ready'. */
   readonly phases: Phase[] = [];
+  /** The labels of the user actions that the server has recorded. */
   readonly inputLabels: string[] = [];
   elapsedMs = 0;
+  /** The terminal output so far. */
   output = '';
   readonly #repliesById: Reply[][] = [];
 

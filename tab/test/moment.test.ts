@@ -19,10 +19,14 @@ const moment: Moment = {
     { atUs: 9_000_001, input: { type: 'drop', message: 12 } },
   ],
 };
+/**
+ * Builds a link (FORMAT~VERSION~BUILD~SEED~TIME~HASH~INPUTS) from a JSON list of [delay in microseconds,
+ * input] pairs.
+ */
 const makeLink = (json: string) =>
   `1~1.2.3~abcd1234~7~9000001~~${deflateRawSync(json).toString('base64url')}`;
 
-t.test('a moment needs no escapes in a URL, and survives a round trip', async (t) => {
+t.test('an encoded replay point needs no escapes in a URL, and survives a round trip', async (t) => {
   t.match(encodeMoment(moment), /^[\w.~-]+$/);
   t.strictSame(decodeMoment(encodeMoment(moment)), moment);
   const text = randomBytes(runLimits.inputBytesMax)

@@ -1,3 +1,5 @@
+// Tests `kubelab chaos` faults for nodes and pods in the cluster that is simulated in a browser.
+
 import t from 'tap';
 import { advanceTime, runShell, startRun } from './support.js';
 

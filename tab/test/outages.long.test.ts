@@ -1,3 +1,6 @@
+// Breaks applications in a simulated cluster, and checks the explanations of `kubelab why` and of incident
+// reports. Each case runs in a namespace with the case's name, such as `image` or `good`.
+
 import t from 'tap';
 import { breakOtherKinds, deployApplication, outageCases } from './outage-cases.js';
 import { advanceTime, runShell, startRun } from './support.js';
@@ -116,7 +119,7 @@ t.test('`kubelab why` explains StatefulSets, DaemonSets, CronJobs and unbound PV
     t.match(await sh(`kubelab why ${object} -n default`), expected, object);
 });
 
-t.test('the incident of a real exercise shows the symptom but hides the cause', async (t) => {
+t.test('the incident report of a built-in troubleshooting exercise shows the symptom but hides the cause', async (t) => {
   await sh('kubelab exercise start lost-greeting; sleep 8');
   const report = await readReports('exercise');
   t.match(report, 'is stuck in its rollout');
@@ -132,6 +135,7 @@ t.test('in an exercise, only `why` reveals the cause', async (t) => {
   );
   const report = await readReports('good');
   t.match(report, 'kubelab why service/web -n good');
+  // 'wbe' is the misspelled selector value that causes the outage.
   t.notMatch(report, /wbe/);
   t.match(await sh('kubelab why service/web -n good'), /wbe/);
 });

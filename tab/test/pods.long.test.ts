@@ -1,3 +1,5 @@
+// Tests the simulated pods of the browser cluster through its terminal, in which `k` stands for kubectl.
+
 import { wireAddressOf } from '@kubelab/sim/control-plane';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
@@ -155,6 +157,7 @@ t.test('the images of tutorials respond, and report their usage', async (t) => {
   const historyClient = dialWire(wire, { addresses: [wireAddressOf('history-0')], tls, to: 'history-0' });
   const query = { head: { scope: 'pods', name: 'busy' }, payload: noBytes };
   const { payload } = await runUntilSettled(run, historyClient.request('history.usage', query));
+  // The history service has a memory sample of about 100 MiB (104,857,600 bytes).
   t.match(Buffer.from(payload).toString(), /"memory":\[[^\]]*10[45]\d{6}/);
   t.match(await sh('k top nodes --sort-by=cpu --no-headers'), /^node-\d +30\dm +7%/);
   t.equal(await sh("k exec redis -- sh -c 'redis-cli set n 4; redis-cli incr n'"), 'OK\n5\n');

@@ -1,3 +1,6 @@
+// Tests stepping, dropping messages and rewinding in the browser's simulated cluster, with the seed 3. A
+// replay point has the seed, time and user inputs that reproduce a state.
+
 import type { PendingMessage } from '@kubelab/dashboard/tab';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
@@ -38,16 +41,16 @@ t.test('an election advances message by message, and a dropped vote forces anoth
 
   const rewoundRun = await startRun(3);
   await rewoundRun.replay(decodeMoment(encodeMoment(run.momentAt(momentBefore.atUs))));
-  t.strictSame(rewoundRun.moment(), momentBefore, 'a rewind reaches the moment before the drop');
+  t.strictSame(rewoundRun.moment(), momentBefore, 'a rewind reaches the state before the drop');
   t.ok(rewoundRun.isPrefixOf(run.moment()));
   t.notOk(rewoundRun.isPrefixOf({ ...run.moment(), seed: momentBefore.seed + 1 }));
   t.notOk(
     rewoundRun.isPrefixOf(run.momentAt(momentBefore.atUs - 1)),
-    'a run is not a prefix of an earlier moment',
+    'a run is not a prefix of an earlier replay point',
   );
   t.notOk(
     run.isPrefixOf({ ...run.moment(), inputs: momentBefore.inputs }),
-    'a run is not a prefix of a moment that lacks one of its inputs',
+    'a run is not a prefix of a replay point that lacks one of its inputs',
   );
   await rewoundRun.replay(run.moment());
   t.strictSame(rewoundRun.moment(), run.moment(), 'a replay without single-stepping reaches the same hash');

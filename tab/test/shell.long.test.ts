@@ -1,3 +1,5 @@
+// Tests the browser terminal against a simulated cluster. In commands, `k` stands for kubectl.
+
 import t from 'tap';
 import { advanceTime, runShell, runUntilSettled, startRun } from './support.js';
 

@@ -11,6 +11,7 @@ import { Run } from '../src/run/run.js';
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 const waitUsMax = 600e6;
 
+/** Returns the version and the example files that the website would give to the simulation. */
 export async function createTestSite(): Promise<Site> {
   return {
     version: '0.0.0',
@@ -19,7 +20,7 @@ export async function createTestSite(): Promise<Site> {
   };
 }
 
-/** Returns a ready cluster. It has no real timers, so it needs no teardown. */
+/** Returns a simulation whose cluster is ready. It has no real timers, so it needs no teardown. */
 export async function startRun(seed = 1, site?: Site): Promise<Run> {
   const run = new Run(site ?? (await createTestSite()), seed);
   await run.start();
@@ -51,7 +52,7 @@ export async function runUntilSettled<T>(run: Run, work: Promise<T>): Promise<T>
   return work;
 }
 
-/** Applies a request, a call or a stream, and returns the texts of its response. */
+/** Sends an API request or an RPC as the dashboard would, and returns the texts of its response. */
 export async function sendInput(run: Run, input: Input): Promise<string[]> {
   const texts: string[] = [];
   let status = 200;

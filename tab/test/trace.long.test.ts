@@ -1,3 +1,5 @@
+// Tests `kubelab trace` in the browser's simulated cluster. In commands, `k` stands for kubectl.
+
 import { createComponentClients } from '@kubelab/dashboard';
 import type { TraceList } from '@kubelab/history/changes';
 import type { OpenedMessage } from '@kubelab/telemetry/contents';
@@ -91,6 +93,7 @@ t.test('no traced message reveals a Secret value, in any encoding', async (t) =>
     metadata: { name: 'user' },
     spec: { containers: [container] },
   };
+  // Each step is a command and a text that its output must contain.
   const steps = [
     [
       `k create secret generic db --from-literal=pin=${secretValue} --dry-run=client -o yaml | k apply -f -`,

@@ -1,3 +1,6 @@
+// Checks that commands from Kubernetes tutorials work in the browser terminal, in which `k` stands for
+// kubectl.
+
 import t from 'tap';
 import { exampleUrls } from '../src/shell/documented-examples.js';
 import { advanceTime, advanceUntil, runShell, startRun } from './support.js';
@@ -16,7 +19,7 @@ async function sh(line: string): Promise<string> {
 
 /**
  * Opens a shell in a pod, types the lines, and returns the terminal output. A line that starts with `sleep`
- * is followed by Ctrl+C.
+ * is followed by Ctrl+C. Finally, Ctrl+D closes the shell.
  */
 async function runInteractive(line: string, inputLines: readonly string[]): Promise<string> {
   const outputStart = terminalOutput.length;

@@ -136,6 +136,7 @@ async function testRecoveryNeedsTraffic(t: Test): Promise<void> {
   t.strictSame(await incidentStates(), ['resolved']);
 }
 
+// This slow test continues the case 'refusing' from why-cases.ts.
 if (process.env.KUBELAB_BRIEF !== '1')
   t.test('a lack of traffic does not count as recovery', testRecoveryNeedsTraffic);
 

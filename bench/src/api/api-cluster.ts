@@ -85,11 +85,12 @@ export class ApiCluster {
   }
 
   /**
-   * Starts the store and the apiserver. Returns the time from the apiserver's start until it is ready, and
-   * the CPU time that it used.
+   * Starts etcd and the apiserver. Returns the time from the apiserver's start until it is ready, and the CPU
+   * time that it used.
    */
   async start(): Promise<{ readonly readyMs: number; readonly cpuMs: number }> {
     await this.#spawn('etcd-raft', this.#programs.store);
+    // Gives etcd time to start, so that the measurement covers only the apiserver.
     await sleep(1_500);
     const startedAtMs = performance.now();
     await this.#startApiserver();
@@ -202,6 +203,7 @@ export class ApiCluster {
   /** User and system time of the apiserver. Linux counts it in hundredths of a second. */
   cpuMs(): number {
     const stat = readFileSync(`/proc/${this.#processes[1]?.pid}/stat`, 'utf8').split(' ');
+    // These two fields are utime and stime.
     return (Number(stat[13]) + Number(stat[14])) * 10;
   }
 

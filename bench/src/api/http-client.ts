@@ -154,6 +154,7 @@ class Connection {
     const end = bytes.indexOf(headEnd);
     if (end < 0) return 0;
     const head = bytes.toString('latin1', 0, end);
+    // The three digits of the status code follow "HTTP/1.1 ".
     this.#statusCode = Number(head.slice(9, 12));
     const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1];
     this.#contentLength = length === undefined ? undefined : Number(length);

@@ -9,6 +9,7 @@ import { type ApiMeasurement, type ApiRow, apiRows } from './rows.js';
 
 export interface ApiBenchOptions {
   readonly root: string;
+  /** How long each time-limited benchmark case runs. */
   readonly seconds: number;
   /**
    * Runs only the benchmark cases (rows of the report) whose name contains this text, plus the setup cases
@@ -28,11 +29,15 @@ interface RowResult extends ApiMeasurement {
   readonly othersWaitedMs: number;
   readonly eventLoopLagMs: number | undefined;
   readonly residentMiB: number;
-  /** CPU time for each request or event. Other work on the machine hardly affects it. */
+  /**
+   * CPU microseconds per request or watch event. Unlike latency, this value hardly depends on the machine's
+   * other load.
+   */
   readonly cpuUs: CpuMetrics;
 }
 
 interface CpuMetrics {
+  /** The etcd member. */
   readonly store: number;
   readonly apiserver: number;
   /** The benchmark's own process, including its pings. */

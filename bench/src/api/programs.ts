@@ -30,7 +30,10 @@ export interface Programs extends Readonly<Record<ControllerKind, Program>> {
 
 const loopbackAddress = (port: number) => `127.0.0.1:${port}`;
 
-/** kubelab's servers with the settings of `kubelab up`. `main` is the apiserver's program. */
+/**
+ * Returns the command lines of kubelab's servers, with the settings of `kubelab up`. `main` is the
+ * apiserver's program.
+ */
 export function kubelabPrograms(options: {
   readonly root: string;
   readonly directory: string;
@@ -95,9 +98,9 @@ export function kubelabPrograms(options: {
 }
 
 /**
- * Kubernetes' own apiserver and the installed etcd. Like kubeadm, it uses TLS between them, the authorizers
- * Node and RBAC, and NodeRestriction. The scheduler and the controller-manager come from the apiserver's
- * folder, and get rate limits that they never reach.
+ * Returns the command lines of upstream Kubernetes and the installed etcd. As with kubeadm, the apiserver
+ * uses TLS to etcd, the authorizers Node and RBAC, and NodeRestriction. The scheduler and the
+ * controller-manager come from the apiserver's folder, and get rate limits that they never reach.
  */
 export function kubernetesPrograms(options: {
   readonly directory: string;

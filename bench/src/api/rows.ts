@@ -23,7 +23,9 @@ export interface ApiRow {
 
 const namespacePath = '/api/v1/namespaces/bench';
 const podsPath = `${namespacePath}/pods`;
+/** A namespace with only 100 pods, for the small list. */
 const fewPodsPath = '/api/v1/namespaces/few/pods';
+/** A namespace for the pods that are created after the apiserver has warmed up. */
 const warmPodsPath = '/api/v1/namespaces/warm/pods';
 const configMapsPath = `${namespacePath}/configmaps`;
 const podsMax = 10_000;

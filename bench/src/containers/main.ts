@@ -5,7 +5,9 @@ import { median } from '../median.js';
 import { readDockerCpuSeconds } from './process-tree.js';
 import { BenchProject } from './project.js';
 
+/** The wait between the cluster's start and the idle measurement. */
 const settleMs = 60_000;
+/** How long idle CPU usage is measured. */
 const idleMs = 60_000;
 const startRounds = 3;
 
@@ -60,6 +62,7 @@ async function measureIdleCpu(project: BenchProject): Promise<{
   const startedAtMs = performance.now();
   await sleep(idleMs);
   const cpuAfter = readDockerCpuSeconds(containerIds);
+  // The factor is 1,000 ms per second times 100 percent.
   const toCpuPercent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedAtMs);
   return {
     containersPercent: toCpuPercent(cpuAfter.containers - cpuBefore.containers),
@@ -72,8 +75,9 @@ interface Metrics {
   readonly commit: string;
   readonly imageBytes: number;
   readonly buildSeconds: number;
-  /** The start time of a new cluster of processes, for each round. */
+  /** How long a new cluster took to start as local processes, in each round. */
   readonly processSeconds: readonly number[];
+  /** How long a new cluster took to start with Docker Compose, in each round. */
   readonly composeSeconds: readonly number[];
   readonly containersPercent: number;
   readonly enginePercent: number;

@@ -26,6 +26,7 @@ const faults = [
   'pause history-0',
   'pause supervisor',
 ];
+/** The extra wait after the cluster reports that it is ready. */
 const settleMs = 5_000;
 const readyChecksMax = 120;
 
@@ -34,6 +35,7 @@ interface ObserversOptions {
   /** Another checkout to measure instead of this one. */
   readonly directory?: string | undefined;
   readonly rounds: number;
+  /** Injects only the faults whose name contains this text. */
   readonly only?: string | undefined;
   readonly json: boolean;
 }

@@ -5,14 +5,17 @@ import { secondsUntilDashboardLink } from './start-times.js';
 
 const dataFolder = './.kubelab-bench';
 
-/** The Compose project of a checkout. Its names and ports do not collide with a cluster that is running. */
+/**
+ * Builds, starts and stops a checkout's Docker Compose cluster for the benchmarks. Its names and ports do not
+ * collide with a cluster that is running.
+ */
 export class BenchProject {
   readonly name = 'kubelab-bench';
   readonly #checkout: string;
   readonly #image: string;
   readonly #env: NodeJS.ProcessEnv;
 
-  /** `extraEnv` are extra environment variables for Compose, such as BASE_IMAGE. */
+  /** `extraEnv` holds additional environment variables for Compose, such as BASE_IMAGE. */
   constructor(checkout: string, image: string, extraEnv: Readonly<Record<string, string>> = {}) {
     this.#checkout = checkout;
     this.#image = image;

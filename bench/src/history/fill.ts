@@ -17,7 +17,10 @@ const batchMs = 200;
 
 export const msPerLine = batchMs / (podCount * batchLines);
 
-/** Generates a log line of about 100 bytes. One line in 100,003 is an error. */
+/**
+ * Generates a log line of about 100 bytes. One line in 100,003 is an error. The other primes only vary the
+ * values from line to line.
+ */
 function logLineText(lineNumber: number): string {
   const path = `/api/items/${(lineNumber * 7_919) % 100_000}`;
   const outcome =
@@ -32,6 +35,7 @@ function buildLogBatch(
   const batchIndex = firstLine / batchLines;
   const pod = `web-7d4f8c9b65-${batchIndex % podCount}`;
   const fromMs = startMs + Math.floor(batchIndex / podCount) * batchMs;
+  // Each line begins with its timestamp and its stream, where 'o' means stdout.
   let lines = '';
   for (let line = 0; line < batchLines; line++)
     lines += `${linePrefix(fromMs + line * (batchMs / batchLines), 'o')}${logLineText(firstLine + line)}\n`;
@@ -71,6 +75,7 @@ export async function fillLogHistory(
   const connection = new Promise<WireStream>((resolve) => {
     resolveConnection = resolve;
   });
+  // The history service connects to each kubelet and opens the log stream, so the fake kubelet is the server.
   const handleStream = (stream: WireStream) =>
     new Promise<void>((resolve) => {
       stream.signal.addEventListener('abort', () => resolve());

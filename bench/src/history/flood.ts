@@ -56,6 +56,7 @@ export async function measureFlood(
     ['history-0', 'node-1'].map(async (name) => [name, (await cluster.component(name)).pid] as const),
   );
   const written = Math.round(seconds * linesPerSecond);
+  // A query for no lines returns a cursor at the current end of the stored logs.
   const { position } = await history.queryLogs({ limit: 0 });
   await pods.create(buildPod('quiet', 'setInterval(() => console.log(Date.now()), 330)'));
   await pods.create(buildPod('flood', floodProgram(written)));

@@ -39,11 +39,14 @@ interface SearchMetrics {
   /** How many lines are actually stored, according to a histogram query. */
   readonly found: number;
   readonly searches: readonly { readonly name: string; readonly ms: number; readonly cpuMs: number }[];
-  /** Peak memory of a history-0 that was freshly started before the searches. */
+  /** The peak memory of the history service, which is restarted before the searches. */
   readonly peakResidentMiB: number;
 }
 
-/** Measures how history-0 stores a flood of log lines, and how fast it searches millions of lines. */
+/**
+ * Measures how the history service (history-0), which keeps pod logs, stores a flood of log lines, and how
+ * fast it searches millions of lines.
+ */
 export async function benchHistory(options: HistoryBenchOptions): Promise<void> {
   const { root, only, rounds, seconds, json } = options;
   const sizes = only === 'flood' ? [] : options.sizes.toSorted((a, b) => a - b);
@@ -52,9 +55,11 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   let flood: FloodMetrics | undefined;
   const results: SearchMetrics[] = [];
   try {
+    // Starts one real node and no hollow (simulated) nodes.
     await cluster.up(1, 0, ['--runtime', 'process', '--history-mib', String(historyMiB)]);
     if (only !== 'search')
       flood = await HistoryClient.withClient(cluster, (history) => measureFlood(cluster, history, seconds));
+    // `fillLogHistory` impersonates this kubelet, so the real one must be stopped.
     await cluster.processes.kubelab('stop', 'node-1');
     const startMs = Math.floor(Date.now() - (sizes.at(-1) ?? 0) * msPerLine);
     for (const [index, lines] of sizes.entries()) {

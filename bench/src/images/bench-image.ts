@@ -100,6 +100,7 @@ async function extractLayers(workDirectory: string, path: string): Promise<strin
   const store = new ImageStore(world, join(workDirectory, 'store'));
   const [image] = await loadImages({ world, store, architecture: machineArchitecture, path, name: 'bench' });
   if (image === undefined) throw new Error(`${path} contains no image`);
+  // Skips the first blob, which is the image config.
   const [, ...layers] = await blobsOf(store, image.name, image.manifest);
   const layerWrites = layers.map(async ({ digest }, index) => {
     const name = `${index}.tar`;

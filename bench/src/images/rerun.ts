@@ -33,8 +33,9 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
 }
 
 /**
- * Writes a minimal `kubelab test` scenario and returns its path. The cluster is that of a test with a client,
- * but the client is omitted, because only setup and cleanup are measured.
+ * Writes a minimal `kubelab test` scenario and returns its path. The cluster has the size that a test with a
+ * traffic-generating client needs. The scenario has no such client, because only setup and cleanup are
+ * measured.
  */
 async function writeScenario(
   { folder, archive, references }: BenchImage,

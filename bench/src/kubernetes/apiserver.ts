@@ -18,6 +18,7 @@ export const apiserverSuite: Suite = async function* (cluster, seconds) {
     yield { name, value: perSecond, unit: '/s' };
     if (name.includes('webhook'))
       yield { name: 'CPU time per create with a webhook', value: cpuMsPerRequest, unit: ' ms' };
+    // The first process is etcd, whose memory is not counted.
     if (name.startsWith('create 10,000'))
       yield measureMemory('apiserver: memory with 10,000 pods', cluster.pids.slice(1));
   }

@@ -81,6 +81,7 @@ async function waitUntilIdle(cluster: ApiCluster): Promise<void> {
   const isIdle = async () => {
     const cpuBeforeMs = cluster.totalCpuMs();
     await sleep(1_000);
+    // The control plane counts as idle below 15% of one CPU.
     return cluster.totalCpuMs() - cpuBeforeMs < 150;
   };
   await until('the control plane is idle', isIdle, waitOptions);

@@ -9,7 +9,10 @@ export interface Measurement {
   readonly unit: '/s' | ' s' | ' ms' | ' MiB';
 }
 
-/** Starts a cluster, and measures it. */
+/**
+ * A group of benchmarks that starts the given cluster and yields its results. Each rate is measured for
+ * `seconds`.
+ */
 export type Suite = (cluster: ApiCluster, seconds: number) => AsyncGenerator<Measurement>;
 
 /** Adds up proportional set sizes, so that shared pages count once. */

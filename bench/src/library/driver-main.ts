@@ -71,11 +71,13 @@ async function measureConcurrentStarts() {
   const startedClusters = await Promise.all(
     Array.from({ length: concurrentClusters }, () => timeToFirstResponse()),
   );
+  // This is the time until all concurrently started clusters have responded.
   const sideBySideMs = performance.now() - startedAtMs;
   const memoryBytes = (measureRetainedBytes() - bytesBefore) / concurrentClusters;
   const cpuBefore = process.cpuUsage();
   await new Promise((resolve) => setTimeout(resolve, idleMs));
   const { user, system } = process.cpuUsage(cpuBefore);
+  // This is the fraction of one CPU per cluster. The return statement converts it to percent.
   const idleCpuPercent = (user + system) / 1_000 / idleMs / concurrentClusters;
   await Promise.all(startedClusters.map(({ cluster }) => cluster.stop()));
   return { sideBySideMs, memoryBytes, idleCpuPercent: idleCpuPercent * 100 };

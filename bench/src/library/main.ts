@@ -31,6 +31,7 @@ export async function benchLibrary({ root, json }: { root: string; json: boolean
   else process.stdout.write(formatReport(metrics));
 }
 
+/** Runs one round in a new process. The mode 'cold' times only the import and the first cluster start. */
 export function measureLibrary(root: string, mode: 'cold' | 'all'): LibraryMetrics {
   const script = join(root, 'bench/dist/src/library/driver-main.js');
   const result = spawnSync(process.execPath, ['--expose-gc', script, mode], {

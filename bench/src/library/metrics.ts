@@ -1,4 +1,7 @@
-/** Output of driver-main.ts. A `cold` round measures only the first two values. */
+/**
+ * The result of one round of the `startCluster()` benchmark, printed by driver-main.ts. In the mode `cold`,
+ * only `importMs` and `coldMs` are measured.
+ */
 export interface LibraryMetrics {
   readonly importMs: number;
   /** Time from startCluster() to the first response, for the first cluster in a process. */

@@ -87,6 +87,7 @@ function formatReport(
 async function measureProcessCluster(options: LoadOptions): Promise<Metrics> {
   const cluster = new BenchCluster(options.root);
   try {
+    // Starts two real nodes and no hollow (simulated) nodes.
     await cluster.up(2, 0);
     const readPkiFile = (file: string) =>
       readFileSync(join(cluster.processes.dataDirectory, 'pki', file), 'utf8');

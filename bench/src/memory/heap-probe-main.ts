@@ -1,4 +1,5 @@
-// Node.js loads this file before each process of the cluster. heap-probe.ts describes the files.
+// The memory benchmark preloads this file into each process of the cluster. The process then writes its
+// memory usage to PID.json, and writes a heap snapshot when the file PID.request appears.
 
 // Uses getBuiltinModule(), because an import would also load the lazy exports of node:fs, which would add to
 // the measured memory.

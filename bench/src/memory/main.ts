@@ -23,6 +23,7 @@ const compactionWaitMs = 8 * compactionIntervalMs;
 interface Row {
   /** The label of the sample, such as "round 3". */
   readonly when: string;
+  /** The etcd member's memory without shared pages. `apiserverBytes` is the same for the apiserver. */
   readonly storeBytes: number;
   readonly apiserverBytes: number;
   /** Includes the pages that all Node.js processes share, as `ps` shows it. */

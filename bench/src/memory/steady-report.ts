@@ -2,6 +2,10 @@ import type { HeapGrowth } from './heap-census.js';
 import type { SnapshotPair } from './snapshot-cluster.js';
 import type { Sample, Usage } from './usage.js';
 
+/**
+ * Memory usage by component: before the workload (`fresh`), at three points during it, and after its removal
+ * (`idle`).
+ */
 type SamplesByPhase = Readonly<Record<'fresh' | 'middle' | 'threeQuarters' | 'end' | 'idle', Sample>>;
 
 const memoryColumns = [
@@ -16,7 +20,9 @@ const formatMiB = (bytes: number | undefined) => (bytes === undefined ? '' : (by
 const formatRow = (name: string, cells: readonly string[]) =>
   (name.padEnd(28) + cells.map((cell) => cell.padStart(13)).join('')).trimEnd();
 
-/** Prints the metrics of `benchSteadyWork` as they arrive: as tables, or as a line of JSON for each. */
+/**
+ * Prints each result of the long-running memory benchmark as it arrives, as a table or as one line of JSON.
+ */
 export class SteadyReport {
   readonly #json: boolean;
 

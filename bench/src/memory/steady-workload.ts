@@ -40,6 +40,7 @@ export class SteadyWorkload {
     const containers = [{ name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] }];
     const spec = { containers, terminationGracePeriodSeconds: 1 };
     await this.#client.for<Pod>(podKind).create({ apiVersion: 'v1', kind: 'Pod', metadata: loggerPod, spec });
+    // Creates the Deployment and waits until its pods are ready. The measured times are not needed.
     await measurePodTimes(this.#client, { name: webDeployment.name, pods: replicas, hasProbe: false });
   }
 

@@ -16,8 +16,8 @@ const settleMs = 60_000;
 const idleMs = 300_000;
 const reportEveryMs = 300_000;
 /**
- * Memory rises and falls with collections and compactions, so values are averaged over this fraction of the
- * run.
+ * Memory rises and falls with garbage collections and etcd compactions, so values are averaged over this
+ * fraction of the run.
  */
 const averagingFraction = 1 / 12;
 

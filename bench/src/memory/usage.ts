@@ -5,6 +5,7 @@ import { readProcessMetrics } from '../workloads/process-metrics.js';
 import type { HeapProbe } from './heap-probe.js';
 
 export interface Usage {
+  /** The proportional set size (PSS), which divides each shared page among the processes that use it. */
   readonly proportionalBytes: number;
   readonly anonymousBytes: number;
   readonly heapUsedBytes: number;
@@ -25,7 +26,7 @@ export async function listClusterProcesses(cluster: TestCluster): Promise<Cluste
   return [...(await cluster.components()), { name: 'supervisor', pid }];
 }
 
-/** Returns a function that measures the supervisor and all components that run. */
+/** Returns a function that measures the supervisor and all running components. */
 export function createUsageSampler(cluster: TestCluster, probe: HeapProbe): () => Promise<Sample> {
   let processes: readonly ClusterProcess[] = [];
   const isRunning = (pid: number | null): pid is number => existsSync(`/proc/${pid}/exe`);

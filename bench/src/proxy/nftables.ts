@@ -11,6 +11,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { median } from '../median.js';
 import { haproxyConfig, nginxConfig } from './servers.js';
 
+/** One benchmark case: the HTTP request that wrk sends repeatedly. */
 export interface RequestRow {
   readonly name: string;
   readonly unit: string;
@@ -18,6 +19,10 @@ export interface RequestRow {
   readonly headers: readonly string[];
 }
 
+/**
+ * The median request rates through HAProxy and through the nftables rules, and the ratio of nftables to
+ * HAProxy.
+ */
 export interface NftablesResult {
   readonly name: string;
   readonly unit: string;
@@ -33,7 +38,7 @@ const clientIp = '10.94.1.2';
 const serviceIp = '10.95.0.1';
 const haproxyPort = 8_000;
 
-/** Connects a pod to the node, as the namespace runtime does. */
+/** Connects a pod to the node, as kubelab's Linux-namespace container runtime does. */
 const connectPodScript = `set -e
 device=$1 address=$2 pid=$3
 ip link add "$device" type veth peer name eth0 netns "$pid"

@@ -85,7 +85,7 @@ function writeConfig(directory: string, name: string, text: string): string {
   return path;
 }
 
-/** `listen` has the form HOST:PORT. Also writes the file that nginx serves at /large. */
+/** `listenAddress` has the form HOST:PORT. Also writes the file that nginx serves at /large. */
 export function nginxConfig(directory: string, listenAddress: string): string {
   writeFileSync(join(directory, 'large'), Buffer.alloc(largeFileBytes));
   return `
@@ -129,7 +129,7 @@ listen service
 interface EndpointOptions {
   readonly root: string;
   readonly directory: string;
-  /** The port of the endpoint component's own server (`--listen`). */
+  /** The port of the TCP forwarder's debug server (`--listen`). */
   readonly debugPort: number;
   readonly listenPort: number;
   readonly targetPort: number;
@@ -174,6 +174,7 @@ async function endpointArgs({
 function readCpuSeconds({ pid }: ChildProcess): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  // These two fields are utime and stime.
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 

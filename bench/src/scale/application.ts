@@ -6,7 +6,7 @@ const waitOptions = { timeoutMs: 180_000, everyMs: 1_000 };
 /** Time for the history service to record the last steps of a recovery. */
 const settleMs = 3_000;
 
-/** Returns a Deployment for hollow nodes, and its Service. */
+/** Returns a Deployment for hollow nodes (simulated nodes that run no containers), and its Service. */
 function buildDeploymentAndService(name: string): object[] {
   const labels = { app: name };
   const spec = {
@@ -79,6 +79,7 @@ export class Application {
   }
 
   async waitUntilReady(): Promise<void> {
+    // `at(path)` reads a field of the Deployment.
     const isReady = async () =>
       (await this.#cluster.kubectl().json('get', 'deployments'))
         .items()

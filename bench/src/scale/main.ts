@@ -8,6 +8,7 @@ import { type Cost, measureCost, type Usage } from './cost.js';
 import { measureDashboardCosts } from './dashboard.js';
 import { earlyPod, type Recording, writeSyntheticHistory } from './synthetic-history.js';
 
+/** Hollow nodes are simulated nodes that run no containers, as in Kubemark. */
 const hollowNodes = 20;
 const hoursOfHistory = [1, 8];
 /**
@@ -82,8 +83,9 @@ async function* measureAtSize(root: string, pods: number): AsyncGenerator<{ hour
 }
 
 /**
- * Causes a rollout, a leader crash and a node failure, then stops history-0 and copies its data. One
- * scheduler stays down, because queries cost most while an incident is open.
+ * Records the episode that the synthetic history repeats: a rollout, a leader crash and a node failure. Then
+ * stops history-0 and copies its data. One scheduler stays down, because queries cost most while an incident
+ * is open.
  */
 async function recordEpisode(
   { kubelab, dataDirectory }: TestCluster,

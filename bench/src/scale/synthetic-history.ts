@@ -8,7 +8,10 @@ import { podsPerService } from './application.js';
 const episodeEveryMs = 600_000;
 const logEveryMs = 120_000;
 const linesPerBlock = 4;
-/** Gives segment files of about 4 MiB. */
+/**
+ * The history service stores records in blocks, and blocks in segment files. This count gives files of about
+ * 4 MiB.
+ */
 const blocksPerSegment = 8_000;
 const compressedFolders = ['changes', 'decisions'];
 const plainFolders = ['steps', 'endpoints', 'logs-components'];
@@ -91,7 +94,10 @@ function backdateHead(head: BlockHead, agoMs: number): BlockHead {
   return JSON.parse(backdateText(JSON.stringify(head), agoMs));
 }
 
-/** Hollow pods log nothing, so their lines are synthetic. Whole segments are faster to write than blocks. */
+/**
+ * Generates log lines, because the benchmark's simulated pods log nothing. Writes whole segment files, which
+ * is faster than appending single blocks.
+ */
 function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, historyMs: number): void {
   const blockCount = (pods * historyMs) / logEveryMs;
   const timeOf = (order: number) => episodeFromMs - historyMs + Math.floor((order * historyMs) / blockCount);
@@ -112,6 +118,7 @@ function buildLogBlock(order: number, timeMs: number, pods: number): Uint8Array[
   const uid = pod.padEnd(36, '0');
   const containerRef = { node: 'hollow-1', namespace: 'default', pod, uid, container: 'main' };
   const origin = { owners: [`deployment/${app}`], labels: { app }, restarts: 0, ...containerRef };
+  // The stream 'o' is stdout. One block in 997 has the status 503, for the benchmark's search.
   const line = `${linePrefix(timeMs, 'o')}GET /items/${order} status=${order % 997 === 0 ? 503 : 200}\n`;
   const head = { order, fromMs: timeMs, toMs: timeMs, cursor: { source: uid, run: '0', last: order } };
   return encodeBlock(head, Buffer.from(`${JSON.stringify(origin)}\n${line.repeat(linesPerBlock)}`));

@@ -9,13 +9,17 @@ export interface Workload {
   /** Pods that already exist and are bound when the scheduler starts. */
   readonly existingPods: (nodeCount: number, podCount: number) => readonly Pod[];
   readonly pendingPods: (count: number) => readonly Pod[];
+  /** Other objects that exist when the scheduler starts, such as the pods' ReplicaSet. */
   readonly objects: readonly { readonly resource: string; readonly object: KubeObject }[];
 }
 
 const zoneLabel = 'topology.kubernetes.io/zone';
 const hostnameLabel = 'kubernetes.io/hostname';
 
-/** A node with 4 cores, 32 GiB and room for 110 pods, in one of ten zones. */
+/**
+ * Returns a hollow node (a Node without a kubelet) with 4 cores, 32 GiB and room for 110 pods, in one of ten
+ * zones.
+ */
 export function buildHollowNode(index: number): Node {
   const name = `hollow-${index}`;
   return {

@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeMachine } from '../machine.js';
 
-/** The part of `kubelab shake -o json` that is used here. */
+/**
+ * The part of `kubelab shake -o json` that is used here. A search (one run of the command) tries many fault
+ * plans against an operator, and reports the bugs as findings.
+ */
 interface Report {
   readonly seconds: number;
   readonly plans: readonly { readonly outcome: string; readonly seconds: number }[];
@@ -33,6 +36,7 @@ const operatorCommands: Readonly<Record<string, readonly string[]>> = {
 export function benchShake(options: Options): void {
   const { root, rounds, jobs, only = '', json } = options;
   const readmeText = readFileSync(join(root, 'examples/shake/README.md'), 'utf8');
+  // The README's table lists the operator and the variant in its first two columns.
   const buggyVariants = [...readmeText.matchAll(/^\| (\w+) \| `([\w-]+)` \|/gm)].map(
     ([, operator = '', variant = '']) => ({ operator, variant }),
   );

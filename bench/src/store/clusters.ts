@@ -33,7 +33,9 @@ export abstract class StoreCluster {
   }
 
   protected abstract memberCommand(member: number): readonly string[];
+  /** The command line of the driver, which is the process that generates the load. */
   protected abstract driverCommand(): readonly string[];
+  /** The address at which the load driver connects to the member. */
   abstract endpoint(member: number): string;
   /** Address of the member's etcd gRPC API. */
   abstract etcdEndpoint(member: number): string;

@@ -19,6 +19,7 @@ const connectingMax = 25;
 /** The first response names the leader. The client connects to the leader during the next calls. */
 const connectingCalls = 5;
 const fillBatchSize = 100;
+/** The timeout of each write while the longest gap between acknowledged writes is measured. */
 const gapWriteTimeoutMs = 100;
 const probeTimeoutMs = 500;
 const leaseSeconds = 3_600;
@@ -41,6 +42,7 @@ class Driver {
     this.#world = world;
     this.#task = task;
     this.#connect = connect;
+    // 118 is the letter "v".
     this.#value = new Uint8Array(task.valueBytes).fill(118);
   }
 

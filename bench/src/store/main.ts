@@ -28,7 +28,7 @@ export interface StoreBenchOptions {
   readonly root: string;
   readonly rounds: number;
   readonly seconds: number;
-  /** Runs only rows whose name contains this text. */
+  /** Runs only the benchmark cases (rows of the report) whose name contains this text. */
   readonly only: string | undefined;
   /** Number of keys for the restart and memory rows; an empty list omits these rows. */
   readonly sizes: readonly number[];
@@ -41,7 +41,10 @@ export interface StoreBenchOptions {
 
 const warmUpSeconds = 4;
 
-/** Measures kubelab's store and real etcd on the same disk, alternating between them, and prints a table. */
+/**
+ * Measures kubelab's etcd implementation (the store) and real etcd on the same disk, alternating between
+ * them, and prints a table.
+ */
 export async function benchStore(options: StoreBenchOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-store-'));
   const cacheDirectory = join(options.root, 'node_modules/.cache/kubelab-bench');

@@ -33,6 +33,7 @@ const warmUpSeconds = 1.5;
  * takes some milliseconds on both sides.
  */
 const warmUpSecondsPerConnection = 0.006;
+/** The time that the driver, the process that generates the load, is given to start. */
 const driverStartMs = 2_000;
 /**
  * The number of rounds for cases with high variance: elections have random timeouts, and the first snapshot
@@ -78,7 +79,10 @@ function rateRow(
  */
 export const warmUpRow = rateRow('warm-up', 1, 'put', 100, 10);
 
-/** Throughput cases for a cluster with little data. "100 on 10" means 100 clients sharing 10 connections. */
+/**
+ * Throughput cases for a cluster with little data. "100 on 10" means 100 clients sharing 10 connections. The
+ * arguments are the name, the target ratio to etcd, the operation, the clients and the connections.
+ */
 export const rateRows: readonly Row[] = [
   rateRow('put, 1 client', 1.5, 'put', 1, 1),
   rateRow('put, 10 clients', 2.5, 'put', 10, 10),

@@ -23,8 +23,9 @@ const warmUpSlices = 6;
 const clientCount = 8;
 
 /**
- * Trace contexts that the requests send; the apiserver runs with its default flags. `off` is measured twice:
- * the difference between both shows the noise of the measurement, and should be about 0.
+ * Trace contexts that the requests send; the apiserver runs with its default flags. The traceparent flags
+ * '00' turn sampling off, and '01' force it. `off` is measured twice: the difference between both shows the
+ * noise of the measurement, and should be about 0.
  */
 const variants = [
   { name: 'off', traceparent: () => randomTraceparent('00') },
@@ -174,6 +175,7 @@ function expectCode(code: number, expectedCode: number): void {
  */
 function medianWithInterval(values: readonly number[]) {
   const sorted = [...values].sort((a, b) => a - b);
+  // The factor 0.98 is half of 1.96, the z-score for 95%.
   const rank = Math.max(0, Math.floor(sorted.length / 2 - 0.98 * Math.sqrt(sorted.length)));
   return { median: median(values), from: sorted[rank] ?? 0, to: sorted[sorted.length - 1 - rank] ?? 0 };
 }

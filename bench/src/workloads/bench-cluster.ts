@@ -7,6 +7,7 @@ import { createLinks, type WireContext } from '@kubelab/wire';
 import { type Address, createRealWorld, type TlsMaterial } from '@kubelab/world';
 
 const defaultPort = 26_443;
+/** The wire protocol ports of the two apiservers, relative to the cluster's port. */
 const apiserverPortOffsets = [11, 12];
 
 /**
@@ -14,6 +15,7 @@ const apiserverPortOffsets = [11, 12];
  * protocol. The caller must call remove() when done.
  */
 export class BenchCluster {
+  /** The underlying test cluster, which runs kubelab commands and lists the component processes. */
   readonly processes: TestCluster;
   readonly url: string;
   #disconnect: () => Promise<void> = () => Promise.resolve();
@@ -23,6 +25,7 @@ export class BenchCluster {
     this.processes = testCluster({ root, port, usesDefaultRuntime: true });
   }
 
+  /** Starts the cluster. Hollow nodes are simulated nodes that run no containers. */
   async up(
     nodeCount: number,
     hollowNodeCount: number,

@@ -23,7 +23,8 @@ interface WorkloadsOptions {
 
 /**
  * Measures how long pods take to become Ready: a single pod and 50 pods with each container runtime, 100 pods
- * with the process runtime on two nodes, and hollow pods on many nodes.
+ * with the process runtime on two nodes, and many pods on hollow nodes (simulated nodes that run no
+ * containers).
  */
 export async function benchPods(options: WorkloadsOptions): Promise<void> {
   const rows = [
@@ -98,6 +99,7 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
   let idleUsage: MetricsByComponent;
   let loadedUsage: MetricsByComponent;
   try {
+    // Starts two real nodes and no hollow nodes.
     await cluster.up(2, 0);
     await sleep(idleAfterMs);
     idleUsage = await measureComponents(cluster, () => sleep(idleForMs));
@@ -113,6 +115,7 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
   printMemoryReport(options, idleUsage, loadedUsage);
 }
 
+/** Returns each component's CPU usage during `work`, and its memory afterwards. */
 export async function measureComponents(
   cluster: BenchCluster,
   work: () => Promise<void>,

@@ -26,7 +26,7 @@ export interface StartedNode {
 }
 
 export interface PodStarts {
-  /** From creating a Deployment of one pod until its server has passed a probe, and it is Ready. */
+  /** The time from creating a one-pod Deployment until the pod has passed its readiness probe. */
   readonly oneReadyMs: number;
   /** Like `oneReadyMs`, for a pod without a readiness probe, as created by `kubectl create deployment`. */
   readonly oneStartedMs: number;

@@ -23,6 +23,7 @@ interface StartsOptions {
   readonly json: boolean;
 }
 
+/** A runtime's measurements, or in `notMeasured` the reason why the runtime was skipped. */
 type Outcome = { readonly runtime: Runtime } & (PodStarts | { readonly notMeasured: string });
 
 /** Measures pod startup with each container runtime, on one node. Returns the lines of the report. */
@@ -41,6 +42,7 @@ async function measureRuntime(root: string, runtime: Runtime): Promise<Outcome> 
   const cluster = new BenchCluster(root);
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
   const daemons: { stop(): Promise<void> }[] = [];
+  // Each cluster has one real node and no hollow (simulated) nodes.
   const startNode = async (): Promise<StartedNode> => {
     if (runtime === 'process') {
       await cluster.up(1, 0);

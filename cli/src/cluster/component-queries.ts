@@ -78,6 +78,7 @@ export class ComponentQueries {
       (client, callOptions) =>
         client.request(supervisorMethods.isDown, { head: { name }, payload: noBytes }, callOptions),
     );
+    // The result has a `value` only if the supervisor responded. `head` is the JSON part of that response.
     return 'value' in result && result.value.head === true;
   }
 }

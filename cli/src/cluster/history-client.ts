@@ -69,6 +69,7 @@ export async function withHistory<T>(
 }
 
 function noHistoryMessage({ cluster }: KnownCluster): string {
+  // In a `kubelab by-hand` cluster, the user starts each component manually.
   if (cluster.byHand) return "history-0 is not running; start it with 'kubelab by-hand start history-0'";
   return topologyOf(cluster).withoutHistory === true
     ? "this cluster's Compose file has no history-0; regenerate it with 'kubelab compose-file'"

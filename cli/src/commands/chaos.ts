@@ -11,6 +11,7 @@ import { parseWholeNumber } from '../host/option-values.js';
 type OutputOptions = { readonly output: 'table' | 'json' };
 type InjectOptions = FaultOptions & EngineOptions & OutputOptions & { readonly reason?: string };
 
+/** Registers `kubelab chaos`, whose subcommands call the chaos engine. */
 export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   const command = program.command('chaos').description('inject, list and heal faults in the running cluster');
   addInjectCommand(command, host, getDataDirectory);

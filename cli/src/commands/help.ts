@@ -53,8 +53,8 @@ function overviewSections(isWrapper: boolean): Section[] {
 }
 
 /**
- * Adds `kubelab help`, and replaces the program's help with an overview of at most 40 lines. Call it last,
- * because later commands would inherit the overview.
+ * Adds `kubelab help`, and replaces the program's help with an overview of at most 40 lines. Call this
+ * function last, because later commands would inherit the overview.
  */
 export function addHelpCommand(program: Command, host: CommandHost, allCommands: readonly Section[]): void {
   const setHelpSections = (sections: readonly Section[]): Command =>
@@ -72,6 +72,7 @@ export function addHelpCommand(program: Command, host: CommandHost, allCommands:
       if (options.all) setHelpSections(allCommands);
       commandPath.reduce(findSubcommand, program).outputHelp();
     });
+  // This variable is set when the command runs in a container, through a Docker wrapper script.
   setHelpSections(overviewSections(host.env.KUBELAB_SHARED_DIRECTORY !== undefined));
 }
 

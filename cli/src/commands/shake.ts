@@ -9,8 +9,8 @@ import { collectValues, duration, numberWithin, parseWholeNumber } from '../host
 
 const jobsMax = 32;
 /**
- * Flags that control the search over all fault plans. They are omitted from the printed command that
- * reproduces a single finding.
+ * Flags that control the search over all fault plans (test runs with injected faults). They are omitted from
+ * the printed command that reproduces a single finding.
  */
 const searchFlags = ['plan', 'steps', 'kinds', 'budget', 'jobs', 'no-shrink', 'junit', 'output'];
 

@@ -94,6 +94,8 @@ export function addUpCommand(
       "upstream DNS servers for external names: ADDRESS[:PORT],... or none (default: this machine's)",
     );
   addTuningOptions(command.addOption(versionOption(defaultVersionHelp)));
+  // `up --detach` passes the two hidden flags to its background process. `--prepared` skips the setup that is
+  // already done, and `--placement` selects the machine or separate Linux namespaces.
   command
     .option(
       '--merge-kubeconfig',

@@ -1,10 +1,7 @@
 import type { Command } from 'commander';
 import { tunings } from '../features/settings/tuning.js';
 
-/**
- * Adds a flag for each tunable cluster setting, such as `--timings`. `helpText` is the help text, and `usual`
- * is the default value.
- */
+/** Adds a flag for each tunable cluster setting, such as `--timings`. */
 export function addTuningOptions(command: Command): void {
   for (const { option, value, helpText, usual, parse } of tunings)
     command.option<number | boolean | string>(`${option} ${value}`, `${helpText} (default: ${usual})`, parse);

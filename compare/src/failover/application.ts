@@ -121,7 +121,7 @@ export class Application {
     return [first, ...others];
   }
 
-  /** Waits until all replicas are ready, and the `replacedPods` pods are gone. */
+  /** Waits until all replicas are ready, and `replacedPods` are gone. */
   async waitUntilReady(replacedPods: readonly Pod[] = []): Promise<void> {
     const { spec } = (await this.#api.callOrThrow('GET', this.#deploymentPath)) as Deployment;
     const isNew = (pod: Pod) => replacedPods.every(({ metadata }) => metadata.uid !== pod.metadata.uid);

@@ -90,7 +90,10 @@ function formatVerdict(results: readonly Result[]): string {
     : (results[0]?.verdict ?? '-');
 }
 
-/** Returns a Markdown table and a summary. A row is compared only if both sides have it. */
+/**
+ * Returns a Markdown table and a summary. A row is compared only if it was measured on both Kubernetes and
+ * kubelab.
+ */
 export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: boolean } {
   const results = runs.flatMap((run) => run.rows.map((row) => evaluateRow(run, row)));
   if (results.length === 0) throw new Error('there are no saved runs');

@@ -55,7 +55,7 @@ export class Api {
     };
   }
 
-  /** Returns undefined for the `toleratedCodes` codes, and throws for other failures. */
+  /** Returns undefined if the status code is in `toleratedCodes`, and throws for other failures. */
   async sendOrThrow<T = KubeObject>(
     request: Request,
     toleratedCodes: readonly number[] = [],

@@ -27,7 +27,10 @@ const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?
  * statuses, but runs no containers.
  */
 export class ScriptedKubelet {
-  /** Failed requests, by the pod's namespace. They are added to the transcript. */
+  /**
+   * Failed requests, by the pod's namespace. They are added to the recorded results of the scenario in that
+   * namespace.
+   */
   readonly failures = new Map<string, string>();
   readonly #api: Api;
   readonly #mirror: Mirror;
@@ -153,6 +156,10 @@ export class ScriptedKubelet {
     return queuedTask;
   }
 
+  /**
+   * An image name such as `unready` or `failed:2` selects the pod's state and exit code. Other pods become
+   * ready.
+   */
   #startPod(pod: Pod): Promise<void> {
     for (const { image = '' } of pod.spec?.containers ?? []) {
       const [name, tag] = image.split(':');

@@ -10,7 +10,8 @@ import type { RandomChoice } from './pick.js';
 
 /*
  * Generates comparison scripts of random, often malformed patches and selectors. All generated steps are
- * reads or dry runs, so a difference can be reproduced from one step alone.
+ * reads or dry runs, so a difference can be reproduced from one step alone. `pick` returns one of its
+ * arguments at random, so repeating an argument makes it more likely. `Thing` is the test's custom kind.
  */
 
 const inputCount = 150;

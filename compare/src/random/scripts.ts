@@ -1,4 +1,6 @@
-// Generators of random comparison scripts. ../scenarios/api/script.ts describes the step notation.
+// Generators of random comparison scripts. ../scenarios/api/script.ts describes the step notation. $NS is the
+// namespace of the scenario. `quiet` omits the body of a successful response. `settle` waits until objects
+// stop changing. `pick` returns one of its arguments at random.
 
 import type { Scenario } from '../contract.js';
 import { thingsPath } from '../scenarios/api/custom.js';

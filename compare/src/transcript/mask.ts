@@ -91,6 +91,7 @@ export class Mask {
   }
 
   maskText(text: string): string {
+    // The shortest random text, a generated name suffix, has five characters.
     if (text.length < 5) return text;
     let maskedText = text
       .replace(timePattern, maskTime)

@@ -10,7 +10,8 @@ const transientWarning = /the object has been modified|^\(combined from similar 
 
 /**
  * Returns the objects in a form that can be compared between clusters: keyed by `Kind/name`, with random
- * parts masked. Objects with the same key are sorted by content and numbered.
+ * parts masked. Objects with the same key are sorted by content and numbered. An exclusion is a kind, an
+ * Event reason (`Event:Scheduled`) or a field (`Pod.spec.nodeName`).
  */
 export function buildSnapshot(
   objects: readonly KubeObject[],

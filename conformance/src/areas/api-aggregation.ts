@@ -1,4 +1,5 @@
-// Conformance check for API aggregation. Flunder is the example kind of Kubernetes' sample-apiserver.
+// Conformance check for API aggregation. Flunder is the example kind of Kubernetes' sample-apiserver. `lab`
+// is the check's API client, and `lab.id` is the name of its namespace.
 
 import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
@@ -37,6 +38,7 @@ require('https').createServer({ cert, key }, (request, response) => {
   });
 }).listen(8443, POD_IP);`;
 
+/** Starts the extension API server in a pod, and returns its CA bundle. */
 async function startApiServer(lab: Lab, group: string): Promise<string> {
   const { certPem, keyPem, caBundle } = await createCredentials(`flunders.${lab.id}.svc`);
   const env = Object.entries({ CERT: certPem, KEY: keyPem, GROUP: group });

@@ -1,5 +1,6 @@
 // Conformance checks for CRDs and strict field validation. `lab` is the check's API client, and `labs` is the
-// test custom resource.
+// plural of the test custom resource, whose kind is Lab. Expected values are partial patterns, so `{}`
+// matches any object.
 
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObject } from '../api-object.js';

@@ -1,5 +1,6 @@
 // Conformance checks for garbage collection and namespaces. Each check receives a `Lab`: an API client with a
-// separate namespace.
+// separate namespace, named `lab.id`. Object names also default to `lab.id`. Expected values are partial
+// patterns, so `{}` matches any object.
 
 import type { ApiObject } from '../api-object.js';
 import { type Behaviour, checkFactoryFor } from '../contract.js';

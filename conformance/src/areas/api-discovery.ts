@@ -1,5 +1,5 @@
 // Conformance checks for API discovery and paginated lists. Each check receives a `Lab`: an API client with a
-// separate namespace.
+// separate namespace. A check that needs `patience` takes minutes, and runs only with --slow.
 
 import type { ApiObjectList } from '../api-object.js';
 import { type Behaviour, checkFactoryFor } from '../contract.js';
@@ -20,7 +20,7 @@ async function listGroups(
   return groups;
 }
 
-/** Requests aggregated discovery from /api or /apis. Clients prefer it, and fall back to the plain list. */
+/** Requests aggregated discovery from /api or /apis. Returns the API groups. */
 async function discover(lab: Lab, path: string, accept = aggregatedAccept): Promise<unknown> {
   const list = await lab.request('GET', path, { headers: { Accept: accept } });
   expect(list, { kind: 'APIGroupDiscoveryList', apiVersion: 'apidiscovery.k8s.io/v2' });
@@ -35,6 +35,7 @@ function hasResource(group: string | undefined, version: string, resource: strin
 }
 
 async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
+  // The CRD defines the resource `labs` in an API group that is unique to this check.
   await installCrd(lab, [{ name: 'v1' }]);
   await lab.wait(async () => {
     const list = await discover(lab, '/apis', accept);
@@ -42,6 +43,7 @@ async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
   }, 'aggregated discovery');
 }
 
+/** An Accept header that prefers aggregated discovery v2, and falls back to v2beta1 and to plain JSON. */
 const clientAccept = `${aggregatedAccept},application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json`;
 
 /** Follows the continue tokens, and returns all pages of a list. */

@@ -1,5 +1,5 @@
-// Conformance checks for the OpenAPI schemas of CRDs. `lab` is the check's API client, and `labs` is the test
-// custom resource.
+// Conformance checks for the OpenAPI schemas of CRDs. `lab` is the check's API client, and `labs` is the
+// plural of the test custom resource, whose kind is Lab.
 
 import { type Behaviour, checkFactoryFor } from '../contract.js';
 import { anySchema, groupOf, installCrd, objectSchema } from '../custom-resources.js';
@@ -48,6 +48,7 @@ async function expectRefused(lab: Lab, fields: object, messagePattern: RegExp): 
 
 const explainTimeoutMs = 6_000;
 
+/** Waits until the output of `kubectl explain` matches all patterns. */
 async function untilExplained(lab: Lab, path: string, patterns: readonly RegExp[]): Promise<void> {
   await lab.wait(
     async () => {

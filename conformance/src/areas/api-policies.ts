@@ -1,5 +1,5 @@
 // Conformance checks for admission policies and webhook matchConditions. Each check receives a `Lab`: an API
-// client with a separate namespace.
+// client with a separate namespace, named `lab.id`. Object names also default to `lab.id`.
 
 import type { Manifest } from '../api-object.js';
 import { type Behaviour, checkFactoryFor } from '../contract.js';

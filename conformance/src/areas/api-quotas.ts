@@ -70,6 +70,7 @@ const burstableResources = { resources: { requests: { cpu: '100m', memory: '10Mi
 
 export const quotaChecks: readonly Behaviour[] = [
   check('a quota counts ConfigMaps', async (lab) => {
+    // Waits for the namespace's automatic ConfigMap, which would otherwise change the count during the check.
     await lab.until('configmaps', 'kube-root-ca.crt', {});
     await checkCounted(lab, 'configmaps', 'configmaps');
   }),

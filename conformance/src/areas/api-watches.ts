@@ -10,6 +10,7 @@ function createConfigMap(lab: Lab, name: string, group = 'a') {
   return lab.create('configmaps', { metadata: { name, labels: { group } }, data: { step: '0' } });
 }
 
+/** Modifies the ConfigMap by setting `data.step`, and returns its new resourceVersion. */
 async function setStep(lab: Lab, name: string, value: number): Promise<string> {
   return (await lab.patch('configmaps', name, { data: { step: String(value) } })).metadata.resourceVersion;
 }

@@ -1,5 +1,5 @@
 // Conformance checks for admission and conversion webhooks. Each check receives a `Lab`: an API client with a
-// separate namespace.
+// separate namespace, named `lab.id`. `installCrd` defines a test custom resource with the plural `labs`.
 
 import { listOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import {
@@ -39,7 +39,7 @@ async function untilWebhookApplies(lab: Lab, kind: HookKind, shouldApply: boolea
       () => false,
       (error: unknown) => {
         if (messageOf(error).includes('denied the request')) return true;
-        throw error; // `wait` retries other errors with the next name.
+        throw error; // The polling loop retries other errors with the next name.
       },
     );
     return wasDenied === shouldApply ? undefined : `new ConfigMaps are ${wasDenied ? 'refused' : 'accepted'}`;
@@ -110,6 +110,7 @@ function makePod(name: string) {
 const denialChecks: readonly Behaviour[] = [
   check('webhooks refuse creation, change and deletion of custom resources', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
+    // Each object's `refuse` field names the operation that the webhook denies for that object.
     const seenRequests: AdmissionRequest[] = [];
     const respond = (request: AdmissionRequest): Verdict => {
       seenRequests.push(request);

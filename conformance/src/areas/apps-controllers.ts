@@ -11,7 +11,7 @@ import { checkStatus, testStatus } from '../verbs.js';
 const check = checkFactoryFor('apps');
 const needs = ['nodes'] as const;
 const withNodes = { needs };
-/** Pods are stored and stay Pending, so that the check needs no node. */
+/** No scheduler has this name, so the pods stay Pending and the check needs no node. */
 const unscheduledSpec = { schedulerName: 'none' };
 const missingImage = { containers: [{ name: 'main', image: 'lab.invalid/none:1' }] };
 

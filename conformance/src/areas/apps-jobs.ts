@@ -1,5 +1,5 @@
 // Conformance checks for Jobs and CronJobs. Each check receives a `Lab`: an API client with a separate
-// namespace.
+// namespace. Expected values are partial patterns, so `[{}]` matches any list with one item.
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObject, Manifest } from '../api-object.js';
@@ -10,6 +10,7 @@ import { busybox, podTemplate } from '../samples.js';
 import { checkStatus, testStatus } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('apps');
+/** Defines a check that needs nodes, unlike `baseCheck`. */
 const check = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes'] });
 

@@ -11,10 +11,11 @@ import { busybox, makeWorkload } from '../samples.js';
 import { startServer } from './network.js';
 
 const baseCheck = checkFactoryFor('apps');
+/** Defines a check that needs nodes, unlike `baseCheck`. */
 const check = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes'] });
 
-/** Pods are ready while the file /lab/ready exists. */
+/** These pods run but stay unready, because no check creates the file that their probe tests for. */
 const fileReadinessSpec = {
   containers: [
     {
@@ -216,6 +217,7 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
   check(
     `pods of ${plural === 'replicasets' ? 'ReplicaSets' : 'ReplicationControllers'} answer through the proxy`,
     async (lab) => {
+      // This pod only supplies the HTTP server container, which is copied into the workload's template.
       const { spec } = await startServer(lab, 'model', { app: 'model' });
       const container = propertiesOf(valueAt(spec, 'containers', 0));
       const env = [{ name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }];

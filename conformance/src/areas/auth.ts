@@ -1,5 +1,5 @@
 // Conformance checks for service accounts, tokens, CSRs and access reviews. Each check receives a `Lab`: an
-// API client with a separate namespace.
+// API client with a separate namespace, named `lab.id`.
 
 import { createPublicKey, type JsonWebKey, verify } from 'node:crypto';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -27,6 +27,7 @@ async function requestToken(lab: Lab, spec: object = {}): Promise<string> {
   );
 }
 
+/** Decodes a JWT's header (index 0) or claims (index 1). */
 function decodeJwtPart(token: string, index: number): unknown {
   return JSON.parse(Buffer.from(token.split('.')[index] ?? '', 'base64url').toString());
 }

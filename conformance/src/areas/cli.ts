@@ -1,5 +1,6 @@
 // Conformance checks for kubectl commands. Each check receives a `Lab`: an API client with a separate
-// namespace.
+// namespace. In check titles, "controller" means a ReplicationController. Test pods are named `pod` by
+// default.
 
 import { rm } from 'node:fs/promises';
 import { request } from 'node:http';

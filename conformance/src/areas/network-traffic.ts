@@ -96,6 +96,7 @@ async function checkReachesEveryNode(
 
 const hostNetwork = { hostNetwork: true };
 
+/** Checks that three pods can use the same hostPort if they differ in hostIP or protocol. */
 async function checkSharedHostPort(lab: Lab): Promise<void> {
   const [firstNode] = await listReadyNodes(lab);
   const spec = { nodeName: firstNode?.metadata.name };
@@ -194,6 +195,7 @@ async function checkNodePorts(lab: Lab): Promise<void> {
     );
   await Promise.all(requests);
   const firstNodeAddress = `${internalIpOf(nodes[0])}:${port}`;
+  // 'kept' and 'spread' are the names of the client pods.
   expect((await collectResponders(lab, firstNodeAddress, 'kept')).size, 1, 'pods with affinity');
   await lab.patch('services', 'web', { spec: { sessionAffinity: 'None' } });
   await lab.sleep(1_000);

@@ -1,5 +1,6 @@
 // Conformance checks for Services, endpoints, the apiserver proxy and DNS. Each check receives a `Lab`: an
-// API client with a separate namespace.
+// API client with a separate namespace, named `lab.id`. Expected values are partial patterns, so `{}` matches
+// any object.
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObject } from '../api-object.js';
@@ -287,7 +288,7 @@ const routingChecks: readonly Behaviour[] = [
 
 /**
  * Sends twelve requests from one pod to a Service with two pods, and returns the names of the pods that
- * responded.
+ * responded. `name` is the name of the client pod.
  */
 export async function collectResponders(lab: Lab, address: unknown, name: string): Promise<Set<string>> {
   const script = `(async () => { for (let count = 0; count < 12; count += 1)

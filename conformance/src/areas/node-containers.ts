@@ -1,5 +1,5 @@
 // Conformance checks for container environments, commands, termination, and init and ephemeral containers.
-// Each check receives a `Lab`: an API client with a separate namespace.
+// Each check receives a `Lab`: an API client with a separate namespace. Test pods are named `pod` by default.
 
 import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
@@ -8,6 +8,7 @@ import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning }
 import { busybox, idleContainer } from '../samples.js';
 
 const baseCheck = checkFactoryFor('node');
+/** Defines a check that needs nodes, unlike `baseCheck`. */
 const check = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes'] });
 
@@ -101,6 +102,7 @@ const downwardApiChecks: readonly Behaviour[] = [
       resourceEnv('MEMORY_REQUEST', 'requests.memory'),
     ];
     const memory = [`MEMORY_LIMIT=${64 * mebibyte}`, `MEMORY_REQUEST=${32 * mebibyte}`];
+    // The downward API rounds CPU amounts up to whole CPUs.
     await expectEnv(lab, { env, resources }, ['CPU_LIMIT=2', 'CPU_REQUEST=1', ...memory]);
   }),
   check("variables have the node's resources in place of limits", async (lab) => {

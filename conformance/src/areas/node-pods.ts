@@ -1,5 +1,6 @@
 // Conformance checks for pod lifecycle, RuntimeClasses, taint eviction, probes, hooks and resizing. Each
-// check receives a `Lab`: an API client with a separate namespace.
+// check receives a `Lab`: an API client with a separate namespace, named `lab.id`. Cluster-scoped objects are
+// also named `lab.id`, and test pods are named `pod` by default.
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import WebSocket from 'ws';

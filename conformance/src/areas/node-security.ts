@@ -7,6 +7,7 @@ import { expect } from '../match.js';
 import { createUnscheduledPod, runInPod } from '../pods.js';
 
 const check = checkFactoryFor('node');
+/** These checks need a runtime that gives each container its own user, root file system and /etc. */
 const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
 
 /** Runs `id` with a security context. */

@@ -1,5 +1,5 @@
 // Conformance checks for scheduling, preemption and LimitRanges. Each check receives a `Lab`: an API client
-// with a separate namespace.
+// with a separate namespace, named `lab.id`. Object names also default to `lab.id`.
 
 import { type Behaviour, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
@@ -176,6 +176,8 @@ export const schedulingChecks: readonly Behaviour[] = [
     const withRequest = (count: string) => ({
       resources: { requests: { [resourceName]: count }, limits: { [resourceName]: count } },
     });
+    // These pods use 4 of the node's 5 units. A new pod that needs 4 units must preempt priorities 1 and 2,
+    // but not 3.
     const requestsByPriority = { 1: '2', 2: '1', 3: '1' };
     for (const [value, count] of Object.entries(requestsByPriority)) {
       const priorityClassName = await createPriorityClass(lab, Number(value));

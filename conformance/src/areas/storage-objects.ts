@@ -1,5 +1,5 @@
 // Conformance checks for storage API objects, which need no running pods. Each check receives a `Lab`: an API
-// client with a separate namespace.
+// client with a separate namespace, named `lab.id`. Object names also default to `lab.id`.
 
 import { type Behaviour, checkFactoryFor } from '../contract.js';
 import { expect } from '../match.js';
@@ -11,6 +11,7 @@ const check = checkFactoryFor('storage');
 
 const immutabilityChecks = (['configmaps', 'secrets'] as const).map((plural) =>
   check(`immutable ${plural === 'secrets' ? 'Secrets' : 'ConfigMaps'} stay as they are`, async (lab) => {
+    // The values are "red" and "blue" in base64, which is valid in both kinds.
     await lab.create(plural, { data: { color: 'cmVk' } });
     await lab.patch(plural, lab.id, { data: { color: 'Ymx1ZQ==' } });
     await lab.patch(plural, lab.id, { immutable: true });

@@ -9,6 +9,7 @@ import { exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 
 const baseCheck = checkFactoryFor('storage');
+/** Defines a check that needs nodes, unlike `baseCheck`. */
 const check = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes'] });
 const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
@@ -16,7 +17,8 @@ const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
 const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
 
 /**
- * Runs a command with the volume at /lab. Each path is a separate argument, as the process runtime requires.
+ * Runs a command with the volume at /lab. Each path is a separate argument, because kubelab's process runtime
+ * translates a mount path only if it is a whole argument.
  */
 function runWithVolume(
   lab: Lab,

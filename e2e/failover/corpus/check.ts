@@ -25,7 +25,10 @@ const clusterSettings = {
   controllerManagers: 1,
 };
 const podTrialsMax = 4;
-/** The pool of each worker. Each trial runs in one pool. */
+/**
+ * The node pool of each worker node. A trial, which injects one fault into one application, runs in a single
+ * pool.
+ */
 const workerPools = ['main', 'main', 'main', 'second', 'second'];
 /** Keeps the first trials from starting all their pods at once. */
 const staggerMs = 4_000;
@@ -55,7 +58,10 @@ function scopeOf({ row }: Trial): 'pod' | 'drain' | 'node' | 'cluster' {
   return ['power-off', 'isolation'].includes(row) ? 'node' : 'pod';
 }
 
-/** `reportsFolder` is a folder in which to save the scenarios and their reports. */
+/**
+ * Tests each flawed application and its twin on one cluster. Saves the scenarios and reports in
+ * `reportsFolder`, if given.
+ */
 export async function checkCorpus(
   t: Test,
   mistakes: readonly Mistake[],
@@ -92,8 +98,8 @@ export async function checkCorpus(
       .map((_, index) => sleep(index * staggerMs).then(() => runTrialsIn('main', podQueue))),
     runTrialsIn('second', trialsInScope('drain')),
   ]);
-  // A strict test starts only while all nodes respond, so the two pools must start their node-failure trials
-  // at the same time.
+  // In strict mode, a failover test starts only while all nodes respond, so the two pools must start their
+  // node-failure trials at the same time.
   const nodeTrials = trialsInScope('node');
   while (nodeTrials.length > 0)
     await Promise.all([

@@ -8,7 +8,10 @@ import { fileURLToPath } from 'node:url';
 import { type KubeObject, mergePatch, strategicMergePatch } from '@kubelab/api';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 
-/** Patches by their target: `KIND/NAME`, `pod/TIER`, `container/TIER` or `scenario`. */
+/**
+ * Patches by their target: `KIND/NAME`, `pod/TIER`, `container/TIER` or `scenario`. A tier is one workload of
+ * an application, such as `web`.
+ */
 type Patch = Readonly<Record<string, object>>;
 
 export interface Mistake {

@@ -1,5 +1,5 @@
 // Writes the sample applications of the failover corpus (README.md) as scenario folders. By default, writes
-// every flawed application and its correct twin.
+// every flawed application and its twin, which is the same application without the mistake.
 import { join } from 'node:path';
 import { mistakes, renderApplication, writeScenario } from './corpus.js';
 

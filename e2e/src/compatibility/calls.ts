@@ -1,4 +1,6 @@
 // The CLI commands and dashboard requests whose output must stay compatible with earlier releases (facts.ts).
+// JSON fields are compared by type, unless a call selects them for an exact comparison or ignores them. Lower
+// bounds for numbers detect a change of unit.
 
 import type { JsonSelection } from './facts.js';
 

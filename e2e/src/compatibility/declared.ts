@@ -47,8 +47,9 @@ const componentNames = [
 ];
 
 /**
- * Lists the public interface of a built checkout (commands, flags, defaults and exports) as facts, without
- * starting a cluster. Compatibility tests compare them with the facts of earlier releases.
+ * Lists the public interface of a built checkout (commands, flags, defaults and exports) without starting a
+ * cluster. The result consists of facts: short statements such as "--output is -o". Compatibility tests
+ * compare them with the facts of earlier releases.
  */
 export async function collectDeclaredFacts(checkout: string): Promise<Facts> {
   const { createProgram } = await importFrom(checkout, 'cli/dist/src/program.js');

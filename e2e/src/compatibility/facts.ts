@@ -28,7 +28,10 @@ export function listReleaseFolders(): string[] {
   return readdirSync(releasesFolder).map((release) => join(releasesFolder, release));
 }
 
-/** Returns the facts of all recorded releases. */
+/**
+ * Returns the facts of all recorded releases. Declared facts come from the build, and observed facts come
+ * from a running cluster.
+ */
 export function readRecordedFacts(file: 'declared.json' | 'observed.json'): Facts {
   const mergedFacts: Facts = {};
   for (const folder of listReleaseFolders()) {

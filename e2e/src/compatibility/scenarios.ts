@@ -4,8 +4,9 @@ import { parse, stringify } from 'yaml';
 import { type Facts, fixturesFolder, importFrom, jsonFacts } from './facts.js';
 
 /**
- * Describes how a built checkout parses each scenario example in syntax.yaml, including the defaults.
- * Compatibility tests compare the result with earlier releases.
+ * Describes how a built checkout parses each scenario example in syntax.yaml, including the defaults. The
+ * result consists of facts, short statements such as `.path = value`, which compatibility tests compare with
+ * earlier releases.
  */
 export async function collectScenarioFacts(checkout: string): Promise<Facts> {
   const { readFailoverTest } = await importFrom(checkout, 'cli/dist/src/features/failover/file/read.js');
@@ -19,6 +20,7 @@ export async function collectScenarioFacts(checkout: string): Promise<Facts> {
   for (const example of tests) {
     const { cases, client, objects, ...test } = await parseExample(example);
     const [container] = client.template.spec.containers;
+    // The built-in probe client receives its settings as JSON in its first argument.
     const program = container.image === 'kubelab/probe' ? JSON.parse(container.args[0]) : container;
     const exampleFacts = valueFacts({
       ...test,

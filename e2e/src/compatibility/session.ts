@@ -1,5 +1,6 @@
-// Runs the calls of calls.ts against a cluster, and describes their output as facts (facts.ts) for the
-// backward-compatibility tests.
+// Runs the calls of calls.ts against a cluster, and describes their output as facts for the
+// backward-compatibility tests. A fact is a short statement such as `exit code 0`. In a call, DATA stands for
+// the cluster's data directory.
 
 import { on, once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -24,7 +25,10 @@ interface Output {
 
 export interface Session {
   readonly cluster: TestCluster;
-  /** Makes a call. A read is repeated for a limited time until it has the `expectedFacts` facts. */
+  /**
+   * Makes a call and returns the facts about its output. Unless the call may run only once, it is retried for
+   * up to 30 s until the result includes `expectedFacts`.
+   */
   observe(call: CompatibilityCall, expectedFacts?: readonly string[]): Promise<string[]>;
 }
 

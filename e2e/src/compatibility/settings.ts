@@ -4,8 +4,8 @@ import { parse } from 'yaml';
 import { type Facts, fixturesFolder, importFrom } from './facts.js';
 
 /**
- * Returns the defaults of `up`, the environment variables and the Compose names of a built checkout, which
- * compatibility tests compare with earlier releases.
+ * Returns the defaults of `up`, the environment variables and the Compose names of a built checkout, as lists
+ * of short statements (facts) that compatibility tests compare with earlier releases.
  */
 export async function collectSettingFacts(checkout: string): Promise<Facts> {
   return {
@@ -16,7 +16,7 @@ export async function collectSettingFacts(checkout: string): Promise<Facts> {
 }
 
 /**
- * Lists the default options and ports of `kubelab up`. Options that it leaves unset fall back to the
+ * Lists the default options and ports of `kubelab up`. Options that the command leaves unset fall back to the
  * components' flag defaults, which declared.ts records.
  */
 async function listUpDefaults(checkout: string): Promise<string[]> {

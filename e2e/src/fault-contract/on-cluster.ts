@@ -89,7 +89,10 @@ export async function heal({ kubelab }: FaultCluster, id: string): Promise<void>
   await until(`${id} is healed`, () => kubelab('chaos', 'heal', id), waitOptions);
 }
 
-/** The arguments with which kubectl runs peer-main.ts in a pod, whose first process is Node.js. */
+/**
+ * The arguments with which kubectl runs the test client (peer-main.ts) in a pod. /proc/1/exe is the pod's
+ * Node.js binary.
+ */
 export const peerExecArgs = (pod: string, ...args: string[]): string[] => [
   'exec',
   '-i',
@@ -100,6 +103,10 @@ export const peerExecArgs = (pod: string, ...args: string[]): string[] => [
   ...args,
 ];
 
+/**
+ * Injects one fault against a server pod on `node`, and compares the client's connection states and the API
+ * status with the row.
+ */
 export async function checkRow(
   t: Test,
   cluster: FaultCluster,
@@ -154,6 +161,10 @@ async function probesMatch(kubectl: Kubectl, row: ContractRow): Promise<boolean>
   return sidecarProbes.every(({ name, type }) => readiness.get(name) === !row.probes?.includes(type));
 }
 
+/**
+ * Classifies the fault's effect. `nodeLost` means NotReady after the heartbeat timeout, and `nodeDown` means
+ * NotReady earlier.
+ */
 async function readStateFromApi(
   kubectl: Kubectl,
   { node, pod, injectedAtMs }: { node: string; pod: string; injectedAtMs: number },
@@ -191,6 +202,7 @@ export async function checkMeasuredFaults(t: Test, cluster: FaultCluster): Promi
   )) {
     const sortedMs = timesMs.toSorted((a, b) => a - b);
     t.ok(timesMs.length > 65 && timesMs.length < 135, `${timesMs.length} of 200 datagrams return`);
+    // The spread ignores about ten outliers at each end.
     t.ok((sortedMs.at(-10) ?? 0) - (sortedMs[10] ?? 0) > 250, 'the datagram delays vary', {
       sorted: sortedMs,
     });

@@ -30,6 +30,7 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     await readLine();
     return child;
   };
+  // A host is an idle process that keeps a network namespace alive. It prints one line when it is ready.
   const createHost = () =>
     startProcess('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
   /**
@@ -58,6 +59,8 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     const [view] = await observeFault(row, {
       clientCommand: [...(await attachHost(router, 'client')), `${subnets.server}.2`],
       inject: async () => {
+        // For a power loss, the router drops packets first, so that the client never sees the server's
+        // sockets close.
         if (reboots) await applyRouterFault();
         if (signal !== undefined) server.kill(signal);
         if (signal === 'SIGKILL') await once(server, 'exit');

@@ -28,7 +28,10 @@ export async function startCluster(
   return { ...cluster, up, kubectl: cluster.kubectl() };
 }
 
-/** Rows run in parallel: pod faults on node-1, and each node fault on a node of its own. */
+/**
+ * Tests the faults in parallel: pod faults on node-1, and each node fault on a separate node. Faults that
+ * affect kube-proxy run in a second batch, because that proxy may serve other nodes too.
+ */
 export async function checkContract(t: Test, options: ClusterOptions): Promise<void> {
   const batches = [
     selectedRows.filter(({ hitsProxy }) => !hitsProxy),

@@ -1,4 +1,5 @@
-// The client and the server for the tests of the fault contract (table.ts). This file is passed to `node
+// The client and the server with which tests observe how a fault affects TCP connections. table.ts lists the
+// expected effects. This file is passed to `node
 // --eval`, so it may import only Node.js modules. usage: server [MARKER_FILE] | client HOST... | measure HOST
 // udp|tcp | api
 import { createSocket } from 'node:dgram';
@@ -95,6 +96,8 @@ async function runClient(hosts: string[]): Promise<void> {
     busy.replyCount = 0;
     const newConnection = new Connection(host);
     await sleep((observationMs * 3) / 4);
+    // `silent` means that the TCP handshake got no response. `accepted` means that the handshake succeeded,
+    // but no data came back.
     const stalledState = newConnection.socket.connecting ? 'silent' : 'accepted';
     return {
       fresh: newConnection.state === 'hangs' ? stalledState : newConnection.state,

@@ -47,6 +47,8 @@ export async function observeFault(
     const views: PeerView[] = await readLine().finally(heal);
     child.stdin.write('healed\n');
     const healedOutcomes: Outcome[] = await readLine();
+    // `busy` is the state of a connection that keeps sending data. `healed` is its state after the fault, if
+    // it was still open.
     return views.map((view, index) => ({
       ...view,
       // Linux closes the socket of a killed process with a reset if it happens to have unread data.

@@ -46,7 +46,7 @@ export interface HostFailure {
 }
 
 export interface ContractRow {
-  /** A DNS label. */
+  /** The test case's name, which is also the name of its server pod. */
   readonly name: string;
   /** The arguments of `chaos inject`. The server is POD on NODE, and the client is the pod CLIENT. */
   readonly command: string;

@@ -16,6 +16,10 @@ interface RunningCommand {
 }
 
 interface Outcome {
+  /**
+   * `refused` means that the built-in kubectl rejects the command as unsupported. `known` means that the
+   * results differ on purpose.
+   */
   readonly verdict: 'same' | 'refused' | 'known' | 'differs';
   readonly expected: string;
   readonly actual: string;
@@ -34,6 +38,7 @@ const quietMs = 700;
  */
 export class Comparison {
   readonly #kubectlPath: string;
+  /** A cluster without controllers, so that only the commands change its objects. */
   #staticCluster: Promise<ResettableCluster> | undefined;
   #describeCluster: Promise<ResettableCluster> | undefined;
   #kubeletCluster: Promise<ResettableCluster> | undefined;
@@ -45,8 +50,8 @@ export class Comparison {
   async run({ name, steps }: Case): Promise<Outcome> {
     const needsKubelet = /^(logs|exec|attach|top)/.test(name);
     const fixture = await this.#ensureCluster(name, needsKubelet);
-    // Upgrade cases compare neither output nor managedFields, because both differed for `apply` in earlier
-    // kubelab releases.
+    // A step with the client `released` imitates `apply` of an earlier kubelab release. Its output and
+    // managedFields differed from kubectl's, so they are not compared.
     const isUpgrade = steps.some(({ client }) => client === 'released');
     const runSteps = async (sequence: readonly Step[]) => {
       const outputs: string[] = [];
@@ -137,6 +142,7 @@ export class Comparison {
   }
 }
 
+/** Returns the exit code, or 'runs' if the command is still running when its output stops changing. */
 async function untilOutputSettles(
   { output, code }: RunningCommand,
   waitMsMax: number,

@@ -1,4 +1,7 @@
-/** One command. `line` has the arguments of kubectl, with single quotes around those that have spaces. */
+/**
+ * One kubectl command of a comparison test. `line` contains the arguments, and an argument with spaces is
+ * enclosed in single quotes. `input` is sent to stdin.
+ */
 export interface Step {
   readonly line: string;
   readonly input?: string;

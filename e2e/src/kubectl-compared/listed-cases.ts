@@ -4,7 +4,8 @@ import { describedTypes } from './described-objects.js';
 /**
  * Hand-written kubectl command lines, each of which must behave the same with the stock and the built-in
  * kubectl. They cover what flag-cases.ts does not generate: specific arguments, and three or more flags.
- * objects.ts defines the objects and files.
+ * objects.ts defines the objects and files. `odd` stands for an invalid value, `absent` names a missing
+ * object, and Widget is a custom resource.
  */
 export const listedCases = `
 delete -f two.yaml -l app=web

@@ -22,7 +22,10 @@ const randomValueMasks: readonly Mask[] = [
   [/(?<= {2})(AGE|(\d+[smh])+)( +|$)/gm, 'AGE '],
 ];
 
-/** Help and debugging output, which describes the program itself, and spaces at the ends of lines. */
+/**
+ * These masks remove trailing spaces, and the help, version and debug texts that are specific to each
+ * program.
+ */
 const wordingMasks: readonly Mask[] = [
   [/^[EWI]\d{4} .*\n/gm, ''],
   [/(allowed formats are|Please review the fields above|invalid argument .*? for)[\s\S]*/, '$1'],

@@ -101,6 +101,7 @@ export function generateApplyCase(random: Random, caseNumber: number): Case {
     client,
   });
   const name = `apply in turns ${caseNumber}`;
+  // Every third case tests an upgrade: the client `released` imitates `apply` of an earlier kubelab release.
   if (caseNumber % 3 === 0) return { name, steps: [makeApplyStep('released'), makeApplyStep()] };
   const pickConflictStep = () => ({ line: pick(...conflictingCommands) ?? '' });
   const finalApply = makeApplyStep();
@@ -119,6 +120,7 @@ export function generateApplyCase(random: Random, caseNumber: number): Case {
 
 function randomTemplate(random: Random): string {
   const { pick } = createPickers(random);
+  // Picks one of the space-separated words. Each extra space adds the empty string as a choice.
   const pickWord = (words: string) => pick(...words.split(' '));
   const pickField = () =>
     pickWord(String.raw`.a .a .m .n .s .f .b .odd ['a'] ['n','s'] .k\.e/y ['k\.e/y'] ['k.e/y'] .9`);

@@ -51,6 +51,7 @@ export class ResettableCluster {
   readonly directory: string;
   readonly #client: Client;
   readonly #initialObjects: readonly KubeObject[];
+  /** The stored objects as of the last reset, with which changes are detected. */
   readonly #baselineObjects = new Map<string, KubeObject>();
   /**
    * The kinds to search for changes. Recently changed kinds come first, so that the search can stop early.
@@ -136,6 +137,7 @@ export class ResettableCluster {
     return (await this.#client.for(kindOf(kind)).list({ fieldSelector })).items;
   }
 
+  /** Reads the etcd revision from a list's resourceVersion. Any kind with few objects would do. */
   async #currentRevision(): Promise<number> {
     return Number((await this.#client.for(kindOf('LimitRange')).list()).resourceVersion);
   }

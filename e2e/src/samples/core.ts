@@ -1,5 +1,6 @@
 // Valid configuration, policy and Node objects. Validation tests mutate their fields one at a time (see
-// sample.ts).
+// sample.ts). `onlyPaths` limits which fields are mutated, `extraValues` lists more values to try,
+// `createOnly` skips updates, and `sortCauses` ignores the order of validation errors.
 
 import { conditions, selector, timestamp } from './parts.js';
 import type { Sample } from './sample.js';

@@ -1,5 +1,6 @@
 // Valid admission, API server and device allocation objects. Validation tests mutate their fields one at a
-// time (see sample.ts).
+// time (see sample.ts). `onlyPaths` limits which fields are mutated, `extraValues` lists more values to try,
+// and `createOnly` skips updates.
 
 import { conditions, nodeSelector } from './parts.js';
 import type { Sample } from './sample.js';

@@ -1,5 +1,6 @@
 // Valid Services and other networking objects. Validation tests mutate their fields one at a time (see
-// sample.ts).
+// sample.ts). `onlyPaths` limits which fields are mutated, `extraValues` lists more values to try, and
+// `createOnly` skips updates.
 
 import { conditions } from './parts.js';
 import type { Sample } from './sample.js';

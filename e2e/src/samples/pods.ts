@@ -1,4 +1,5 @@
-// Valid pods. Validation tests mutate their fields one at a time (see sample.ts).
+// Valid pods. Validation tests mutate their fields one at a time (see sample.ts). `extraValues` lists more
+// values to try, `createOnly` skips updates, and `sortCauses` ignores the order of validation errors.
 
 import { conditions, containers, inertPodFields, selector, timestamp } from './parts.js';
 import type { Sample } from './sample.js';
@@ -143,6 +144,7 @@ export const containerSamples: readonly Sample[] = [
 
 const requiredAffinityKey = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferredAffinityKey = 'preferredDuringSchedulingIgnoredDuringExecution';
+/** Annotations that Kubernetes validates or warns about. */
 const specialAnnotations = [
   ['kubernetes.io/config.mirror', 'a'],
   ['controller.kubernetes.io/pod-deletion-cost', '+1'],

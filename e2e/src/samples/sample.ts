@@ -11,9 +11,12 @@ export interface Sample {
   readonly body: string;
   /** Only these fields and their descendants are mutated. Default: all. */
   readonly onlyPaths?: readonly string[];
-  /** The fields below these paths are not mutated, because another sample covers them. */
+  /** The fields nested below these paths are not mutated, because another sample covers them. */
   readonly skippedPaths?: readonly string[];
-  /** These paths are never mutated. */
+  /**
+   * These fields themselves are not mutated, because kubelab's response is known to differ from that of
+   * Kubernetes.
+   */
   readonly fixedPaths?: readonly string[];
   /** Additional values to try in create and update requests, by path. */
   readonly extraValues?: Readonly<Record<string, readonly unknown[]>>;

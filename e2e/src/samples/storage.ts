@@ -1,4 +1,6 @@
 // Valid pod volumes and storage objects. Validation tests mutate their fields one at a time (see sample.ts).
+// `onlyPaths` limits which fields are mutated, `extraValues` lists more values to try, and `createOnly` skips
+// updates.
 
 import { conditions, containers, nodeSelector, selector } from './parts.js';
 import { podSample } from './pods.js';

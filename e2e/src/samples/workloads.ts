@@ -1,4 +1,6 @@
 // Valid workload and scaling objects. Validation tests mutate their fields one at a time (see sample.ts).
+// `onlyPaths` limits which fields are mutated, `extraValues` lists more values to try, and `sortCauses`
+// ignores the order of validation errors.
 
 import { conditions, containers, selector, timestamp } from './parts.js';
 import type { Sample } from './sample.js';
@@ -73,8 +75,8 @@ export const batchSamples: readonly Sample[] = [
         uncountedTerminatedPods: {succeeded: [a], failed: [a2]}}}`,
       { 'status.conditions.0.type': ['Complete', 'Failed', 'SuccessCriteriaMet', 'FailureTarget'] },
     ),
-    // kube-apiserver drops the connection for a successPolicy without completions
-    // (docs/reference/differences.md).
+    // This field is not mutated, because kube-apiserver drops the connection for a successPolicy without
+    // completions (docs/reference/differences.md).
     fixedPaths: ['spec.completions'],
   },
   workloadSample(

@@ -127,7 +127,7 @@ t.test('a selector narrows the objects of a file', async (t) => {
   t.equal(await kubectl('get -f - --ignore-not-found -o name', twoConfigMaps), 'configmap/db');
 });
 
-t.test('apply removes nulls and dropped keys, whoever applied or changed them', async (t) => {
+t.test('apply removes keys that are null or missing in the manifest, even if another client wrote them', async (t) => {
   const apply = (name: string, data: string) =>
     kubectl('apply -f - -o jsonpath={.data}', configMapYaml(name, data));
   t.equal(await apply('own', '{ a: a, b: b, c: null }'), '{"a":"a","b":"b"}');
@@ -135,6 +135,7 @@ t.test('apply removes nulls and dropped keys, whoever applied or changed them', 
   t.equal(await apply('own', '{ a: null }'), '{"z":"z"}');
   const skip = missingKubectl();
   if (skip !== undefined) return void t.pass('objects that the stock kubectl applied', { skip });
+  // The `released` case imitates earlier kubelab releases, whose built-in kubectl used server-side apply.
   const serverSideFlags = ['--server-side', '--field-manager=kubelab-kubectl'];
   for (const [name, flags] of Object.entries({ stock: [], released: serverSideFlags })) {
     const { code } = await cluster

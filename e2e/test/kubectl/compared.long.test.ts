@@ -20,6 +20,7 @@ const commandCases = [...listedCases, ...generateFlagCases()];
 /** The sample omits these cases, because they need a second cluster or spend time waiting. */
 const slowCasePattern =
   /^(logs|exec|attach|top|wait|rollout status|describe \w+$)|--(watch|watch-only|wait|attach|stdin)( |$)/;
+/** The default sample has one JSONPath case, one apply case, and about one in 50 of the fast commands. */
 const cases =
   caseFilter === undefined
     ? [
@@ -38,6 +39,8 @@ const timeout = 120_000 + 5_000 * cases.length;
 t.setTimeout(timeout);
 
 t.test('the built-in kubectl matches the real kubectl, or rejects the command', { timeout }, async (t) => {
+  // `refused` counts commands that the built-in kubectl does not support, and `known` counts intentional
+  // differences.
   const verdictCounts = { same: 0, refused: 0, known: 0, differs: 0 };
   for (const testCase of cases) {
     const { verdict, expected, actual } = await comparison.run(testCase);

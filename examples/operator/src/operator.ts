@@ -10,7 +10,10 @@ import {
   type V1Deployment,
 } from '@kubernetes/client-node';
 
-/** ConfigMaps with this label are sites. Each key is a page. */
+/**
+ * A ConfigMap with this label describes a static website, called a site here. Each key is the file name of a
+ * web page.
+ */
 export const siteLabel = 'example.com/site';
 /** The number of web servers for a site; the default is 1. */
 export const replicasAnnotation = 'example.com/replicas';

@@ -1,3 +1,6 @@
+// Tests the example operator, which runs a web server Deployment for each site. A site is a labelled
+// ConfigMap that holds web pages.
+
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import {

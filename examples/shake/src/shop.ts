@@ -1,6 +1,7 @@
 /*
- * An operator for Shops. Each gets a password in two Secrets, a ConfigMap for each till, and one for its
- * orders, which a finalizer removes. It is correct unless its argument names a mistake (../README.md).
+ * An operator for the Shop custom resource. Each Shop gets two Secrets with the same password, one ConfigMap
+ * per till (cash register), and an orders ConfigMap, which a finalizer removes. The operator is correct
+ * unless its command-line argument enables one of the deliberate bugs in `mistakes` (../README.md).
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -96,6 +97,7 @@ function ownedBy({ metadata: { name, uid } }: Shop) {
   return { ownerReferences: [{ apiVersion: 'example.com/v1', kind: 'Shop', name, uid, controller: true }] };
 }
 
+/** Whether a change or a retry requires another reconciliation. */
 let isDue = false;
 let wake: () => void = () => undefined;
 

@@ -1,3 +1,5 @@
+// An HTTP server that responds with JSON that describes the request and the pod that served it.
+
 import { createServer } from 'node:http';
 
 const { PORT = '8080', POD_IP = '', POD_NAME, HOSTNAME = '', NODE_NAME = '' } = process.env;
@@ -6,6 +8,7 @@ const { PORT = '8080', POD_IP = '', POD_NAME, HOSTNAME = '', NODE_NAME = '' } = 
 // arrived for this long.
 const quietMs = 1_000;
 const drainMsMax = 10_000;
+// This shutdown timer starts at SIGTERM, and each later request restarts it.
 let quiet;
 
 const server = createServer((request, response) => {

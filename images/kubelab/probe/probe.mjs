@@ -6,10 +6,12 @@ import https from 'node:https';
 import { connect } from 'node:net';
 
 const settings = JSON.parse(process.argv[2]);
+// `rate` is in requests per second. `send` is the text to write to a TCP connection, and `response` is text
+// that the reply must contain.
 const { url, rate, timeoutMs, keepAlive, send, response, method, headers, body, statuses, via } = settings;
 const target = new URL(url);
 const transport = target.protocol === 'https:' ? https : http;
-// Like the kubelet's probes, it accepts any certificate.
+// Like the kubelet's probes, this client accepts any certificate.
 const agent = new transport.Agent({ keepAlive, rejectUnauthorized: false });
 const requestOptions = {
   agent,
@@ -25,7 +27,10 @@ const requestOptions = {
 };
 const idleSockets = new Set();
 const lookupIntervalMs = 500;
-/** libuv runs only two at a time, and cannot cancel the others, so a backlog would delay all later requests. */
+/**
+ * libuv runs only two DNS lookups at a time, and cannot cancel queued lookups, so a backlog would delay all
+ * later requests.
+ */
 const pendingLookupsMax = 2;
 const lookups = { pending: 0, startedMs: -Infinity, latest: undefined };
 

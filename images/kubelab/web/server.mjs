@@ -1,3 +1,5 @@
+// A static file server, which the built-in image kubelab/web runs.
+
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { createServer } from 'node:http';

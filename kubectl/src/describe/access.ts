@@ -18,6 +18,8 @@ export function ruleRows(rules: readonly PolicyRule[]): string[][] {
       verbsByTarget.set(target, new Set([...(verbsByTarget.get(target) ?? []), ...verbs]));
     urlRows.push(...nonResourceURLs.flatMap((url) => verbs.map((verb) => [verb, '', '', '', url])));
   }
+  // Before the final formatting, a row is [verbs, group, resource, resource name, URL]. Each cell sorts as if
+  // it ended in `]`, like a list printed by Go.
   const sortKey = (row: readonly string[]) => `${row.join(']')}]`;
   return [
     ...[...verbsByTarget].map(([target, verbs]) => [[...verbs].join(' '), ...target.split('\t'), '']),

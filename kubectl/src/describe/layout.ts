@@ -78,7 +78,10 @@ export function labelLines(metadata: ObjectMeta): Lines {
   return [listLines('Labels', formatPairs(metadata.labels)), annotationLines(metadata)];
 }
 
-/** A long or multi-line value is printed below its key and truncated. */
+/**
+ * If an annotation has several lines or more than 138 characters, its value is printed below its key, and
+ * each line is truncated to that length.
+ */
 export function annotationLines({ annotations = {} }: ObjectMeta): Lines {
   const keys = Object.keys(annotations).filter((key) => key !== lastAppliedAnnotation);
   const linesOf = (key: string) => {

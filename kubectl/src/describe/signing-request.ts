@@ -46,6 +46,7 @@ function nameText({ tag, bytes }: DerElement): string {
 
 function subjectLines(request: string): Lines {
   const bytes = Buffer.from(atob(request).split('-----')[2] ?? '', 'base64');
+  // CertificationRequestInfo (RFC 2986) holds the version, subject, public key and attributes.
   const [, subject, , requestAttributes] = childrenOf(childrenOf(childrenOf({ bytes })[0])[0]);
   const findValuesByOid = (entries: readonly DerElement[], oid: string) =>
     entries

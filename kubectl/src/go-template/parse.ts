@@ -9,8 +9,10 @@ export interface Operand {
   readonly fields: readonly string[];
 }
 
+/** The commands that `|` separates. Each command is a list of operands. */
 export type Pipeline = readonly (readonly Operand[])[];
 
+/** One `{{...}}` in a template, with its body if it opens a block. */
 export interface Action {
   /** `if`, `with`, `range`, or empty. */
   readonly keyword: string;
@@ -55,6 +57,7 @@ export function parseTemplate(text: string): TemplateNode[] {
       nodes: chainedAction?.body ?? block.action.elseBody,
     });
   };
+  // Even indexes hold literal text, and odd indexes hold the contents of actions.
   const parts = text.split(actionPattern);
   for (const [index, part] of parts.entries())
     if (index % 2 === 0) addNode(applyTrimMarkers(part, parts[index - 1], parts[index + 1]));

@@ -73,6 +73,7 @@ async function loadResources(
       throw new KubectlError(`the file ${name} is not in or below ${path}`);
     return `${path}/${name}`;
   };
+  // A layer is one kustomization (a base or an overlay) with the objects that it has loaded.
   const layer: Layer = { session, settings, resources: [], pathOf };
   for (const name of [...requireList(settings.resources), ...requireList(settings.bases)].map(String))
     layer.resources.push(

@@ -1,3 +1,5 @@
+// Applies the generators, patches and other settings of one kustomization.yaml to its objects.
+
 import {
   isKubeObject,
   isObject,
@@ -27,7 +29,7 @@ export interface BuildSession {
   warn(line: string): void;
 }
 
-/** One kustomization, and the objects that it has so far. */
+/** One kustomization (a base or an overlay), and the objects that it has loaded or generated so far. */
 export interface Layer {
   readonly session: BuildSession;
   readonly settings: JsonObject;
@@ -41,8 +43,8 @@ export function requireList(value: unknown): unknown[] {
 }
 
 /**
- * Throws if the map has a key that is not in the space-separated `keys`, so that no setting is silently
- * ignored.
+ * Throws if the map has a key that is not in the space-separated `allowedKeys`, so that no setting is
+ * silently ignored.
  */
 export function requireKnownKeys(value: unknown, allowedKeys: string): JsonObject {
   if (!isObject(value)) throw new KubectlError('invalid Kustomization: a map is expected');

@@ -87,6 +87,7 @@ export function setImage(object: KubeObject, { name, newName = name, newTag, dig
   });
 }
 
+/** Merges `pairs` into the map at a dotted path, and creates any missing maps along the path. */
 export function mergeAt(object: JsonObject, path: string, pairs: unknown): void {
   const map = path.split('.').reduce((parent, key) => {
     const child = parent[key];

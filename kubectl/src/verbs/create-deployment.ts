@@ -10,6 +10,7 @@ export const createDeployment: Verb = {
   async run(session) {
     const { args } = session;
     const name = session.newName();
+    // This call only throws if the flag is missing. The flag can list several images.
     args.required('image');
     const images = args.list('image');
     if (images.length > 1 && args.command.length > 0)

@@ -15,7 +15,7 @@ const securityContextByProfile = new Map<string, Container['securityContext']>([
   ['sysadmin', { privileged: true }],
 ]);
 
-/** The pod, and the container to attach to. */
+/** The pod, and the name of the container to attach to. The name is empty if there is no debug container. */
 type DebugTarget = readonly [Pod, string];
 
 export const debug: Verb = {

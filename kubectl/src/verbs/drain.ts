@@ -65,6 +65,7 @@ export const drain: Verb = {
         session.warn(
           `error: unable to drain node "${name}" due to error: ${joinErrors(failures)}, continuing command...`,
         );
+        // `amongOthers` is the wording that kubectl uses if the command reports several errors.
         session.errors.push(
           new KubectlError(failures.join('\n'), { prefix: '', amongOthers: joinErrors(failures) }),
         );

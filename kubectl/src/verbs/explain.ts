@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { fetchServedKinds, resolveKind } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
 
-/** The parts of an OpenAPI v3 schema that are shown. */
+/** The parts of an OpenAPI v3 schema that `kubectl explain` shows. */
 interface Schema {
   readonly $ref?: string;
   readonly allOf?: readonly Schema[];

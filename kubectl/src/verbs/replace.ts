@@ -45,6 +45,7 @@ async function replaceObject(session: Session, { kind, object }: ObjectWithKind)
 
 /** Deletes and recreates the objects, which can change immutable fields. */
 async function recreate(session: Session): Promise<void> {
+  // This call throws if `-f` is missing.
   session.args.required('filename');
   const targets = await resolveTargets(session, { usesFileContents: true });
   if (session.errors.length > 0) return;

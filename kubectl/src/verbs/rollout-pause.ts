@@ -21,6 +21,8 @@ export const rolloutResume: Verb = {
 async function setPaused(session: Session, shouldPause: boolean): Promise<void> {
   const workloads = await readSelectedObjects(session, { allowsBareType: true });
   if (workloads.length === 0) reportNoResources(session);
+  // In `rollout resume`, kubectl prints a single read error without its "Error from server" prefix if other
+  // errors follow.
   if (!shouldPause) session.shortenErrors();
   await session.tryEach(workloads, async (workload) => {
     const { metadata, spec }: Deployment = workload.object;

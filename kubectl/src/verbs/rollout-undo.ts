@@ -21,6 +21,8 @@ export const rolloutUndo: Verb = {
   fieldManager: 'kubectl',
   async run(session) {
     const workloads = await readSelectedObjects(session, { allowsBareType: true });
+    // To match kubectl, read errors are printed after rollback errors, and a single read error then loses its
+    // "Error from server" prefix.
     session.shortenErrors();
     const readErrors = session.errors.splice(0);
     await session.tryEach(workloads, async (workload) =>

@@ -12,6 +12,7 @@ export const scale: Verb = {
   flags: ['--replicas=COUNT', '--current-replicas=COUNT', '--record', ...targetFlags, ...writeFlags],
   fieldManager: 'kubectl',
   async run(session) {
+    // This call throws if the flag is missing.
     session.args.required('replicas');
     const replicas = session.args.integer('replicas') ?? -1;
     if (replicas < 0)
@@ -29,7 +30,7 @@ export const scale: Verb = {
       throw new RefusedError('--current-replicas for several objects');
     for (const workload of workloads) {
       if (session.dryRun !== 'client') await setReplicas(session, workload, replicas);
-      // Like kubectl, prints the object as it was before.
+      // As in kubectl, the output shows the object as it was before scaling.
       session.report(workload, 'scaled');
     }
   },

@@ -15,6 +15,7 @@ export const wait: Verb = {
   async run(session) {
     const { args, context } = session;
     const conditionText = args.text('for') ?? '';
+    // `isMet` is undefined for `--for=delete`, which has no object to test.
     const isMet = conditionText.toLowerCase() === 'delete' ? undefined : parseCondition(conditionText);
     const timeoutMs = args.durationMs('timeout') ?? timeoutMsDefault;
     const deadlineMs = timeoutMs < 0 ? Number.POSITIVE_INFINITY : context.clock.monotonicMs() + timeoutMs;

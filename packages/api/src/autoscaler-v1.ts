@@ -147,6 +147,7 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
   const metrics = decodeAnnotation('MetricSpec', () => parseMetrics('metrics', 'target'));
   if (typeof target === 'number' || metrics.length === 0)
     metrics.push(cpuMetric(typeof target === 'number' ? target : undefined));
+  // The annotation uses Go's capitalized field names, so the first letter of each key is lowercased.
   const [behavior] = decodeAnnotation('HorizontalPodAutoscalerBehavior', () =>
     listOf([
       JSON.parse(

@@ -54,7 +54,10 @@ function conversionOf(kind: KindInfo): Conversion {
   return conversion;
 }
 
-/** Fields with different names in core/v1 and events.k8s.io/v1. */
+/**
+ * The Event fields whose names differ. Column 0 is the name in core/v1, and column 1 is the name in
+ * events.k8s.io/v1.
+ */
 const eventFields = [
   ['involvedObject', 'regarding'],
   ['message', 'note'],

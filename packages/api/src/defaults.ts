@@ -113,7 +113,7 @@ function innerType(type: FieldType): string | undefined {
   return type.is === 'scalar' ? undefined : innerType(type.of);
 }
 
-/** Defaults of a kind that are applied before those of its types. */
+/** For kinds that use the rule tables, these functions run first, before the tables' per-type defaults. */
 const kindDefaults: Readonly<Record<string, Defaulter>> = {
   '/PersistentVolume': (object) => {
     defaultToPending(object);

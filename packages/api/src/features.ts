@@ -8,8 +8,8 @@ export interface Feature {
   /** The last minor version in which the feature is enabled by default. */
   readonly until?: number;
   /**
-   * kubelab also enables the feature in the versions before `since`, because kubelab shipped it before the
-   * version was selectable.
+   * kubelab also enables the feature in the versions before `since`, because kubelab already had the feature
+   * before users could select a Kubernetes version.
    */
   readonly isEarly?: true;
   /**

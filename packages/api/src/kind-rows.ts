@@ -8,7 +8,7 @@ export type KindRow = Pick<
   'group' | 'version' | 'kind' | 'resource' | 'namespaced' | 'schema' | 'verbs' | 'subresources'
 >;
 
-/** Parses a line of generated/resources.ts. */
+/** Parses a line of generated/resources.ts, in which `-` stands for the core group. */
 export function parseResource(line: string): KindRow {
   const [groupVersion = '', kind = '', resource = '', scope, schema = '', verbs = '', ...subresourceEntries] =
     line.split(' ');
@@ -45,7 +45,10 @@ function withRbacVerbs(subresource: SubresourceInfo): SubresourceInfo {
   return { ...subresource, verbs };
 }
 
-/** Combines the KindFacts of `built-in/` with the data imported from Kubernetes' OpenAPI documents. */
+/**
+ * Combines each kind's hand-written properties from `built-in/` (`kindFacts`, such as short names) with the
+ * data imported from Kubernetes' OpenAPI documents.
+ */
 export function buildKindRows(): (KindRow & Partial<KindInfo>)[] {
   const linesByKind = new Map(
     resources.map((line) => [line.split(' ', 2).join(' ').replace('-/', ''), line]),

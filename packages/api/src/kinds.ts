@@ -19,7 +19,7 @@ const scaleSubresource: SubresourceInfo = {
 
 type KindDefinition = Pick<KindInfo, 'group' | 'version' | 'kind' | 'resource'> & Partial<KindInfo>;
 
-/** Adds the values that most kinds share. */
+/** Completes a kind's definition with the defaults that most kinds share. */
 function defineKind(fields: KindDefinition): KindInfo {
   const { group, version, kind } = fields;
   const subresources = fields.subresources ?? [];

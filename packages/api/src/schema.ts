@@ -79,6 +79,7 @@ export function objectType(name: string): ObjectType {
     typeCache.set(name, builtType);
     return builtType;
   }
+  // The generated table lists each type's fields as `NAME TYPE OPTION...`, separated by semicolons.
   const text = table[name];
   if (text === undefined) return emptyType;
   const fields = new Map(

@@ -20,7 +20,8 @@ export const gitVersionOf = (cluster: Versioned): string => `${releaseOf(cluster
 
 /**
  * Reads `1.37` or `1.37-lenient`, and the forms of other tools: `v1.37.2`, `1.37.x`. Returns undefined for
- * other texts, and for versions that kubelab does not support.
+ * other texts, and for versions that kubelab does not support. A lenient version also accepts input that is
+ * valid in the oldest supported version.
  */
 export function parseVersion(text: string): KubernetesVersion | undefined {
   const [, digits, lenientSuffix] = /^v?1\.(\d+)(?:\.(?:\d+|x))?(-lenient)?$/.exec(text.trim()) ?? [];

@@ -94,6 +94,7 @@ t.test('schema fields that allow several types are decoded by the type of their 
     };
   };
   const schemaPath = 'spec.versions[0].schema.openAPIV3Schema';
+  // Each row has an input schema, the schema after decoding, and the paths of its unknown fields.
   const rows: [unknown, unknown, string[]][] = [
     [{ additionalProperties: true }, { additionalProperties: true }, []],
     [

@@ -9,7 +9,10 @@ const withDefaults = (resourceName: string, body: object) => {
   return decodeWithDefaults(kind, { metadata: { name: 'x' }, ...body });
 };
 
-/** A kind, an object, and the fields that Kubernetes adds to it. */
+/**
+ * Each case has a resource name as kubectl accepts it, an object, and the fields that are expected after
+ * defaulting.
+ */
 const cases: readonly (readonly [kind: string, body: object, filled: object])[] = [
   [
     'sts',

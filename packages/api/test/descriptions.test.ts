@@ -134,7 +134,7 @@ t.test('fields with the same name share a description, unless their type overrid
   t.end();
 });
 
-t.test('lines are parsed as documented in texts.ts', (t) => {
+t.test('the description format supports group headers, shared entries and continuation lines', (t) => {
   const source =
     '\n@ a.v1\nOne, Two: Both.\n  name: How it is\n      called.\nOne:\n  at: When.\n@ b.v1\nThree: 3.\n';
   t.strictSame(parseTexts(source), [

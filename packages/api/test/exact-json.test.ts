@@ -1,7 +1,7 @@
 import t from 'tap';
 import { jsonText, parseExact } from '../src/index.js';
 
-t.test('64-bit integers are exact, everything else is as in JSON.parse', async (t) => {
+t.test('large 64-bit integers parse to exact bigints, and all other values parse as with JSON.parse', async (t) => {
   const largeInteger = 1234567890123456789n;
   for (const [text, value] of [
     ['1234567890123456789', largeInteger],

@@ -55,6 +55,8 @@ t.test(
           `${openApiRow.resource}/${subresource.name}`,
         );
       }
+      // This helper returns two booleans: whether the OpenAPI document has the subresource, and whether
+      // kubelab's kind has it.
       const presenceInBoth = (name: string) =>
         [openApiRow, kind].map((resource) =>
           resource.subresources.some((subresource) => subresource.name === name),

@@ -51,6 +51,7 @@ t.test('each feature names only kinds and fields that exist in its first Kuberne
   t.strictSame(unavailableNames, []);
 });
 
+// `lateKinds` lists the kinds that the oldest supported Kubernetes version lacks.
 t.test('each new kind belongs to a feature, so that older versions do not serve it', async (t) => {
   t.strictSame(
     lateKinds.filter((kind) => featureOf(kind) === undefined),
@@ -66,6 +67,7 @@ t.test('parseVersion accepts common version formats and rejects unsupported vers
 });
 
 t.test('features depend on the version, and are not enforced if it has the suffix "-lenient"', async (t) => {
+  // A cluster without a version behaves like the oldest supported version.
   const clusters = [
     {},
     clusterWithVersion('1.35'),
@@ -97,6 +99,8 @@ t.test('only new objects get the defaults of a later version', async (t) => {
     spec: { template: { spec: podSpec } },
   });
   const [updatedSet, createdSet] = [deepClone(storedSet), deepClone(storedSet)];
+  // `applyLateRules` drops disabled fields and adds version-dependent defaults. Its third argument is the
+  // stored object.
   applyLateRules(kind, updatedSet, storedSet, clusterWithVersion('1.37'));
   t.strictSame(updatedSet, storedSet);
   applyLateRules(kind, createdSet, undefined, clusterWithVersion('1.37'));

@@ -67,7 +67,7 @@ export interface ApiFault {
   readonly retryAfterSeconds?: number;
   /** Required for `delay` and `lagWatch`, optional for `holdWatch`. */
   readonly delayMs?: number;
-  /** Only for `staleList`: a resourceVersion. Default: the revision at the injection. */
+  /** Only for `staleList`: a resourceVersion. Defaults to the current revision when the fault is injected. */
   readonly revision?: number;
   /** Only for `staleList`: treats lists without a resourceVersion as if they had asked for version 0. */
   readonly anyVersion?: true;
@@ -114,7 +114,9 @@ export interface FaultActivity {
 /** The maximum number of faults that one component applies at a time. */
 export const desiredFaultsMax = 100;
 
-/** Wire methods of each apiserver, for members of `kubelab:operators`. */
+/**
+ * The RPC methods that set and list an apiserver's faults. Callers must be in the group `kubelab:operators`.
+ */
 export const apiFaultMethods = {
   /**
    * { faults: DesiredFault<ApiFault>[] } -> { faults: FaultActivity[] }. Replaces the list: known ids keep

@@ -33,9 +33,12 @@ export interface CombinedProcessEffect {
   readonly process: 'running' | 'asleep' | 'down';
   /** Always `running` unless the component is a kubelet. */
   readonly pods: PodsState;
-  /** The process gets no time to shut down. */
+  /** Whether the process is killed without a graceful shutdown. */
   readonly killed: boolean;
-  /** In a power-off: the kubelet that must cut the network before the process is killed. */
+  /**
+   * Set for a power-off fault. Names the kubelet that must cut the node's network before the process is
+   * killed.
+   */
   readonly silencedBy: string | undefined;
 }
 
@@ -69,6 +72,7 @@ export interface LinkSegment {
   readonly lossRate: number;
   /** Infinity without a limit. */
   readonly bandwidthBytesPerSecond: number;
+  /** Whether a TCP connection is reset when it sends data. */
   readonly reset: boolean;
 }
 

@@ -26,14 +26,12 @@ export interface FailoverReport {
   readonly watchResumeGapMs: number | null;
   readonly rescheduleMs: number | null;
   readonly failedRequests: number | null;
+  /** The longest time without a response from etcd. */
   readonly longestSilenceMs: number | null;
   readonly text: readonly string[];
 }
 
-/**
- * A fault from its injection to its end. Times are those of the World's clock,
- * in milliseconds since the epoch.
- */
+/** A fault from its injection to its end. Times are in milliseconds since the epoch. */
 export interface FaultRecord {
   /** `f1`, `f2`, ... */
   readonly id: string;
@@ -80,7 +78,7 @@ export const chaosMethods = {
   follow: 'chaos.follow',
 } as const;
 
-/** Further methods of chaos-0, for the consistency checker (the "verdict"), labs and scenarios. */
+/** The RPC methods of chaos-0 for the consistency checker (the "verdict"), labs and scenarios. */
 export const liveMethods = {
   /** { clients? } -> VerdictReport */
   start: 'verdict.start',
@@ -131,7 +129,10 @@ export interface Counterexample {
 
 export type VerdictState = 'off' | 'watching' | 'clean' | 'violated' | 'undecided';
 
-/** The results of the checker that runs together with the chaos engine. */
+/**
+ * The results of the consistency checker, which observes etcd, watches, controllers and Services while faults
+ * are injected.
+ */
 export interface VerdictReport {
   readonly state: VerdictState;
   readonly sinceMs: number;
@@ -139,6 +140,7 @@ export interface VerdictReport {
     readonly operations: number;
     /** The number of operations whose outcome is unknown. */
     readonly unknown: number;
+    /** Operations that completed before this time, in milliseconds since the epoch, have been checked. */
     readonly checkedTo: number;
     readonly linearizable: boolean | null;
     readonly counterexample?: Counterexample;
@@ -175,7 +177,7 @@ export interface LabSummary extends Illustration {
   readonly name: string;
   readonly title: string;
   readonly goal: string;
-  /** Commands to run in parallel, each with an explanation of what it shows. */
+  /** Commands that the learner can run during the lab, each with an explanation of what it shows. */
   readonly look: readonly string[];
   /** The steps in the syntax of scenarios. */
   readonly steps: readonly string[];
@@ -203,7 +205,7 @@ export interface Lesson extends Illustration {
 export type ScenarioEvent =
   | {
       readonly atMs: number;
-      /** Counts from 1. The number of steps + 1 stands for problems outside of the steps. */
+      /** Counts from 1. A problem that belongs to no step gets the number after the last step. */
       readonly step: number;
       readonly state: 'running' | 'passed' | 'failed';
       readonly text: string;

@@ -2,8 +2,9 @@ import type { NodeDisturbance, NodeFacts, Peer } from './node-fault.js';
 import type { ResolvedSides } from './pod-fault.js';
 
 /**
- * The effects of a fault on specific instances. They are stored with the fault, so that a fault of `leader`
- * does not move to the next leader.
+ * The effects of a fault on specific instances. The chaos engine (chaos-0) stores them with the fault, so
+ * that a fault that targets `leader` does not move to the next leader. In each effect, `at` names the
+ * instance, and `ends` holds the two sides of a network fault.
  */
 export type Effect =
   | {
@@ -36,7 +37,10 @@ export type Effect =
       readonly at: string;
       readonly wholeNode: boolean;
       readonly killed: boolean;
-      /** In a power-off: the kubelet that has to cut the network before the process dies. */
+      /**
+       * Set for a power-off fault. Names the kubelet that must cut the node's network before the process is
+       * killed.
+       */
       readonly silencedBy?: string;
     }
   /**
@@ -82,10 +86,12 @@ export interface FaultPod {
 
 export type ClusterService = 'api' | 'dns';
 
-/** What chaos-0 has to look up before it derives a fault's effects. */
+/** The pods, nodes and Services that the chaos engine must look up before it computes a fault's effects. */
 export interface RequiredLookups {
   readonly targets: readonly string[];
-  /** Whether chaos-0 fetches `NodeFacts` from the targets' kubelets. */
+  /**
+   * Whether chaos-0 asks the targets' kubelets for their address ranges and supported faults (`NodeFacts`).
+   */
   readonly needsNodeFacts: boolean;
   readonly services?: readonly ClusterService[] | undefined;
 }
@@ -110,7 +116,7 @@ export interface LinkDisturbance {
   readonly duplicateRate?: number;
   readonly reorderRate?: number;
   readonly bandwidthBytesPerSecond?: number;
-  /** Blocks all messages, or only those listed in `messages`. */
+  /** Blocks all messages, or only the message types that the link fault lists. */
   readonly blocked?: true;
 }
 

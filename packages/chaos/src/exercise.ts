@@ -12,7 +12,10 @@ export const exerciseNamespace = 'exercise';
 /** The file that the step `backup` writes, in the learner's directory. */
 const exerciseBackupFile = 'exercise-backup.tar';
 
-/** Wire methods of chaos-0. One exercise is open at a time, and it survives a restart of chaos-0. */
+/**
+ * The RPC methods of chaos-0 for exercises. Each comment shows the request and the response. One exercise is
+ * open (in progress) at a time, and it survives a restart of chaos-0.
+ */
 export const exerciseMethods = {
   /** {} -> ExerciseList */
   list: 'exercise.list',
@@ -67,7 +70,7 @@ export interface ExerciseProgress {
 }
 
 export interface ExerciseList extends ExerciseProgress {
-  /** By level, then by topic and name. */
+  /** Sorted by level, then by topic and name. */
   readonly exercises: readonly ExerciseSummary[];
   /** One message for each file that is not a valid exercise. */
   readonly invalid: readonly string[];
@@ -89,7 +92,10 @@ export interface OpenExercise extends ExerciseSummary {
 
 export interface ExerciseCheck {
   readonly passed: boolean;
-  /** `text` states the goal. `saw` is the observation that contradicts it, without the cause. */
+  /**
+   * `text` states the goal. For an unmet goal, `saw` says what was observed instead, without revealing the
+   * cause.
+   */
   readonly goals: readonly { readonly text: string; readonly met: boolean; readonly saw?: string }[];
 }
 

@@ -4,6 +4,10 @@ import { arraySchema, durationSchema, integerSchema, stringSchema } from './sche
 
 const kindsWithoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
 
+/**
+ * The schema of a Fault's spec. `durationSchema` appends sample durations to a description that ends in
+ * "Examples:".
+ */
 const specSchema = {
   type: 'object',
   required: ['kind'],
@@ -46,6 +50,10 @@ const specSchema = {
   },
 } as const;
 
+/**
+ * The schema of a Fault's status. The number passed to `integerSchema` is the minimum, and that passed to
+ * `arraySchema` is maxItems.
+ */
 const statusSchema = {
   type: 'object',
   properties: {

@@ -81,7 +81,10 @@ export function describeFault(fault: Fault): string {
   return `${faultTypeOf(fault.kind).describe(fault)}${durationSuffix}`;
 }
 
-/** Returns `1 hit` or `3 hits`, or undefined for a fault whose hits are not counted. */
+/**
+ * Formats how many requests, packets or connections a fault has affected, such as `3 hits`. Returns undefined
+ * for a fault whose hits are not counted.
+ */
 export function describeHits({ hits }: { readonly hits?: number }): string | undefined {
   return hits === undefined ? undefined : `${hits} ${hits === 1 ? 'hit' : 'hits'}`;
 }
@@ -92,8 +95,9 @@ export function neededTargets(fault: Fault): readonly string[] {
 }
 
 /**
- * Whether the fault fails if a part of it cannot be carried out. A fault that is not strict predates this
- * rule, and continues with a warning so that existing scripts keep working.
+ * Whether the injection fails if a part of the fault cannot be applied. This holds for the kinds below, and
+ * for placement targets, which select pods, their nodes or a zone. Other faults continue with a warning, so
+ * that existing scripts keep working.
  */
 export function isStrict(fault: Fault): boolean {
   const hasPlacementTarget = namedTargets(fault).some((target) => parsePlacementTarget(target) !== undefined);

@@ -17,7 +17,7 @@ export const faultLimits = {
   groupsMax: 16,
   namesMax: 64,
   messagesMax: 32,
-  /** Limit of delays and jitter of links and disks. A longer delay would have the effect of a block. */
+  /** The longest delay or jitter that a fault can add. A longer delay would act like a complete outage. */
   delayMsMax: 10 * 60_000,
   durationMsMax: 24 * 3_600_000,
   skewMsMax: 10 * 365 * 24 * 3_600_000,

@@ -1,5 +1,6 @@
 // Helpers with which fault types turn information about pods and nodes into effects. The chaos engine
-// (chaos-0) looks that information up once, at injection time.
+// (chaos-0) looks that information up once, at injection time. A node's "facts" are its kubelet's report of
+// addresses, pods and supported faults, or an error string if the kubelet could not be queried.
 import { instanceNamesOnNode, parseInstanceName } from '@kubelab/topology';
 import { kindOf } from './components.js';
 import type { Effect, FaultPod, LookupResults, TargetResolver } from './effect.js';
@@ -46,8 +47,8 @@ export function componentsOnNodeNetwork(cluster: TargetResolver, node: string): 
 }
 
 /**
- * What a fault requires of a node: to drop packets (`cut`), to freeze containers, or to kill containers
- * (`crash`).
+ * An ability that a fault requires of a node: to drop packets (`cut`), to freeze containers, or to kill
+ * containers (`crash`).
  */
 type NodeCapability = 'cut' | 'freeze' | 'crash';
 

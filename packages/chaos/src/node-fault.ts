@@ -50,11 +50,14 @@ export interface NodeFacts {
 }
 
 /**
- * Wire methods of each kubelet, for members of `kubelab:operators`. `FaultActivity.hits` counts dropped
- * packets.
+ * The kubelet's RPC methods for faults, each with its request and response. Callers must be in the group
+ * `kubelab:operators`. `FaultActivity.hits` counts dropped packets.
  */
 export const nodeFaultMethods = {
-  /** { faults: DesiredFault<NodeDisturbance>[] } -> { faults: FaultActivity[] }, like apiFaultMethods.set. */
+  /**
+   * { faults: DesiredFault<NodeDisturbance>[] } -> { faults: FaultActivity[] }. Replaces the list of faults,
+   * and heals those that are missing from it.
+   */
   set: 'debug.nodeFaults.set',
   /** {} -> { faults: FaultActivity[] } */
   list: 'debug.nodeFaults.list',

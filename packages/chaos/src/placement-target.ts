@@ -49,6 +49,7 @@ export function requireValidTarget(
     throw new FaultError(path, `must be ${expectedText}, not ${formatValue(value)}`);
   }
   const placement = parsePlacementTarget(target);
+  // The pod set is parsed only to throw if it is invalid.
   if (placement !== undefined && 'pods' in placement) parsePodSet(placement.pods, path);
   return target;
 }

@@ -8,6 +8,7 @@ import type { PodSet } from './pod-fault.js';
  */
 export interface PodCut {
   readonly id: string;
+  /** The fault's one-line description. */
   readonly text: string;
   /** The state of the targets, such as `powered off`. */
   readonly state: string;
@@ -53,6 +54,7 @@ function cutScopeOf(
       (pod) => pod.namespace === namespace && (name ?? pod.name) === pod.name && matchesLabels(pod.labels),
     );
   };
+  // `nodes` lists the nodes that the fault affects as a whole. Other names in `nodeNames` are ignored.
   const podsOnNodes = (nodeNames: readonly string[]) =>
     podKeysWhere(({ node }) => nodes.includes(node) && nodeNames.includes(node));
   const targets = podKeysWhere(

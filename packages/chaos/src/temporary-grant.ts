@@ -12,8 +12,8 @@ import type { ExerciseCaller } from './exercise.js';
 export const temporaryGrantName = 'kubelab:scenario-loan';
 
 /**
- * The objects of a scenario that chaos-0 may not write by itself. A grant replaces the previous grant of the
- * same scope.
+ * A request for access to the objects that a scenario needs. The RPC protocol calls it a "loan". A grant
+ * replaces the previous grant in the same namespace, or the previous cluster-wide grant.
  */
 export interface TemporaryGrant {
   /** Absent for cluster-wide objects. */
@@ -21,6 +21,10 @@ export interface TemporaryGrant {
   readonly objects: readonly Readonly<Record<'group' | 'resource' | 'name', string>>[];
 }
 
+/**
+ * The user's client: `call` invokes an RPC method of chaos-0, and `patch` writes to the API with the user's
+ * permissions.
+ */
 export type Grantor = Pick<ExerciseCaller, 'call' | 'patch'>;
 
 /**

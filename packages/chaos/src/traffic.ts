@@ -29,6 +29,10 @@ export function isTrafficFault(fault: { readonly kind: string }): fault is Traff
   return fault.kind in trafficFaultHandlers;
 }
 
+/**
+ * Returns one effect for each instance that must apply the fault. `ends` has the two sides of a pod network
+ * fault, if they were resolved at injection time.
+ */
 export function trafficEffects(
   fault: TrafficFault,
   instanceNames: readonly string[],

@@ -43,7 +43,7 @@ t.test("startExercise applies only objects in the exercise's namespaces", async 
   }
 });
 
-t.test('a backup task fails without a backup function, and a stream without a result fails', async (t) => {
+t.test('a backup task fails without a backup function, and set-up fails if the stream ends early', async (t) => {
   t.match(await runTask({ do: 'backup' }), {
     reportedResults: [{ error: /your own machine/ }],
     failure: { message: /went down before/ },

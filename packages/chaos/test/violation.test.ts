@@ -1,7 +1,7 @@
 import t from 'tap';
 import { describeViolation } from '../src/index.js';
 
-t.test('violationOf reports a Service outage, but gives precedence to a watch violation', async (t) => {
+t.test('describeViolation reports a Service outage, but gives precedence to a watch violation', async (t) => {
   const store = { operations: 9, unknown: 0, checkedTo: 0, linearizable: true };
   const watch = { watches: 1, events: 9, gaps: 0, duplicates: 0, backwards: 0 };
   const services = { requests: 300, failed: 250 };

@@ -31,6 +31,8 @@ export async function applyManifest(
     return await client.patch(target, 'apply', appliedObject, { force: true, ...context });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
+    // `isIntentSchemaError` recognizes the 500 with which server-side apply rejects an object that does not
+    // fit its schema.
     if (isIntentSchemaError(error) && error.message.includes('duplicate entries for key')) {
       const namespacedObject = {
         ...appliedObject,

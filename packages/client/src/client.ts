@@ -23,7 +23,7 @@ export interface CallContext {
   /** The trace context of the event that caused this call. The request becomes part of that trace. */
   readonly trace?: Traceparent | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** The time limit of the call. See `ApiRequest`. */
+  /** How long the call may take. This is a duration, not a point in time. */
   readonly deadlineMs?: number;
 }
 
@@ -60,7 +60,7 @@ export class KindClient<T extends KubeObject> {
     this.kind = kind;
   }
 
-  /** With resourceVersion '0', the apiserver responds from its cache, which may be behind the store. */
+  /** With resourceVersion '0', the apiserver responds from its cache, which may lag behind etcd. */
   get(
     namespace: string | undefined,
     name: string,

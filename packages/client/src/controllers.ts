@@ -22,8 +22,8 @@ export interface ControllerDependencies {
 }
 
 /**
- * What `runControllers` adds to each controller's context. The controllers share their informers, so there is
- * one watch per kind.
+ * The fields that `runControllers` adds to each controller's context. The controllers share their informers,
+ * so there is one watch per kind.
  */
 export interface ControllerRun {
   informer<T extends KubeObject>(kind: KindInfo): Informer<T>;
@@ -102,6 +102,7 @@ export async function runControllers<Base extends ControllerDependencies>(
   const { log, tracer } = dependencies;
   const tracerOption = tracer === undefined ? {} : { tracer };
   const informers = new SharedInformers(dependencies);
+  // While a controller's `start` runs, this map collects the informers that the controller requests.
   let requestedInformers: Map<KindInfo, AnyInformer> | undefined;
   const runContext: ControllerRun = {
     informer: <T extends KubeObject>(kind: KindInfo) => {
@@ -132,6 +133,7 @@ export async function runControllers<Base extends ControllerDependencies>(
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
   const whenStopped = waitForAbort(signal);
+  // An informer is settled when it has synced, or when the apiserver keeps forbidding its list request.
   await Promise.race([informers.whenSettled(), whenStopped]);
   await Promise.all(
     startedControllers.map(async ({ controller: { name, workers }, queue, reconcile, requiredInformers }) => {

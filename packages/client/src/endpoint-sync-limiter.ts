@@ -8,6 +8,10 @@ const minSyncPeriodMs = 1_000;
  */
 const batchPeriodMs = 100;
 
+/**
+ * In strict mode (`isStrict`), proxies expose the same failures as in Kubernetes. `endpointDelayMs` is an
+ * extra delay for every endpoint change.
+ */
 type LimiterWorld = Pick<World, 'timers' | 'isStrict' | 'endpointDelayMs'>;
 /** Reads the current endpoints, and returns the function that puts them into effect. */
 type SnapshotEndpoints = () => () => void;
@@ -22,6 +26,8 @@ export class EndpointSyncLimiter {
   readonly #world: LimiterWorld;
   readonly #takeSnapshot: SnapshotEndpoints;
   readonly #timers = new Set<Timer>();
+  // `waiting` means that the minimum sync period is running, and `requested` that another sync is due when it
+  // ends.
   #state: 'idle' | 'waiting' | 'requested' | 'stopped' = 'idle';
 
   /** Returns undefined if the cluster applies every change immediately. */

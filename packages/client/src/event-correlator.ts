@@ -12,7 +12,7 @@ const pruneIntervalMs = 60_000;
 
 /** Identifies an event. */
 export interface EventIdentity {
-  /** The object and the type of the event. */
+  /** A key made of the involved object and the event type (Normal or Warning). */
   readonly subject: string;
   readonly reason: string;
   readonly fieldPath?: string | undefined;

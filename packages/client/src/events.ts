@@ -148,6 +148,7 @@ export class EventRecorder {
     const baseNanos = this.#lastNanos < now ? now : this.#lastNanos + 1n;
     this.#lastNanos = baseNanos + BigInt(this.#world.random.int(1_000));
     const name = `${objectName}.${this.#lastNanos.toString(16)}`;
+    // The name is valid if there are no error messages.
     return nameFormatMessages('subdomain', name).length === 0 ? name : this.#world.random.uuid();
   }
 

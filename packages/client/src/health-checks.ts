@@ -12,7 +12,7 @@ const downAfterMs = 5_000;
 
 export interface HealthTarget {
   readonly name: string;
-  /** The address of the component's wire port. */
+  /** The address of the component's internal RPC ("wire") port. */
   readonly address: Address;
 }
 
@@ -30,6 +30,7 @@ export type OpenProbe = (target: HealthTarget) => Probe;
 /** Probes that call `debug.ready`, each over a connection that stays open. */
 export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
   return ({ name, address }) => {
+    // This records lost and restored connections for incident reports.
     const failoverSteps = new FailoverSteps(context.telemetry, name, { failsOverImmediately: false });
     const client = dialWire(context, {
       addresses: [address],

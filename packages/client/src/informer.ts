@@ -257,6 +257,7 @@ export class Informer<T extends KubeObject> {
     const oldObject = this.#objects.get(key);
     if (oldObject !== undefined && oldObject.metadata.resourceVersion === object.metadata.resourceVersion)
       return;
+    // To save memory, equal nested values are replaced by references into the other object.
     shareParts(object, oldObject ?? this.#lastAdded);
     if (oldObject === undefined) this.#lastAdded = object;
     this.#objects.set(key, object);

@@ -16,7 +16,10 @@ export const electionTimes = {
   /** Pause after a failed attempt. */
   retryPeriodMs: 2_000,
 } as const;
-/** The timings while `ElectionOptions.isUrgent` is true. Standbys poll four times per lease duration. */
+/**
+ * The shorter timings that a holder uses while it needs fast failover (`ElectionOptions.isUrgent`). Standbys
+ * poll four times per lease duration.
+ */
 const urgentTimes = { leaseDurationMs: 3_000, renewPeriodMs: 1_000 } as const;
 /**
  * Until an instance has seen the lease, its retry delay grows by this much per attempt, up to retryPeriodMs.
@@ -35,7 +38,10 @@ const holderAddressKey = 'kubelab.dev/holder-address';
  * has exited.
  */
 const addressOwnerKey = 'kubelab.dev/holder-address-of';
-/** Annotation with the name of the holder's instance, if its program has chosen another identity. */
+/**
+ * Annotation with the name of the holder's instance, set when an external program, such as the real
+ * kube-scheduler, holds the Lease under a different identity.
+ */
 const holderNameKey = 'kubelab.dev/holder-name';
 
 /** Returns the annotations that let standbys take over as soon as nobody listens at the address. */
@@ -96,6 +102,7 @@ export class LeaderElector {
   readonly #options: ElectionOptions;
   readonly #leases: KindClient<Lease>;
   readonly #stopController = new AbortController();
+  // This clock leaves out the time for which this process was paused.
   readonly #observedTime: ObservedTime;
   #termController: AbortController | undefined;
   #hasLed = false;
@@ -180,6 +187,10 @@ export class LeaderElector {
     if (wasLeading) await this.#release();
   }
 
+  /**
+   * Returns the lease duration and the renewal interval. `timingsOf` gives the preset that the cluster's
+   * --timings flag selects.
+   */
   #holderTimings(): { readonly leaseDurationMs: number; readonly renewPeriodMs: number } {
     const { shortensLeases, leaseRenewMs } = timingsOf(this.#options.world);
     if (shortensLeases && this.#options.isUrgent?.() === true) return urgentTimes;

@@ -1,5 +1,6 @@
-// Records leader election events as trace steps, each with its possible causes. Incident reports are built
-// from these steps.
+// Records leader election events as steps (timeline entries) for incident reports. Each step lists the
+// earlier steps that may have caused it. A cause with `inferred` is only assumed, and a cause with
+// `otherwise` is a fallback that counts if no preceding cause is found.
 
 import { failureCauseOf, formatSeconds, type StepCause, type Subject, type Tracer } from '@kubelab/telemetry';
 
@@ -23,6 +24,7 @@ interface Takeover {
   readonly isReleased: boolean;
   /** The Lease's duration if it had expired. Undefined if it was taken before it expired. */
   readonly expiredAfterMs: number | undefined;
+  /** When this instance found the Lease free. */
   readonly timeMs: number | undefined;
   /** Whether this process has held the Lease before. */
   readonly hasLed: boolean;
@@ -48,6 +50,8 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
   }
   const hasExpired = !isReleased && expiredAfterMs !== undefined;
   const reason = isReleased ? 'has released it' : hasExpired ? 'has not renewed it' : 'has ended';
+  // `wait` describes the timeout that delayed the step: its setting, its value here, and its default in
+  // Kubernetes.
   const wait = hasExpired
     ? {
         setting: 'leaseDurationSeconds',

@@ -36,9 +36,9 @@ export interface ApiWrite {
 
 /**
  * An apiserver in memory, for tests and benchmarks of its clients: lists and watches of all kinds, bindings,
- * patches, and deletions. It sets no defaults and validates nothing, with three exceptions: an unknown object
- * gives 404, creating an existing one and binding a pod that has a node give 409. Deleted objects disappear
- * immediately.
+ * patches, and deletions. It sets no defaults and validates nothing, with three exceptions: a missing object
+ * gives 404, a duplicate create gives 409, and binding an already scheduled pod gives 409. Deleted objects
+ * disappear immediately.
  */
 export class MemoryApi implements ApiTransport {
   readonly #objects = new Map<string, Map<string, KubeObject>>();

@@ -44,6 +44,7 @@ export function eventLabel(payload: Uint8Array): Label {
 
 function computeLabel(payload: Uint8Array): Label {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
+  // Forty bytes are enough for the longest prefix that the pattern matches.
   const [eventPrefix = '', type] = eventPrefixPattern.exec(bytes.toString('latin1', 0, 40)) ?? [];
   if (type === undefined) return undefined;
   let kindAndName = { kind: '', name: '' };

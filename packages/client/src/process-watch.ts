@@ -32,7 +32,10 @@ export interface ProcessWatch {
 interface ProcessWatchOptions {
   readonly address: Address;
   readonly tls: TlsMaterial;
-  /** Name of the component, for traces and link faults. */
+  /**
+   * The name of the watched component, which identifies the connection in traces and in injected network
+   * faults.
+   */
   readonly to: string;
   /** Called each time the process is found to have exited. */
   readonly onExit?: () => void;
@@ -71,7 +74,7 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
     to,
     onRefused: () => {
       // Ignore "connection refused" while a fault blocks the link. A node that is cut off or powered off must
-      // look unresponsive, as on a real network.
+      // look unresponsive, as on a real network. `hello` is the handshake message of a connection.
       if (exitedAtMs !== undefined || context.links.faultFor(to, 'hello')?.blocked === true) return;
       exitedAtMs = clock.monotonicMs();
       onExit?.();

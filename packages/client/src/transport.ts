@@ -33,7 +33,7 @@ export interface ApiRequest {
   readonly body?: Uint8Array;
   readonly trace?: Traceparent | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Default 30,000. Streams have no deadline. */
+  /** How long the request may take. The wire transport defaults to 30 seconds. Streams have no deadline. */
   readonly deadlineMs?: number;
 }
 

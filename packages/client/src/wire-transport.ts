@@ -30,7 +30,9 @@ export function connectApiserver(
   context: WireContext,
   options: Pick<DialOptions, 'addresses' | 'tls' | 'overlapsAttempts'>,
 ): ApiTransport {
+  // This records lost and restored connections for incident reports.
   const failoverSteps = new FailoverSteps(context.telemetry, 'apiserver', { failsOverImmediately: true });
+  // For message traces, `describe` labels each message and `reveal` decodes a request's content.
   const client: WireClient = dialWire(context, {
     ...options,
     to: 'apiserver',

@@ -47,6 +47,7 @@ t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 bl
 });
 
 t.test('controllers share informers and wait for them to sync, and an abort stops both', async (t) => {
+  // `host` provides a logger and a World with a virtual clock.
   const host = simulatedHost();
   const api = new MemoryApi();
   const putPod = (name: string) => api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name } });

@@ -4,7 +4,8 @@ import { EndpointSyncLimiter } from '../src/endpoint-sync-limiter.js';
 
 /**
  * Simulates endpoint changes at the given times, and returns the resulting syncs. "3 at 1.0" means that the
- * first three changes are in effect after 1.0 seconds.
+ * first three changes are in effect after 1.0 seconds. The setting `isStrict` turns on kube-proxy's minimum
+ * sync period of one second.
  */
 async function simulateSyncs(
   settings: Partial<World>,

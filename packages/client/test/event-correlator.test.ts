@@ -77,6 +77,7 @@ t.test(
       false,
       'the limit is per object',
     );
+    // The count includes the burst of 40, the three later events, and this event.
     t.equal(correlator.correlate(makeEvent('again'), 600_000, generateName).record.count, 44);
   },
 );
@@ -86,5 +87,6 @@ t.test('the cache holds 4,096 events, and evicts the least recently used one', a
   const correlateAndCount = (subject: number) =>
     correlator.correlate({ subject: String(subject), reason: '', message: '' }, 0, () => 'name').record.count;
   for (let subject = 0; subject < 4_096; subject += 1) correlateAndCount(subject);
+  // Repeating event 0 keeps it cached, so the new event 4096 evicts event 1, whose count starts again.
   t.strictSame([0, 4_096, 0, 1].map(correlateAndCount), [2, 1, 3, 1]);
 });

@@ -57,6 +57,7 @@ t.test('similar events are combined in the API; a deleted Event is created again
     recorder.record(pod, { type: 'Warning', reason: 'Failed', message });
   for (let index = 0; index < 12; index += 1) recordFailure(`try ${index}`);
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
+  // Nine events are stored separately, and the other three are combined into one.
   t.equal(storedEvents.size, 10);
   const lastEvent = [...storedEvents.values()].at(-1);
   t.match(lastEvent, { message: '(combined from similar events): try 11', count: 3 });
@@ -106,6 +107,8 @@ t.test('an Event names its object and its source, and has the time in its name',
 t.test('a recorder rate-limits bursts, survives API errors, and writes nothing after stop', async (t) => {
   const { api, recorder, advanceTime, logMessages } = setUpRecorder();
   api.injectError = () => 500;
+  // One event is being written and 1,000 fit in the queue, so the last is dropped. The rate limit allows 25
+  // writes.
   for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulledEvent);
   await advanceTime(1);
   t.strictSame([api.writeCount('POST events'), api.writeCount('PATCH events')], [1, 24]);

@@ -65,6 +65,7 @@ t.test('a request arrives with its query, body, trace and headers, but without c
 });
 
 t.test('the gateway forwards unknown tokens, and rejects requests without a token', async (t) => {
+  // One token has the same length as the gateway's token, and the other does not.
   for (const token of ['owl', 'longer']) {
     const { api, transport } = await connectToGateway(t, { token });
     await transport.request(listPodsRequest);

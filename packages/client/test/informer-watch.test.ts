@@ -1,3 +1,6 @@
+// Tests how an informer resumes and retries watches. `streamOf` builds a watch response from its chunks and
+// its HTTP status.
+
 import { type KubeObject, podKind } from '@kubelab/api';
 import t from 'tap';
 import { Client } from '../src/client.js';
@@ -78,6 +81,7 @@ t.test('a failed list is retried with backoff; only a persistent 403 resolves wh
     informer.start();
     t.equal(await settledWithin(4_900), false);
     await advanceTime(6_000);
+    // With exponential backoff from 50 ms, only a few requests fit into these eleven seconds.
     t.ok(transport.requests.length < 13);
     t.strictSame([await settledWithin(1), informer.synced], [code === 403, false]);
   }

@@ -46,6 +46,8 @@ t.test('a holder whose process has exited is replaced immediately', async (t) =>
   t.ok(elector.isLeader);
 });
 
+// `host_4f2a` imitates a client-go holder, which keeps the previous holder's address annotation when it takes
+// the Lease.
 t.test('a stale address annotation does not cause an early takeover from a client-go holder', async (t) => {
   const { elector, renewLeaseAs, advanceTime } = setUpStandby();
   renewLeaseAs('host_4f2a');

@@ -109,11 +109,15 @@ t.test('a holder that cannot renew stops before a standby takes over', async (t)
   // Elector a last renews at 5 s, and its attempts fail every 2 s from 10 s on. Elector b sees that renewal
   // at 8 s, and takes over 15 s later.
   t.strictSame(election.termChanges, ['+a 0', '-a 16', '+b 23']);
+  // Each failing renewal gets the seconds left until the renew deadline as its timeout. After stepping down,
+  // the elector uses the full 10 s again.
   t.strictSame(
     a.requests.slice(3, 8).map(({ deadlineMs = 0 }) => Math.round(deadlineMs / 1000)),
     [5, 3, 1, 0, 10],
   );
   t.hasStrict(election.lease?.spec, { leaseTransitions: 1, acquireTime: election.lease?.spec?.renewTime });
+  // Steps are the timeline entries that an elector records for incident reports. `wait` is the timeout that
+  // expired. A cause with `inferred` is assumed, and one with `otherwise` is a fallback.
   t.match(a.steps, [
     {
       text: /could not renew/,

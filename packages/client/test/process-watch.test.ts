@@ -17,6 +17,8 @@ t.test('a process watch reports an exit only while nothing listens at its addres
   t.equal(clientProcess.address.host, '127.0.0.1');
   let exitCount = 0;
   const watch = clientProcess.watch({ address, to: 'server', onExit: () => exitCount++ });
+  // In the result, `ends` counts the calls of `onExit`, and `hasEnded` says whether a new connection attempt
+  // confirms the exit.
   const stateAfterTenSeconds = async () => {
     await advanceTime(10_000);
     return {

@@ -57,6 +57,8 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     address: { host: '127.0.0.1', port: 6486 },
     lead: async (signal) => void termSignals.push(signal),
   });
+  // This helper returns the program's role and the holder name. The role `serving` means that the program has
+  // not joined the election.
   const observeLeaseRequest = async (
     method: ApiRequest['method'],
     name: string,
@@ -93,6 +95,7 @@ t.test('a write continues the trace of the object that it references, for up to 
   const uid = world.random.uuid();
   const object = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'default', name: 'web', uid } };
   traces.recordWatchChunk('/api/v1/pods', encode({ type: 'ADDED', object }), podTrace);
+  // The slice extracts the trace ID from the traceparent.
   const inferTraceId = (method: ApiRequest['method'], path: string, body = '') =>
     traces
       .traceFor({ method, path: `/api/v1/namespaces/default/${path}`, body: Buffer.from(body) })
@@ -103,6 +106,7 @@ t.test('a write continues the trace of the object that it references, for up to 
   // The body imitates protobuf, in which a UID is plain text.
   t.equal(inferTraceId('POST', 'configmaps', `\x12$${uid}\x1a`), 'a'.repeat(32));
   const otherTrace = `00-${'c'.repeat(32)}-${'d'.repeat(16)}-01`;
+  // This call only registers a status write by the program.
   inferTraceId('PUT', 'pods/web/status');
   const ownerReferences = [{ uid: world.random.uuid() }];
   const statusUpdate = { ...object, metadata: { ...object.metadata, ownerReferences } };
@@ -260,6 +264,7 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
     );
     t.strictSame([observedLease.role, body === response.body], [role, true]);
   }
+  // These are the timeline entries that were recorded for incident reports.
   t.match(host.steps, [
     { text: /b has not renewed it/, wait: { value: '4 s' } },
     { kind: 'lease.acquired' },

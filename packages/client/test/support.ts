@@ -51,8 +51,9 @@ export class ScriptedTransport implements ApiTransport {
 }
 
 /**
- * A host in virtual time that records its incident steps, warnings and errors. `advanceTime` advances the
- * time, and `runUntilSettled` runs the simulation until a promise settles.
+ * A host in virtual time that records its incident steps (timeline entries for incident reports), warnings
+ * and errors. `advanceTime` advances the time, and `runUntilSettled` runs the simulation until a promise
+ * settles.
  */
 export function simulatedHost(name = 'client', simulation = createSimulation({ seed: 1 })) {
   simulation.makeDiskInstant(name);

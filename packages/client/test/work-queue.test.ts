@@ -206,7 +206,7 @@ t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
   t.equal(simulation.events, 0);
 });
 
-t.test('the cause of a key is its latest sampled trace, with up to 16 earlier ones', async (t) => {
+t.test('takeCause returns the latest sampled trace that added a key, and up to 16 earlier traces', async (t) => {
   const { queue } = setUp();
   for (const trace of [
     unsampledTrace(1),
@@ -224,7 +224,7 @@ t.test('the cause of a key is its latest sampled trace, with up to 16 earlier on
   t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlierTraces: traces.slice(3, 19) });
 });
 
-t.test("a reconcile's span is a child of its cause, and a retry continues the trace", async (t) => {
+t.test("a reconcile's span is a child of the span that added the key, and a retry continues the trace", async (t) => {
   const { queue, tracer, advanceTime, starts, startWorkers } = setUp();
   const spanIds: (string | undefined)[] = [];
   queue.add('a', sampledTrace(1));

@@ -7,12 +7,16 @@ import type { DiskFault, DnsFault } from './faulty-world.js';
 export interface ComponentConfig {
   /** Instance name: `etcd-raft-0`, `scheduler-1`, `node-1`, `kube-proxy-1`. */
   readonly name: string;
-  /** Address of the component's wire server, which serves its API, if it has one, and the debug service. */
+  /**
+   * Address of the component's internal RPC ("wire") server, which serves its API, if it has one, and the
+   * debug service.
+   */
   readonly listen: Address;
   readonly tls: TlsMaterial;
   /** The component runs outside of a kubelab cluster and has no certificate, so it must not listen. */
   readonly isStandalone?: boolean;
   readonly telemetry: Telemetry;
+  /** The network faults that are injected on this component's connections to other components. */
   readonly links: Links;
   /** The debug service; the component serves it together with its own services. */
   readonly debug: WireService;
@@ -20,7 +24,9 @@ export interface ComponentConfig {
   readonly dnsFaults?: () => readonly DnsFault[];
 }
 
-/** The result of start(world, config), once the component serves. */
+/**
+ * A handle to a started component. Each component's start function returns it once the component is serving.
+ */
 export interface RunningComponent {
   readonly address: Address;
   /** One word for `kubelab status`: `leader`, `follower`, `active`, `standby`, `serving`, `ready`, ... */
@@ -30,7 +36,7 @@ export interface RunningComponent {
    * synced. A standby counts as ready.
    */
   ready(): boolean;
-  /** Set by kube-proxy. */
+  /** The mode in which Services are proxied. Only kube-proxy sets this field. */
   readonly proxyMode?: string | undefined;
   /** An external program that does the component's work, as a child of this process. */
   readonly program?: {
@@ -67,27 +73,27 @@ export interface ComponentFaults {
 }
 
 /**
- * Members of this group may use the debug service, which every component serves
- * together with its own services:
+ * Members of this group may use the debug service, which every component serves together with its own
+ * services:
  * - unary `debug.status`: {} -> { name, component, pid, role, ready, uptimeMs, startTime, memoryBytes },
  *   and the name of a `program` that runs in the component's place, with its `lastError` once it has exited
  * - unary `debug.ready`: {} -> boolean, for health checks; every certificate of the cluster may call it
- * - stream `debug.messages`: { follow? } -> heads are arrays of MessageRecord: first the latest ones, then,
+ * - stream `debug.messages`: { follow? } -> arrays of MessageRecord: first the latest ones, then,
  *   unless `follow` is false, new ones in batches every 50 ms. messages-feed.ts describes `contentsOf`
  *   and `asLog`
  * - unary `debug.spans`: { traceId } -> SpanRecord[]: the component's spans of a trace
- * - stream `debug.spans.follow`: { since?, follow? } -> heads are arrays of SpanRecord: first those that
+ * - stream `debug.spans.follow`: { since?, follow? } -> arrays of SpanRecord: first those that
  *   ended after `since` (milliseconds since the epoch), then, unless `follow` is false, new ones
  * - stream `debug.journal`: see journal-service.ts
  * - unary `debug.links.list` {} -> Record<string, LinkFault[]>; `debug.links.set` { to, fault } or { to,
  *   faults }; `debug.links.clear` { to? }
  * - unary `debug.process`: see self-control.adapter.ts
- * - unary `debug.dns.set` { faults: DnsFault[] } -> {}, of DNS servers
+ * - unary `debug.dns.set` { faults: DnsFault[] } -> {}; only DNS servers support it
  * - unary `debug.disk.set` DiskFault -> {} ({} means no fault); `debug.clock.set` { skewMs } -> {};
  *   `debug.faults` {} -> ComponentFaults
  *
- * HTTPS endpoints on the same port: `/healthz` (the component runs) and `/readyz` (503 until it is ready)
- * for every certificate of the cluster; `/metrics` also for `kubelab:monitoring`.
+ * HTTPS endpoints on the same port: `/healthz` (the component runs) and `/readyz` (503 until it is ready) for
+ * every certificate of the cluster; `/metrics` also for `kubelab:monitoring`.
  */
 export const operatorsGroup = 'kubelab:operators';
 

@@ -2,12 +2,15 @@ import { existsSync, openSync, readSync } from 'node:fs';
 import type { CpuTimes } from './stall-steps.js';
 
 /**
- * This file has the nanoseconds that the process has spent on a CPU and in the run queue:
+ * This procfs file reports the nanoseconds that the process has spent on a CPU and in the run queue:
  * https://docs.kernel.org/scheduler/sched-stats.html
  */
 const schedstatPath = '/proc/self/schedstat';
 const cgroupRoot = '/sys/fs/cgroup';
-/** The CPU controller's files in cgroup v2 and v1. The limit files hold a quota and a period. */
+/**
+ * The CPU controller's files in cgroup v2 and v1. The limit files hold a quota and a period. `unitsPerMs`
+ * converts the throttled time, which v2 reports in microseconds and v1 in nanoseconds.
+ */
 const cgroupLayouts = [
   { stat: 'cpu.stat', limit: ['cpu.max'], unitsPerMs: 1e3 },
   { stat: 'cpu/cpu.stat', limit: ['cpu/cpu.cfs_quota_us', 'cpu/cpu.cfs_period_us'], unitsPerMs: 1e6 },

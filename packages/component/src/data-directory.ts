@@ -18,6 +18,7 @@ export async function withDataDirectory(
   start: () => Promise<RunningComponent>,
 ): Promise<RunningComponent> {
   const lock = await lockDirectory(world, directory, name);
+  // The lock carries an error if the file system does not support locking.
   if (lock.unsupported !== undefined)
     log.warn(
       { directory, error: lock.unsupported },

@@ -9,10 +9,14 @@ interface EndpointOptions {
   readonly name: string;
   readonly component: string;
   readonly telemetry: { readonly metrics: Metrics };
+  /** Returns the running component, or undefined while it is starting. */
   readonly running: () => Pick<RunningComponent, 'role' | 'ready'> | undefined;
 }
 
-/** The HTTP endpoints for health checks and Prometheus. */
+/**
+ * Returns the HTTP handlers for health checks and Prometheus, by path. The component's RPC server serves
+ * these "pages" on its port.
+ */
 export function debugEndpoints(options: EndpointOptions): WireService['pages'] {
   const { metrics } = options.telemetry;
   const readyGauge = metrics.gauge(
@@ -38,7 +42,7 @@ export function debugEndpoints(options: EndpointOptions): WireService['pages'] {
   };
 }
 
-/** Whether a caller outside the operators group may use this HTTP path or method. */
+/** Whether a caller outside the operators group may use this HTTP path or RPC method. */
 export function isAllowedForNonOperator({ organizations }: Identity, path: string): boolean {
   if (path === '/healthz' || path === '/readyz' || path === 'debug.ready') return true;
   return path === '/metrics' && organizations.includes(monitoringGroup);

@@ -25,6 +25,7 @@ export interface DebugOptions {
   readonly name: string;
   readonly component: string;
   readonly telemetry: Telemetry;
+  /** The network faults that are injected on this component's connections. */
   readonly links: Links;
   /**
    * The injected disk, clock and DNS faults (faulty-world.ts). If omitted, the component does not support
@@ -40,7 +41,8 @@ export interface DebugOptions {
 
 /**
  * The RPC service through which operators read a component's status, traces and messages, and inject faults.
- * contract.ts lists its methods.
+ * contract.ts lists its methods. An RPC message has a `head` with the structured data, and a `payload` of raw
+ * bytes.
  */
 export function debugService(options: DebugOptions): WireService {
   const { world, links } = options;
@@ -165,6 +167,7 @@ function parseDiskRequest(head: unknown): DiskFault | undefined {
 }
 
 function parseDnsRequest(head: unknown): readonly DnsFault[] {
+  // A missing list becomes one invalid entry, so that the check below rejects it.
   const faults: readonly unknown[] = isRecord(head) && Array.isArray(head.faults) ? head.faults : [undefined];
   return faults.map((fault) => {
     const { delayMs, answer: rawAnswer, names } = isRecord(fault) ? fault : {};

@@ -27,7 +27,10 @@ export interface FaultList<F> {
   list(): Promise<readonly FaultActivity[]> | readonly FaultActivity[];
 }
 
-/** Serves `apiFaultMethods` or `podFaultMethods` of packages/chaos. */
+/**
+ * Creates the fault service of an apiserver or a kube-proxy. It parses faults with `parseFault`, and rejects
+ * the kinds that the component does not apply.
+ */
 export function faultService<F extends Fault>(
   methods: { readonly set: string; readonly list: string },
   isSupportedFault: (fault: Fault) => fault is F,
@@ -75,6 +78,7 @@ function parseDesiredFaults<F>(head: unknown, parse: (value: unknown, path: stri
   if (!Array.isArray(entries) || entries.length > entriesMax)
     throw new FaultError('faults', `must be a list of at most ${entriesMax} { id, fault }`);
   return entries.map((entry: unknown, index) => {
+    // `ends` holds the two sides of a pod network fault, as pod UIDs or address ranges.
     const { id, ends } = propertiesOf(entry);
     if (typeof id !== 'string' || !/^[\w-]{1,64}$/.test(id))
       throw new FaultError(`faults[${index}].id`, 'must have 1 to 64 letters, digits and hyphens');

@@ -7,7 +7,10 @@ export type DiskFault = DiskDisturbance;
 /** A fault of a DNS server's responses. */
 export type DnsFault = DnsDisturbance;
 
-/** Faults of a component's own World. The debug service can change them at any time. */
+/**
+ * The faults that are injected into a component's World, its interface to the clock, disk and network. The
+ * debug service can change them at any time.
+ */
 export interface WorldFaults {
   disk: DiskFault | undefined;
   /** An offset that is added to the wall clock. The monotonic clock is unaffected. */

@@ -32,7 +32,8 @@ const shrinkableHeapBytesMax = 48 * 2 ** 20;
 /**
  * V8 lets a heap grow to several times its live objects, and collects only when a process allocates memory. A
  * process with little work therefore keeps the garbage of minutes or hours. This function runs the garbage
- * collector while the process is idle. It first compresses the recent spans and messages.
+ * collector while the process is idle. Before each collection, it compresses the trace spans and message
+ * records that the process keeps in memory.
  */
 export function collectGarbageWhenIdle(
   { timers, random }: Pick<World, 'timers' | 'random'>,

@@ -13,6 +13,10 @@ import { propertiesOf, valueAt } from '@kubelab/world/helpers';
  */
 export const journalMethod = 'debug.journal';
 
+/**
+ * Describes one batch of journal lines. `last` is the number of its last line, and `fromMs` and `toMs` are
+ * its time range.
+ */
 export interface JournalHead {
   readonly lane: Lane;
   readonly last: number;

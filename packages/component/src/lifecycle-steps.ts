@@ -22,6 +22,8 @@ export async function withLifecycleSteps(
   const { timers } = world;
   const { tracer, journal, instance } = telemetry;
   const subject = `component/${instance}` as const;
+  // A cause refers to an earlier step. `inferred` marks it as assumed, and `otherwise` as a fallback that
+  // counts only if no preceding cause is found.
   const inferredCause = (kind: StepCause['kind']): StepCause => ({
     kind,
     subject,
@@ -30,12 +32,14 @@ export async function withLifecycleSteps(
     otherwise: true,
   });
   const failureCause = { ...failureCauseOf(instance), inferred: true, otherwise: true } as const;
+  // `command.mended` is the step of a user's command that brings a component back.
   const causes = [inferredCause('component.restarted'), inferredCause('command.mended'), failureCause];
   tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes });
   const component = await start();
   const startedAtMs = tracer.nowMs();
   let readinessTimer: Timer | undefined;
   const pollReadiness = () => {
+    // The interval grows by 5% of the time since the start.
     const pauseMs = Math.min(readyCheckMaxMs, readyCheckMs + (tracer.nowMs() - startedAtMs) / 20);
     if (!component.ready()) readinessTimer = timers.setTimeout(pollReadiness, pauseMs);
     else {

@@ -36,6 +36,7 @@ export function messageLog(messages: MessageCollector, kind: string): MessageLog
     if (matchesKind(record.kind, kind) || record.hop !== undefined || record.source !== undefined)
       return true;
     const routeKey = `${record.from} ${record.to} ${record.kind}`;
+    // Only the first record of each route is kept.
     return !seenRoutes.has(routeKey) && seenRoutes.add(routeKey);
   });
   return { ...log, records: records.filter(isClusterTraffic) };

@@ -68,6 +68,8 @@ export class NftablesWatch {
   async #startMonitor(): Promise<ChildProcess | undefined> {
     const { world, log } = this.#options;
     try {
+      // `lifeline` gives the script a stdin that closes when this process exits. `notice` is called for
+      // output on file descriptor 3, and returns false to keep listening.
       const monitorProcess = await world.processes.spawn({
         command: 'sh',
         args: ['-c', monitorScript],

@@ -16,6 +16,7 @@ export type NodeFault = DesiredFault<NodeDisturbance>;
 
 /** A real or simulated node that applies faults to its pods. */
 export interface FaultableNode extends FaultList<NodeDisturbance> {
+  /** Reports the node's addresses, its pods, and the faults that it can apply. */
   inspect(): Promise<NodeFacts>;
   crash(podUids: readonly string[]): Promise<void>;
 }
@@ -39,6 +40,10 @@ export function nodeFaultService(node: FaultableNode): WireService {
   };
 }
 
+/**
+ * Parses one node fault: `cut` drops packets, `freeze` pauses containers, and `powerOff` does both for the
+ * whole node.
+ */
 function parseDisturbance(value: unknown, path: string): NodeDisturbance {
   const { action, pods, peers, direction } = propertiesOf(value);
   if (action === 'powerOff') return { action };

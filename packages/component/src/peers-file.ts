@@ -10,6 +10,7 @@ export function decodePeersFile(
   data: Uint8Array | string,
   knownFlags: readonly string[],
 ): Record<string, string> {
+  // The arguments are a name for error messages, the JSON, and the supported `format` version.
   const { flags } = decodeDocument('the file', data, 1);
   if (typeof flags !== 'object' || flags === null || Array.isArray(flags))
     throw new FlagError('"flags" must be an object, such as { "apiserver": "127.0.0.1:6454" }');

@@ -112,6 +112,8 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
   installContainerNameLookup();
   const rawArgs = process.argv.slice(2);
   const uniqueName = () => `${definition.component}_${randomUUID()}`;
+  // Only the scheduler and the controller-manager have the flag --program, and only they can run standalone
+  // with --kubeconfig.
   const args = 'program' in definition.flags ? withKubeconfigDefaults(rawArgs, uniqueName) : rawArgs;
   const command = `node ${relative('', process.argv[1] ?? '')}`;
   const specs = { ...commonFlags, ...definition.flags };
@@ -237,6 +239,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   collectGarbageWhenIdle(world, telemetry);
   telemetry.messages.follow(createGcTrigger(() => collectGarbage('minor')));
   const exporter = startSpanExporter(telemetry);
+  // `links` holds the network faults that are injected on this component's connections.
   const links = createLinks();
   // Logs, spans and messages ignore injected clock skew, so that all timestamps are comparable.
   const faultInjection = faultyWorld(world);
@@ -250,6 +253,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       cert: commonValues['cert-file'],
       key: commonValues['key-file'],
     };
+    // Through this RPC service, the chaos engine makes the component kill, stop or pause itself.
     const selfControl = selfControlService({
       context: { world, telemetry, links: createLinks() },
       name: commonValues.name,

@@ -9,7 +9,8 @@ import { type RunningComponent, requireOperator } from './contract.js';
 
 /**
  * A stopped or paused component listens for a start or resume request on its "hold port", which is its normal
- * port plus this offset.
+ * port plus this offset. There it reports its state in the field `held`: `down` (stopped), `asleep` (paused)
+ * or `expired` (running with an expired certificate).
  */
 export const holdPortOffset = 10_000;
 /**

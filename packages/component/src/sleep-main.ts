@@ -36,6 +36,8 @@ const tls = await loadTls(world, {
 });
 const telemetry = silentTelemetry(world, 'sleep', flags.name);
 
+// While the target is paused, this RPC server reports the state `asleep` on its behalf, and waits for the
+// action `resume`.
 await serveWire(
   { world, telemetry, links: createLinks() },
   {
@@ -49,6 +51,7 @@ process.stdout.on('error', () => undefined);
 // The target process closes the helper's stdin once it has responded to the pause request.
 process.stdin.on('end', () => signalTarget('SIGSTOP')).resume();
 setTimeout(resumeAndExit, pauseMsMax);
+// Signal 0 only checks that the target still exists.
 setInterval(() => signalTarget(0), livenessPollMs);
 process.on('SIGTERM', resumeAndExit);
 process.on('SIGINT', resumeAndExit);

@@ -2,8 +2,8 @@ import type { Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 
 /**
- * Shorter tick intervals for components that block clients, so that their stalls are timed more precisely.
- * Other components tick less often, because each tick wakes the process.
+ * Shorter tick intervals for components whose stalls block clients, so that those stalls are timed more
+ * precisely. Other components tick less often, because each tick wakes the process.
  */
 const tickMsByComponent: Readonly<Record<string, number>> = { apiserver: 500, 'etcd-raft': 1_000 };
 const tickDefaultMs = 2_000;
@@ -47,12 +47,16 @@ export function watchProcessStalls(
       sample.waitedMs - previousSample.waitedMs,
       cpuLimit === undefined ? 0 : throttledMs,
     );
+    // This is the part of the tick's delay in which the process neither ran nor waited for a CPU, so it was
+    // paused or blocked.
     const unexplainedMs = elapsedMs - tickMs - waitedMs - (sample.ranMs - previousSample.ranMs);
     previousSample = sample;
     timer = timers.setTimeout(tick, tickMs);
     const untilMs = tracer.nowMs();
     const earliestMs = untilMs - elapsedMs;
     if (unexplainedMs > Math.max(stallThresholdMs, waitedMs)) {
+      // The stall began between the previous tick and the time when this tick was due. `timeMs` is the
+      // midpoint.
       const times = { earliestMs, timeMs: earliestMs + tickMs / 2, latestMs: earliestMs + tickMs, untilMs };
       const text = 'stops running: it is paused, or blocked by its machine';
       tracer.recordStep({ kind: 'component.stalled', subject, text, ...times });

@@ -5,7 +5,10 @@ import type { World } from '@kubelab/world';
 /** A sample is skipped if less than this time has passed since the previous one, or since the start. */
 const windowMinMs = 1_000;
 
-/** Reads the cumulative counters and histograms. A sample reports their change since the previous sample. */
+/**
+ * Reads the cumulative counters and histograms. A sample reports their change since the previous sample.
+ * `questions` counts DNS queries.
+ */
 function readTotals(metrics: MetricValues) {
   return {
     counters: {
@@ -28,8 +31,8 @@ function readTotals(metrics: MetricValues) {
 type Totals = ReturnType<typeof readTotals>;
 
 /**
- * Every 10 s, samples the component's main metrics (CPU, memory, rates and latencies) into its journal, which
- * the history service collects.
+ * Every 10 s, samples the component's main metrics (CPU, memory, rates and latencies) into its journal, a
+ * buffer of records that the history service reads and stores.
  */
 export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { cancel(): void } {
   const { metrics, journal, instance: name } = telemetry;

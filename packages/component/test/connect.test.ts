@@ -11,7 +11,7 @@ import { createRealWorld, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 
 const world = createRealWorld({ host: 'scheduler-0' });
-/** RFC 6455, 1.3. */
+/** The fixed GUID from which a WebSocket server computes its accept key (RFC 6455, section 1.3). */
 const webSocketGuid = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-connect-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));

@@ -26,8 +26,8 @@ interface HttpResult {
 }
 
 /**
- * Sends a GET request like Prometheus or a health check. `name` selects the
- * certificate; undefined means none.
+ * Sends a GET request like Prometheus or a health check. `certName` selects the client certificate; undefined
+ * means none.
  */
 async function httpsGet(port: number, path: string, certName: string | undefined): Promise<HttpResult> {
   const { caPem } = await loadTlsFor('scheduler-0');

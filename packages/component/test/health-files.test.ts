@@ -12,8 +12,8 @@ const world = createRealWorld({ host: 'test' });
 const { log } = silentTelemetry(world, 'test', 'test');
 
 /**
- * Runs the container health check script for a test component named tiny-0. After a first success, the script
- * keeps running and watches the health file for updates.
+ * Runs the container health check script for a test component named tiny-0. The first successful check
+ * returns at once. A later check keeps running while the health file is being updated.
  */
 function runHealthCheck(directory: string, state = 'ready') {
   return new Promise<{ code: number; stdout: string }>((done) => {

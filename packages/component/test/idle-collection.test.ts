@@ -57,6 +57,7 @@ t.test('garbage is collected after a burst', async (t) => {
 t.test('the garbage of small, steady work is collected once a minute', async (t) => {
   const { runChecks } = fakeProcess();
   await runChecks(2);
+  // Forty checks take ten minutes.
   t.equal(await runChecks(40, { cpuMs: 1_000, garbage: 10 * mebibyte }), 10);
 });
 

@@ -20,6 +20,7 @@ t.test('a tracer that compresses its spans still returns exactly the latest 8,19
     for (let index = 0; index < count; index += 1) tracer.start(`wörk ${index}`, 'internal', trace)?.end();
     tracer.pack(packRecords);
     t.ok(JSON.stringify(tracer.spans()) === `[${endedSpans.slice(-8_192)}]`, `after ${count} more`);
+    // The slice extracts the trace ID from the traceparent.
     t.equal(tracer.spans(trace.slice(3, 35)).length, Math.min(count, 8_192));
   }
 });

@@ -1,3 +1,6 @@
+// Tests --peers-file, a JSON file that updates a component's flags at run time, such as its list of
+// apiservers. An updatable flag has its latest value in `current`. The flag `first` is not updatable.
+
 import { renameSync, writeFileSync } from 'node:fs';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';

@@ -1,6 +1,7 @@
 // Tests the debug RPCs with which a component stops, pauses or kills itself. They run against a minimal
 // component (tiny-main.ts) in a child process. While stopped or paused, the component takes requests on its
-// "hold port", at `holdPortOffset` above its normal port.
+// "hold port", at `holdPortOffset` above its normal port. The status there has the field `held`: `down`
+// (stopped), `asleep` (paused) or `expired`. The tests share the child process and run in order.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -216,7 +217,7 @@ t.test(
   },
 );
 
-t.test("after expire, clients reject the component's certificate until it is renewed", async (t) => {
+t.test("after the action \"expire\", clients reject the component's certificate until it is renewed", async (t) => {
   await startComponent();
   await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
   const name = expiredFile('tiny-0.crt').replace(/\.crt$/, '');

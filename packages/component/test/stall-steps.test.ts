@@ -4,8 +4,8 @@ import t from 'tap';
 import { watchProcessStalls } from '../src/stall-steps.js';
 
 /**
- * Each case has the cause of a 5 s stall, the CPU times that the kernel reports afterwards, and the incident
- * steps that the component must record.
+ * Each case has the cause of a 5 s stall, the CPU times that the kernel reports afterwards, and the steps
+ * (timeline entries for incident reports) that the component must record, each as its kind and any CPU limit.
  */
 const cases = [
   ['a pause', { ranMs: 0, waitedMs: 100 }, ['component.stalled']],

@@ -16,7 +16,9 @@ t.test('sampleUsage records request rates and latencies in the journal every ten
   const depthGauge = metrics.gauge('workqueue_depth', '', ['name']);
   metrics.onCollect((isScrape) => depthGauge.set({ name: 'a' }, isScrape ? 0 : 7));
   const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+  // Samples are taken at multiples of ten seconds, so the test starts at such a time.
   await advanceTime(10_000 - (world.clock.nowMs() % 10_000));
+  // Requests from before the sampler starts must not count.
   requestCounter.add({ code: '200' }, 1_000);
   const sampler = sampleUsage(world, telemetry);
   for (const code of ['200', '404', '429', '503']) requestCounter.add({ code }, 5);
@@ -29,6 +31,7 @@ t.test('sampleUsage records request rates and latencies in the journal every ten
   const values = samples.map(({ figures, rows: [row = []] }) =>
     Object.fromEntries(figures.map((name, index) => [name, row[index + 3]])),
   );
+  // `requests` and `errors` are rates per second. `request` is the mean latency in seconds.
   t.strictSame(values, [
     { requests: 2, errors: 1, request: 0.06, requestP99: 0.55, queued: 7 },
     { requests: 0, errors: 0, queued: 7 },

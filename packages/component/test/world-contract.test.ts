@@ -122,6 +122,7 @@ testInEachWorld("a message above the receiver's limit closes the connection", as
     pair[sender].connection.send(toBuffers('x'.repeat(limit), 'y'));
     await pair.waitUntilClosed();
     t.equal(pair[receiver].messages.length, 1);
+    // 1009 is the WebSocket close code for a message that is too big.
     t.match(pair[sender].closeEvents, [/^1009 /]);
   }
 });

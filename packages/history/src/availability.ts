@@ -106,6 +106,7 @@ export interface ServiceAvailability {
   }[];
   /** Sorted by `fromMs`. Entries of different kube-proxies overlap. */
   readonly connections: readonly ConnectionCount[];
+  /** Further evidence of availability, from open sockets and test clients. */
   readonly observations?: readonly ConnectionCount[] | undefined;
   readonly backends?: readonly Backends[] | undefined;
 }
@@ -119,9 +120,9 @@ export interface Availability {
 
 export interface ServiceEffect {
   readonly service: string;
-  /** The Service had no ready endpoint. */
+  /** The intervals in which the Service had no ready endpoint. */
   readonly noPod: readonly Interval[];
-  /** Some or all connections failed. */
+  /** The intervals in which some or all connections failed. */
   readonly failing: readonly Interval[];
   /**
    * The time between the last successful readiness probe and a detected outage. The outage may have begun at
@@ -151,7 +152,7 @@ export interface Effect extends ApiAvailability {
   readonly caveats?: readonly string[] | undefined;
   /** `impact` and `caveats` as one paragraph. */
   readonly noticed: string;
-  /** Writes stalled at one apiserver, while another one served. */
+  /** The intervals in which writes stalled at the named apiserver while another apiserver still served. */
   readonly servers: readonly (Interval & { readonly server: string })[];
   /** The affected Services. */
   readonly services: readonly ServiceEffect[];

@@ -34,7 +34,7 @@ export interface Change extends ObjectLocation {
   /** The request's verb, as RBAC names it, and its subresource or ''. */
   readonly verb: string;
   readonly subresource: string;
-  /** The apiserver. */
+  /** The name of the apiserver that performed the write. */
   readonly instance: string;
   /** The traceparent of the request. */
   readonly trace?: string | undefined;
@@ -44,7 +44,7 @@ export interface Change extends ObjectLocation {
   readonly isRollout?: true | undefined;
 }
 
-/** A change together with its object, as an apiserver reports it in the `changes` queue of its journal. */
+/** A change together with its object, as an apiserver reports it to the history service. */
 export interface ChangeRecord extends Change {
   /** The record stands for this many consecutive heartbeats of a Node, and has no object. */
   readonly heartbeats?: number | undefined;
@@ -84,6 +84,7 @@ export interface ChangeList {
   readonly changes: readonly Change[];
   /** At least this many older changes match. Set `untilMs` to fetch them. */
   readonly more: number;
+  /** An opaque cursor. Pass it as `after` in the next query to get only newer changes. */
   readonly position: string;
   /** The time of the oldest change that is kept. Absent if there is none. */
   readonly oldestMs?: number | undefined;
@@ -136,8 +137,8 @@ export interface Rollout {
 }
 
 /**
- * The response of `history.rollouts { sinceMs, untilMs, namespace? }`: the latest 2,000 new templates that
- * the reader may list, oldest first. The first template of a workload counts too.
+ * The response of `history.rollouts { sinceMs, untilMs, namespace? }`: the latest 2,000 pod template changes
+ * of workloads that the caller may list, oldest first. The first template of a workload counts too.
  */
 export interface RolloutList {
   readonly rollouts: readonly Rollout[];
@@ -177,7 +178,7 @@ export interface TraceSummary {
     readonly user: string;
     readonly isRoot?: boolean | undefined;
   };
-  /** The request that names the trace: its first write, or else its first read. */
+  /** The request that serves as the trace's title: its first write, or else its first read. */
   readonly request?: TraceRequest | undefined;
   /** The first few objects and users in the trace's requests, which a search can match: `Pod default/web`. */
   readonly mentions?: readonly string[] | undefined;

@@ -55,7 +55,7 @@ export const linePrefixBytes = timeDigits + 1;
 
 /**
  * A line is sent and stored as this prefix, its bytes and a line break. The prefix has the time in
- * milliseconds and `o` for standard output, `e` for standard error or `-` for a component:
+ * milliseconds and `o` for standard output, `e` for standard error or `-` for the log of a cluster component:
  *
  *     1798309670123oGET /healthz 200
  *

@@ -6,8 +6,9 @@ import type { Incident } from './incidents.js';
 import { timelineRows } from './timeline.js';
 
 /**
- * Renders an incident report as a standalone HTML file, which needs no cluster, network or scripts. The file
- * contains the descriptions and times of the incident's steps, but no objects, log lines or credentials.
+ * Renders an incident report as a standalone HTML file, which needs no cluster, network or scripts. With
+ * `all`, repeated timeline entries are not collapsed. The file contains the descriptions and times of the
+ * incident's steps (timeline entries), but no objects, log lines or credentials.
  */
 export function renderIncidentHtml(recordedIncident: Incident, options: { readonly all: boolean }): string {
   const incident = redactIncident(recordedIncident);

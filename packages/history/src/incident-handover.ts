@@ -4,7 +4,8 @@ import { causesOf, componentKindOf, componentOf, stepsByNumber } from './timelin
 
 /*
  * Extracts the failover from an incident's timeline: when a component exited, which instance took over, and
- * when the component was ready again. The reports after a kill or an injected fault show this.
+ * when the component was ready again. The result, a `Handover`, is shown to the user after a kill or an
+ * injected fault. A step is one entry of the timeline.
  */
 
 /** Calls an RPC method of the history service. `method` is the name without the prefix `history.`. */

@@ -39,6 +39,10 @@ footer { margin-top: 16px; color: var(--ink-3); font-size: 12px; }
 }
 `;
 
+/**
+ * The CSS for the report's heading and summary. In class names, `story` means the incident report. `--who` is
+ * the colour of the acting component, whose kind is in `data-family`.
+ */
 const summaryStyles = `
 .story { print-color-adjust: exact; -webkit-print-color-adjust: exact; }
 .story [data-family] { --who: var(--ink-2); }
@@ -77,6 +81,7 @@ const summaryStyles = `
 .story-loss { padding: 8px 16px; border-radius: 8px; background: var(--warn-soft); color: var(--warn); }
 `;
 
+/** The CSS for the horizontal time axis, which shows outages, waits and events. */
 const axisStyles = `
 .story-axis { --label: 216px; position: relative; padding: 10px 36px 28px 16px; break-inside: avoid; }
 .story-scale { position: absolute; inset: 32px 36px 26px calc(16px + var(--label)); }
@@ -139,6 +144,9 @@ const axisStyles = `
 .story-mark:hover { opacity: 1; outline: 2px solid var(--accent); }
 `;
 
+/**
+ * The CSS for the sequence diagram, which has a column ("lane") for each component and a row for each event.
+ */
 const sequenceStyles = `
 .story-sequence { padding-bottom: 8px; }
 .story-sequence ol { list-style: none; }

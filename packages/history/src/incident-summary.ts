@@ -1,3 +1,6 @@
+// Writes the summary of an incident report from the incident's impact (`effect`) and its steps (timeline
+// entries).
+
 import { missingStepsTexts, outcomeText, spanText } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import { timelineRows, totalTimerWaitMs } from './timeline.js';
@@ -11,6 +14,7 @@ export interface SummarySection {
 export function summaryOf(incident: Incident): SummarySection[] {
   const { effect, remedies = [] } = incident;
   const incompleteNotes = missingStepsTexts(incident).map((text) => `Incomplete: ${text}.`);
+  // Incidents from earlier releases lack `impact`, and have only the single paragraph `noticed`.
   const sections: SummarySection[] = [
     { heading: 'Impact', paragraphs: effect?.impact ?? [effect?.noticed ?? 'Unknown.'] },
     { heading: 'Cause', paragraphs: causeTexts(incident) },

@@ -12,6 +12,7 @@ const zeroPad = (value: number, digits = 2) => String(value).padStart(digits, '0
 /** Returns `12 ms`, `4.2 s`, `3 min 20 s` or `2 h 5 min`. */
 export function spanText(ms: number): string {
   if (Math.round(ms) < 1_000) return `${Math.round(ms)} ms`;
+  // From 59,950 ms on, the seconds would round to "60.0 s".
   if (ms < 59_950) return `${(ms / 1_000).toFixed(1)} s`;
   const seconds = Math.round(ms / 1_000);
   const minutes = Math.floor(seconds / 60);
@@ -113,6 +114,8 @@ export function inferenceText({ inferred, rule }: IncidentStep['causes'][number]
  */
 export function waitText(wait: Wait): string {
   const duration = spanText(wait.toMs - wait.fromMs);
+  // The keys compare the wait with the timeout's value: it `fits`, or is `shorter` or `longer`. `switch`
+  // means that the setting is not a duration.
   const textByWaitKind = {
     switch: `Took ${duration}:`,
     fits: `Waited ${duration}:`,

@@ -23,7 +23,7 @@ export function headingMarkup({ id, title, state, startMs }: Incident): Markup {
 
 /**
  * Renders the body of an incident report, for both the standalone HTML file and the dashboard.
- * incident-styles.ts has its CSS.
+ * incident-styles.ts has its CSS, in which the class prefix `story` means the incident report.
  */
 export function incidentMarkup(
   incident: Incident,

@@ -59,7 +59,7 @@ export interface IncidentSummary {
   readonly isWithdrawn?: true | undefined;
 }
 
-/** How current a response is. Responses of earlier versions do not have it. */
+/** Describes how up to date a response of history-0 is. Earlier kubelab releases do not send it. */
 export interface Freshness {
   /** The response reflects what the reachable components have reported up to this time. */
   readonly asOfMs: number;

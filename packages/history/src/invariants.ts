@@ -1,3 +1,6 @@
+// Consistency checks for incident reports. In a report, `steps` are the numbered timeline entries, `open`
+// lists the remaining problems, and `effect` has the outage intervals of the API and of Services.
+
 import type { Interval, Timeline } from './availability.js';
 import type { Incident } from './incidents.js';
 

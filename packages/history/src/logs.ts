@@ -6,7 +6,7 @@ import type { Gap } from './status.js';
 /** A line that a container or a component has written. */
 export interface LogLine {
   readonly timeMs: number;
-  /** Without the line break. For a component it is the JSON of its logger. */
+  /** The line without its line break. A component's lines are JSON log records. */
   readonly text: string;
   /** For a component: its instance, such as `scheduler-0`. */
   readonly component?: string | undefined;
@@ -72,6 +72,6 @@ export interface LogResponse {
   readonly histogram?:
     | { readonly fromMs: number; readonly bucketMs: number; readonly counts: readonly number[] }
     | undefined;
-  /** Lines that were lost in the period, of sources that the filter selects. */
+  /** Reports of lines that the selected containers and components dropped in the period. */
   readonly gaps: readonly Gap[];
 }

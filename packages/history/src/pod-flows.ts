@@ -14,7 +14,9 @@ export interface PodFlow {
   readonly server: FlowEndpoint;
   readonly port: number;
   readonly connections: number;
+  /** The number of connections whose peer has stopped acknowledging data. */
   readonly stalled: number;
+  /** How long the oldest of these stalls has lasted. */
   readonly stalledMs: number;
   readonly sentBytesPerSecond: number;
   readonly receivedBytesPerSecond: number;
@@ -41,7 +43,7 @@ export function flowInvolves({ client, server }: PodFlow, endpoint: FlowEndpoint
   return [client, server].some(({ kind, key }) => kind === endpoint.kind && key === endpoint.key);
 }
 
-/** `2 connections, 300 B/s sent, 80 B/s received` */
+/** Describes a flow for the user, such as `2 connections, 300 B/s sent, 80 B/s received`. */
 export function flowText(flow: PodFlow, formatBytes: (bytes: number) => string): string {
   const {
     connections,

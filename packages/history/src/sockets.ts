@@ -21,9 +21,9 @@ export interface SocketFlow {
   readonly peerAddress: string;
   /** The server's port. */
   readonly port: number;
-  /** Includes connection attempts that get no response. */
+  /** The number of connections, including attempts that get no response. */
   readonly connections: number;
-  /** Connections whose peer has acknowledged nothing for at least a second, despite retries. */
+  /** The number of connections whose peer has acknowledged nothing for at least a second, despite retries. */
   readonly stalled: number;
   /** When the oldest of these stalls began. */
   readonly stalledSinceMs?: number | undefined;
@@ -42,7 +42,7 @@ export interface PodSockets {
   /** `NAMESPACE/NAME` */
   readonly pod: string;
   readonly uid: string;
-  /** Empty with hostNetwork. */
+  /** The pod's IP addresses. Empty for a pod with hostNetwork. */
   readonly addresses: readonly string[];
   /** UDP entries may be 15 s old. */
   readonly listening: readonly ListeningSocket[];

@@ -8,7 +8,10 @@
 export interface Gap {
   /** A component, or a container as `NAMESPACE/POD/CONTAINER`. */
   readonly source: string;
-  /** The type of the dropped records: `steps`, `logs`, `changes`, `spans`, `usage` or `decisions` */
+  /**
+   * The type of the dropped records: `steps` (entries of incident timelines), `logs`, `changes`, `spans`,
+   * `usage` or `decisions`
+   */
   readonly lane: string;
   readonly count: number;
   /** The time of the first record after the gap. */
@@ -27,6 +30,7 @@ export interface PartStatus {
 
 /** The response of `history.status {}`, for operators. */
 export interface HistoryStatus {
+  /** The retention period: older records are removed. */
   readonly ageMaxMs: number;
   readonly parts: readonly PartStatus[];
   /** The latest gaps, oldest first. */

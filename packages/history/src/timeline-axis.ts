@@ -7,8 +7,8 @@ import { type TimeScale, timeScale } from './timeline-scale.js';
 import type { TimelineLinks } from './timeline-sequence.js';
 
 /**
- * The minimum width of a bar, as a fraction of the axis, that fits its label: the duration alone, or `both`
- * the duration and Kubernetes' default.
+ * The minimum bar widths for a label, as fractions of the axis. `duration` fits the wait's duration, and
+ * `both` also fits the setting's default in Kubernetes.
  */
 const barWidthMin = { duration: 0.07, both: 0.22 };
 
@@ -18,9 +18,12 @@ const rangeStyle = (from: number, to: number) => `left:${percent(from)};width:${
 
 /**
  * Renders the horizontal time chart of an incident report. It has tracks for the availability of the API and
- * of Services, for each timeout setting that caused a wait, and for each kind of component that acted.
+ * of Services, for each timeout setting that caused a wait, and for each kind of component that acted. A step
+ * is one timeline entry, and `isMain` marks the chain of causes from the failure to the recovery. The CSS
+ * prefix `story` means the incident report.
  */
 export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], links: TimelineLinks): Markup {
+  // A wait that took longer than its timeout explains gets no bar.
   const waits = rows.flatMap(({ wait }) =>
     wait === undefined || classifyWait(wait) === 'longer' ? [] : wait,
   );
@@ -107,7 +110,7 @@ const intervalStyle = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
 
 /**
  * Draws a band for the API's writes, its reads, and each affected Service. Outages of other incidents are
- * grey.
+ * grey. `effect` is the incident's impact, and `effect.noticed` its summary, which serves as the tooltip.
  */
 function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   if (effect === undefined) return [];
@@ -177,6 +180,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
 interface BandSegment {
   readonly interval: Interval;
   readonly label: string;
+  /** The suffix of the CSS class: `out` (outage), `partly` (partial outage) or `unknown`. */
   readonly tone: string;
 }
 

@@ -1,3 +1,7 @@
+// Computes the geometry of an incident report's sequence diagram. Each step (timeline entry) is a row, each
+// component instance is a lane (column), and arrows lead from a step to its effects, the steps that it
+// caused.
+
 import type { IncidentStep } from './incidents.js';
 import { componentKindOf } from './timeline.js';
 

@@ -3,8 +3,8 @@ import type { Incident } from './incidents.js';
 import type { Wait } from './timeline.js';
 
 /**
- * A pause between two steps can be "cut", which means drawn compressed. Before the recovery, that happens
- * only if the pause is longer than this and no timeout setting explains it.
+ * A pause between two steps (entries of an incident's timeline) can be "cut", which means drawn compressed.
+ * Before the recovery, that happens only if the pause is longer than this and no timeout setting explains it.
  */
 const pauseUncutMaxMs = 30_000;
 /** The width of a cut, relative to the uncut time before the recovery. */
@@ -39,6 +39,8 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   const times = [...new Set(eventTimes)].sort((a, b) => a - b);
   const pauses = times.slice(1).map((toMs, index) => ({ fromMs: times[index] ?? toMs, toMs }));
   const lengthOf = ({ fromMs, toMs }: Pause) => toMs - fromMs;
+  // `servedMs` is set if clients had an outage that has ended. Pauses within such an outage keep their true
+  // length.
   const isUnexplainedPause = (pause: Pause) =>
     lengthOf(pause) > pauseUncutMaxMs &&
     (pause.toMs <= startMs || incident.effect?.servedMs === undefined) &&
@@ -61,6 +63,7 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
     );
   const totalMs = Math.max(1, toAxisMs(times.at(-1) ?? startMs));
   const positionOf = (timeMs: number) => Math.min(1, Math.max(0, toAxisMs(timeMs) / totalMs));
+  // The axis gets at most about nine tick intervals.
   const tickIntervalMs = roundInterval(totalMs / 9);
   const linearMs = (cutPauses[0]?.fromMs ?? times.at(-1) ?? startMs) - startMs;
   const regularTickOffsets = Array.from(
@@ -87,6 +90,10 @@ const tickIntervalsMs = [
   1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5,
 ];
 
+/**
+ * Returns the smallest round tick interval of at least `minMs`. Above ten minutes, that is a multiple of 30
+ * minutes.
+ */
 function roundInterval(minMs: number): number {
   return tickIntervalsMs.find((ms) => ms >= minMs) ?? Math.ceil(minMs / 18e5) * 18e5;
 }

@@ -31,8 +31,9 @@ export interface TimelineLinks {
 }
 
 /**
- * Renders an incident's steps as a sequence diagram, with a lane for each component, an arrow from each cause
- * to its effect, and a description of each step.
+ * Renders an incident's steps (timeline entries) as a sequence diagram, with a lane (column) for each
+ * component, an arrow from each cause to its effect, and a description of each step. `isMain` marks the "main
+ * chain" of causes from the failure to the recovery. The CSS prefix `story` means the incident report.
  */
 export function sequenceMarkup(
   incident: Incident,

@@ -1,5 +1,6 @@
-// Turns an incident's steps into the rows of its timeline. The "main chain" is the chain of causes from the
-// failure to the recovery. Similar steps for many pods are "folded", which means collapsed into one row.
+// Turns an incident's steps, the recorded actions of components, into the rows of its timeline. The "main
+// chain" is the chain of causes from the failure to the recovery. Similar steps for many pods are "folded",
+// which means collapsed into one row.
 
 import type { StepWait } from '@kubelab/telemetry';
 import type { Incident, IncidentStep } from './incidents.js';
@@ -14,6 +15,7 @@ const marginMs = 5_000;
 /** A pod's log is shown from this long before a failure, because its last lines may be old. */
 export const podLogLookbackMs = 600_000;
 
+/** A delay before a step that a timeout setting explains, with its start and end. */
 export interface Wait extends StepWait {
   /** The time of the step's latest cause. */
   readonly fromMs: number;
@@ -59,6 +61,7 @@ export function timelineRows({ steps }: Incident, { all }: { readonly all: boole
     }));
 }
 
+/** Removes the names of the rules by which the step's causes were inferred. */
 export function withoutRuleNames(step: IncidentStep): IncidentStep {
   if (step.causes.every(({ rule }) => rule === undefined)) return step;
   return { ...step, causes: step.causes.map(({ rule: _rule, ...cause }) => cause) };
@@ -131,6 +134,7 @@ export function classifyWait({ value, fromMs, toMs }: Wait): 'switch' | 'shorter
   const msOf = (seconds: string | undefined) => Number(repeatCount) * Number(seconds) * 1_000;
   if (toMs - fromMs < 0.95 * msOf(minSeconds)) return 'shorter';
   const exceedsSetting = toMs - fromMs > timerSlack.factor * msOf(maxSeconds) + timerSlack.ms;
+  // A value that says "doubled" describes an exponential backoff, which may exceed its initial duration.
   return exceedsSetting && !value.includes('doubled') ? 'longer' : 'fits';
 }
 

@@ -25,7 +25,7 @@ const metric = (title: string, unit: Unit, merge: Metric['merge'] = 'mean'): Met
   merge,
 });
 
-/** In display order. The names are stored on the disk, so they must not change. */
+/** All sampled metrics, in display order. The keys are stored on disk, so they must not change. */
 export const usageMetrics = {
   cpu: metric('CPU', 'cores'),
   memory: metric('Memory', 'bytes'),
@@ -92,9 +92,12 @@ export interface UsageQuery {
   readonly node?: string | undefined;
   /** Groups the pods. Each series is the sum over one group. Default: `pod`. */
   readonly by?: PodGrouping | undefined;
-  /** Default: 10. If there are more series, those with the largest total of the metric `top` are returned. */
+  /**
+   * The maximum number of series, 10 by default. If there are more, those with the largest total of the
+   * metric `top` are returned.
+   */
   readonly limit?: number | undefined;
-  /** Default: `cpu`. */
+  /** The metric by which series are ranked for `limit`. Default: `cpu`. */
   readonly top?: MetricName | undefined;
 }
 

@@ -1,4 +1,6 @@
-// Builds sample incidents for the tests of incident reports.
+// Builds sample incidents for the tests of incident reports. A step is one timeline entry. `isMain` puts it
+// on the chain of causes from the failure to the recovery. `wait` names the timeout that delayed it, with its
+// value here and its default in Kubernetes.
 
 import type { Incident, IncidentStep } from '../src/incidents.js';
 
@@ -77,6 +79,7 @@ export function nodeFailureIncident(podCount: number): Incident {
         isMain: podIndex === podCount - 1,
         ...(kind === 'pod.evicted' ? { wait } : {}),
       });
+    // Evictions are 1 ms apart, and the last pod is evicted exactly 5 s after the node became NotReady.
     const evictionStep = addPodStep(
       notReadyStep,
       5_001 - podCount + podIndex,

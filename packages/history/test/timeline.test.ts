@@ -29,6 +29,7 @@ t.test('a small incident shows every step, and steps that repeat for many pods a
     6,
     'steps on the main causal chain are not collapsed',
   );
+  // There are four steps for each of the 100 pods, and three for the node.
   t.equal(timelineRows(incident, { all: true }).length, 403);
   const withoutMainChain = { ...incident, steps: incident.steps.map((step) => ({ ...step, isMain: false })) };
   const shownSteps = timelineRows(withoutMainChain, { all: false }).map(({ step }) => step);
@@ -56,6 +57,7 @@ t.test('the time axis is true to scale until the recovery, and compresses the fo
   const { positionOf, ticks, cuts } = timeScale(incident, []);
   t.equal(positionOf(startMs + 5_000).toFixed(4), (positionOf(startMs + 10_000) / 2).toFixed(4));
   t.ok(positionOf(startMs + 10_400) > 0.85);
+  // `cuts` lists the compressed periods. This one is the hour minus the 10.4 s until the recovery.
   t.match(cuts, [{ to: 1, ms: 3_589_600 }]);
   t.strictSame(
     ticks.map(({ text }) => text),

@@ -27,6 +27,7 @@ export const machineCode: Readonly<Record<Architecture, string>> = {
 /** EM_* of elf(5). */
 const elfMachineTypes = { amd64: 62, arm64: 183 };
 const loadAddress = 0x400000n;
+/** The size of the ELF header (64 bytes) and one program header (56 bytes). */
 const headerBytes = 64 + 56;
 
 /** Returns the launcher as an executable file for Linux, which needs no library. */
@@ -34,6 +35,7 @@ export function launcherExecutable(architecture: Architecture): Uint8Array {
   const elfBytes = Buffer.concat([Buffer.alloc(headerBytes), Buffer.from(machineCode[architecture], 'hex')]);
   // Elf64_Ehdr of elf(5): 64 bits, little endian, version 1, an executable with one segment.
   elfBytes.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1]);
+  // These writes set e_type, e_machine, e_version, e_entry, e_phoff, e_ehsize, e_phentsize and e_phnum.
   elfBytes.writeUInt16LE(2, 16);
   elfBytes.writeUInt16LE(elfMachineTypes[architecture], 18);
   elfBytes.writeUInt32LE(1, 20);
@@ -42,7 +44,8 @@ export function launcherExecutable(architecture: Architecture): Uint8Array {
   elfBytes.writeUInt16LE(64, 52);
   elfBytes.writeUInt16LE(56, 54);
   elfBytes.writeUInt16LE(1, 56);
-  // Elf64_Phdr: the whole file is loaded, readable and executable.
+  // Elf64_Phdr: the whole file is loaded, readable and executable. The writes set p_type, p_flags, p_vaddr,
+  // p_paddr, p_filesz, p_memsz and p_align.
   elfBytes.writeUInt32LE(1, 64);
   elfBytes.writeUInt32LE(5, 68);
   for (const offset of [80, 88]) elfBytes.writeBigUInt64LE(loadAddress, offset);

@@ -1,4 +1,7 @@
-/** Constants of Linux's headers. They are the same on x86-64 and ARM64, except for `openFlags`. */
+/**
+ * Constants from the Linux headers, grouped by prefix: `O.RDONLY` is O_RDONLY. They are the same on x86-64
+ * and ARM64, except for `openFlags`.
+ */
 
 export const AT = { FDCWD: -100, SYMLINK_NOFOLLOW: 0x100, EMPTY_PATH: 0x1000, RECURSIVE: 0x8000 };
 

@@ -29,19 +29,23 @@ const signalSet = (...signals: readonly number[]) =>
  * Returns the launcher plan (a list of system calls) for a container's monitor, the equivalent of
  * containerd's shim. The monitor prepares the mounts, runs an OCI runtime to start a process, adopts that
  * process and exits with its exit code, or with 128 plus its signal. SIGTERM makes the monitor kill the
- * process and its group. If the process does not start, the exit code is 128.
+ * process and its group. If the process does not start, the exit code is 128. The methods of `plan` only
+ * append instructions: `call` takes an error label and a system call that must succeed, and `tryCall`
+ * tolerates errors.
  */
 export function monitorPlan(options: MonitorOptions): Uint8Array {
   const { directory, command, notifiesKubelet } = options;
   const [setDescriptorFlags, setSignalMask, joinKeyring] = [2, 2, 1];
   const plan = new Plan(options.architecture);
   closeFrom(plan, notifiesKubelet ? 4 : 3);
+  // This sets FD_CLOEXEC (1) on the kubelet's socket, so that the runtime does not inherit it.
   if (notifiesKubelet) plan.tryCall('fcntl', 3, setDescriptorFlags, 1);
   plan.tryCall('prctl', PR.SET_NAME, 'kubelab-monitor');
   plan.call(`chdir ${directory}`, 'chdir', directory);
   plan.set(plan.errorOutput, open(plan, monitorFiles.error, O.WRONLY | O.CREAT | O.APPEND));
   plan.tryCall('umask', 0o022);
-  // Resets the signals that a shell sets to "ignore" for background commands.
+  // Resets the signals that a shell sets to "ignore" for background commands. The last argument, 8, is the
+  // size of a signal set.
   for (const signal of [SIG.HUP, SIG.INT, SIG.QUIT, SIG.PIPE, SIG.TERM])
     plan.tryCall('rt_sigaction', signal, plan.allocateWords(0, 0, 0, 0), 0, 8);
   // Join a new session keyring, so that containers cannot access the user's keys. Errors are ignored, because
@@ -77,6 +81,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   });
   const waitStatus = plan.variable();
   plan.call('wait for the runtime', 'wait4', runtimePid, waitStatus.address);
+  // The low seven bits of a wait status hold the terminating signal, and the next byte holds the exit code.
   plan.when(plan.compute('and', waitStatus, 0x7f), 'nonzero', () =>
     plan.fail('the runtime was killed; is the memory limit too low?'),
   );

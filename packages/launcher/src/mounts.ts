@@ -1,3 +1,6 @@
+// Adds a container's mount setup to a `Plan`, a list of system calls that the launcher executable runs later.
+// `plan.call` takes an error label and a system call that must succeed, and `plan.tryCall` tolerates errors.
+
 import { AT, errno, MS, O } from './linux.js';
 import type { Plan } from './plan.js';
 import { type Mount, type Spec, UnsupportedFeatureError } from './spec.js';

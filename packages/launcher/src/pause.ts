@@ -47,7 +47,8 @@ export const userNamespaceDescriptor = 10;
 /**
  * Returns the launcher plan (a list of system calls) for the pause process, which holds a pod's namespaces.
  * The process writes `ready` to descriptor 3 when they exist, and errors to descriptor 2. The pod's pid
- * namespace, if any, is this process's `pid_for_children`.
+ * namespace, if any, is this process's `pid_for_children`. `plan.call` takes an error label and a system call
+ * that must succeed, and `plan.tryCall` tolerates errors.
  */
 export function pausePlan(options: PauseOptions): Uint8Array {
   const { shm, namespaces, users, hostname } = options;

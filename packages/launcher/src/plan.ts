@@ -5,7 +5,9 @@ import { architectures } from './syscalls.js';
 
 /** The launcher maps a plan at this address. */
 const baseAddress = 0x10000000;
+/** An encoded step is eleven 32-bit fields: the operation, seven addresses and three next steps. */
 const stepBytes = 44;
+/** The codes of arithmetic steps. They are negative, because other codes are system call numbers. */
 const operations = { add: -1, multiply: -2, divide: -3, and: -4 };
 
 /** Eight bytes of the plan's memory, whose value is known only when the plan runs. */
@@ -107,7 +109,7 @@ export class Plan {
     return this.check(errorContext, this.tryCall(name, ...args));
   }
 
-  /** Like call(), for the result of an earlier attempt. */
+  /** Like call(), for the result of an earlier tryCall(). */
   check(errorContext: string, result: Variable): Variable {
     this.when(result, 'failed', () => {
       this.set(this.#errno, result);
@@ -188,7 +190,8 @@ export class Plan {
     this.loop((leave) => {
       const quotient = this.compute('divide', remainder, 10);
       const digit = this.compute('add', remainder, this.compute('multiply', quotient, -10));
-      // Memory is little endian, so the digit that is added last comes first.
+      // Shifts in the ASCII digit (48 is '0'). Memory is little endian, so the last digit added is printed
+      // first.
       this.set(
         digits,
         this.compute('add', this.compute('multiply', digits, 256), this.compute('add', digit, 48)),
@@ -202,6 +205,7 @@ export class Plan {
 
   /** Returns the file for the launcher. No step may be added afterwards. */
   encode(): Uint8Array {
+    // This step runs only if the plan neither exits nor calls execve. The errno handler follows it.
     this.fail('the plan has no end');
     this.#errnoHandler.stepIndex = this.#steps.length;
     for (const [number, text] of errorTexts) this.whenEqual(this.#errno, -number, () => this.fail(text));
@@ -219,6 +223,7 @@ export class Plan {
   }
 
   #goTo(label: Label): void {
+    // The launcher has no jump, so this step adds 0 and branches to the label for every sign.
     this.#appendStep(operations.add, [this.#errno, 0], this.#errno, [label, label, label]);
   }
 

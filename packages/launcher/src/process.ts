@@ -15,9 +15,9 @@ const seccompFlags: Readonly<Record<string, number>> = {
 };
 
 /**
- * Appends the last steps of a container's start, in runc's order: they apply the OCI `process` settings
- * (user, capabilities and seccomp) and execute the program. Just before execve, the plan writes one byte to
- * `readyFd`. Later errors go to the process's own stderr.
+ * Appends the last steps of a container's start to `plan`, a list of system calls that runs later. In runc's
+ * order, the steps apply the OCI `process` settings (user, capabilities and seccomp) and execute the program.
+ * Just before execve, the plan writes one byte to `readyFd`. Later errors go to the process's own stderr.
  */
 export function execContainerProcess(
   plan: Plan,
@@ -71,6 +71,7 @@ export function setCapabilities(
     capabilityNames
       .slice(firstBit, firstBit + 32)
       .reduce((bits, name, bit) => bits + (names.includes(name) ? 2 ** bit : 0), 0);
+  // capset(2) takes the effective, permitted and inheritable masks for bits 0 to 31, then for bits 32 to 63.
   const data = [0, 32].flatMap((firstBit) => [
     maskWord(sets.effective, firstBit),
     maskWord(sets.permitted, firstBit),
@@ -105,6 +106,7 @@ function findProgram(plan: Plan, { args: [name = ''], env }: Process): Variable 
     for (const path of candidates) {
       plan.set(program, path);
       const accessResult = plan.tryCall('faccessat', AT.FDCWD, path, executableMode);
+      // A directory also passes the access check, so it is skipped.
       plan.when(accessResult, 'succeeded', () => whenFolder(plan, path, () => undefined, onFound));
     }
     plan.fail(`exec: "${name}": ${isPath ? 'permission denied' : 'executable file not found in $PATH'}`);

@@ -10,7 +10,8 @@ import { connectToMonitor, openTerminal } from './terminal.js';
 
 /**
  * The built-in OCI runtime. `runPlan` and `execPlan` build launcher plans (lists of system calls), which run
- * in the directory of the container's monitor process. They behave like `runc run --detach` and `runc exec
+ * in the directory of the container's monitor process (the equivalent of containerd's shim). They behave like
+ * `runc run --detach` and `runc exec
  * --detach`, with the monitorFiles as pid file, log and console socket. The plans keep no state, and leave
  * cgroups to the monitor. Both functions throw InvalidBundleError or UnsupportedFeatureError.
  */

@@ -13,10 +13,10 @@ import {
 } from './syscall-helpers.js';
 
 /**
- * The files and mounts that an OCI bundle refers to, most importantly its root filesystem. The container's
- * monitor (the equivalent of containerd's shim) creates them before it starts the OCI runtime. They are in a
- * mount namespace that lasts as long as the monitor and the container. Paths are relative to the monitor's
- * folder.
+ * A stage is the set of files and mounts that an OCI bundle refers to, most importantly its root filesystem.
+ * The container's monitor (the equivalent of containerd's shim) creates them before it starts the OCI
+ * runtime. They are in a mount namespace that lasts as long as the monitor and the container. Paths are
+ * relative to the monitor's folder.
  */
 export interface Stage {
   readonly steps: readonly StageStep[];
@@ -63,7 +63,10 @@ const [openTreeClone, emptySource, idMap] = [1, 4, 0x100000];
 const pinnedDescriptor = 100;
 const pinnedPath = `/proc/self/fd/${pinnedDescriptor}`;
 
-/** Returns a plan that only prepares the stage, to find out whether the kernel allows it. */
+/**
+ * Returns a plan (a list of system calls for the launcher executable) that only prepares the stage, to find
+ * out whether the kernel allows it.
+ */
 export function stagePlan(architecture: Architecture, stage: Stage, directory: string): Uint8Array {
   const plan = new Plan(architecture);
   prepareStage(plan, stage, directory);
@@ -160,6 +163,7 @@ function bindMount(
     openTreeClone | O.CLOEXEC | AT.EMPTY_PATH,
   );
   const namespace = open(plan, userNamespace, O.RDONLY);
+  // A 32-byte `struct mount_attr`, whose `userns_fd` field is at offset 24.
   const attributes = plan.allocateWords(idMap, 0, 0, 0);
   plan.set({ address: attributes + 24 }, namespace);
   plan.call(errorContext, 'mount_setattr', mountTree, '', AT.EMPTY_PATH, attributes, 32);

@@ -47,6 +47,7 @@ export function fork(plan: Plan, childSteps: () => void, flags = 0): Variable {
 }
 
 export function pipe(plan: Plan): { readonly reader: Variable; readonly writer: Variable } {
+  // pipe2 writes both 32-bit descriptors into this 64-bit variable, with the reader in the low half.
   const descriptors = plan.variable();
   plan.call('pipe', 'pipe2', descriptors.address, O.CLOEXEC);
   return {

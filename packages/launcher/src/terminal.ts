@@ -4,15 +4,17 @@ import type { Plan, Value, Variable } from './plan.js';
 import { fork, killOnParentExit, open, pipe } from './syscall-helpers.js';
 
 /**
- * This file builds the launcher steps for both ends of OCI's console socket. The runtime opens a terminal
- * inside the container, and sends its master to the container's monitor process. The monitor copies data
- * between the master and the monitor's standard streams.
+ * This file adds both ends of OCI's console socket to a `Plan`, a list of system calls that runs later. The
+ * runtime opens a terminal inside the container, and sends its master to the container's monitor process. The
+ * monitor copies data between the master and the monitor's standard streams.
  */
 
 const TIOC = { SCTTY: 0x540e, SWINSZ: 0x5414, GPTPEER: 0x5441, SPTLCK: 0x40045431 };
 const copyBufferBytes = 4_096;
+/** The size of the `sockaddr_un`: two bytes for the address family, then the path. */
 const addressBytes = 2 + monitorFiles.console.length;
 
+/** AF_UNIX and SOCK_STREAM both have the value 1. */
 const createUnixSocket = (plan: Plan) => plan.call('socket', 'socket', 1, 1 | O.CLOEXEC);
 const socketAddress = (plan: Plan) => plan.allocate(Buffer.from(`\x01\0${monitorFiles.console}`));
 
@@ -22,6 +24,7 @@ const socketAddress = (plan: Plan) => plan.allocate(Buffer.from(`\x01\0${monitor
  */
 function descriptorMessage(plan: Plan): { readonly header: number; readonly descriptor: Variable } {
   const iovec = plan.allocateWords('/dev/ptmx', 9);
+  // A `struct cmsghdr`: its length, SOL_SOCKET and SCM_RIGHTS (both 1) in one word, and the descriptor.
   const controlMessage = plan.allocateWords(20, 1 + 2 ** 32, 0);
   return {
     header: plan.allocateWords(0, 0, iovec, 1, controlMessage, 24, 0),
@@ -70,6 +73,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   plan.tryCall('fcntl', listener, setFlags, O.NONBLOCK);
   const socket = plan.call('the runtime sent no terminal', 'accept4', listener, 0, 0, O.CLOEXEC);
   const iovec = plan.allocateWords(plan.allocate(new Uint8Array(copyBufferBytes)), copyBufferBytes);
+  // The `msg_iov` field is at offset 16.
   plan.set({ address: message.header + 16 }, iovec);
   plan.call('receive the terminal', 'recvmsg', socket, message.header);
   const master = plan.compute('and', message.descriptor, 0xffffffff);

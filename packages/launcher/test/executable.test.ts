@@ -72,6 +72,7 @@ for (const { architecture, gnuArch, nodeArch } of targets) {
       const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' });
       return [status, stdout, stderr];
     };
+    // The launcher exits with 128 after a failed system call, and with 127 if the plan file is missing.
     t.strictSame(runLauncher('plan'), [
       128,
       '0 4194304 1024 240 y--y--yy---y-yy mapped é',

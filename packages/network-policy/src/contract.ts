@@ -46,9 +46,9 @@ export type Decision =
   | { readonly allowed: false; readonly reason: 'noRule'; readonly policies: readonly string[] };
 
 /**
- * A connection is allowed if the source's egress and the target's ingress both allow it. Some
- * connections pass whatever the policies say (`always`): those of a pod with itself, and those
- * between a pod and its own node.
+ * A connection is allowed if the source's egress and the target's ingress both allow it. Some connections
+ * pass whatever the policies say about them. Then `always` gives the reason: the pod connects to itself, or
+ * the other side is its own node.
  */
 export interface Verdict {
   readonly allowed: boolean;

@@ -9,6 +9,7 @@ export function allowed(index: PolicyIndex, connection: Connection): Verdict {
   const { from, to } = connection;
   const egress = evaluateDirection(index, connection, 'egress');
   const ingress = evaluateDirection(index, connection, 'ingress');
+  // `always` is the reason, if any, why the connection is allowed regardless of policies.
   const always = isSamePod(from, to)
     ? 'itself'
     : isNodeOf(from, to) || isNodeOf(to, from)

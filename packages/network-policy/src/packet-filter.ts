@@ -1,9 +1,9 @@
 // Names that the kubelet and kube-proxy use for packet filtering with nftables.
 
 /**
- * The condition with which a kubelet reports whether its pods have a network of their own that
- * nftables can filter. kube-proxy then enforces NetworkPolicies between all pods of the node,
- * and otherwise only for Services.
+ * The type of the Node condition with which a kubelet reports whether its pods have a network of their own
+ * that nftables can filter. kube-proxy then enforces NetworkPolicies between all pods of the node, and
+ * otherwise only for Services.
  */
 export const packetFilterCondition = 'NetworkPolicies';
 
@@ -24,8 +24,9 @@ export function serviceTableName(nodeIp?: string): string {
 }
 
 /**
- * The name of the nftables tables and of the interface with which kube-proxy applies faults between pods, and
- * the number of its routing table. `podCidr` is the node's range of IPv4 addresses.
+ * kube-proxy injects network faults between pods with nftables tables, an interface and a routing table.
+ * Returns the name that the tables and the interface share, and the routing table's number. `podCidr` is the
+ * node's range of IPv4 addresses.
  */
 export function faultNames(podCidr: string): { readonly name: string; readonly routeTable: string } {
   const networkNumber = podCidr.split(/[./]/, 4).reduce((sum, octet) => sum * 256 + Number(octet), 0);

@@ -13,10 +13,7 @@ import {
 } from '@kubelab/api';
 import { PolicyIndex } from './policy-index.js';
 
-/**
- * A local copy of all objects of a kind that follows their changes. `Informer` of packages/client implements
- * it.
- */
+/** An up-to-date local copy of all objects of one kind. `Informer` of packages/client implements it. */
 export interface ObjectCache<T> {
   /** True after the first list. */
   readonly synced: boolean;
@@ -117,6 +114,7 @@ export class PolicyFeed {
     return this.#index;
   }
 
+  /** The caches that start only when the first NetworkPolicy appears. */
   get #lazyCaches() {
     const nodes = this.#nodes === undefined ? [] : [this.#nodes];
     return [this.#pods, this.#namespaces, ...nodes];

@@ -46,6 +46,7 @@ export class PolicyIndex {
     ingress: new WeakMap<Pod, readonly SelectingPolicy[]>(),
     egress: new WeakMap<Pod, readonly SelectingPolicy[]>(),
   };
+  /** Synthetic pods that represent kubelab's DNS servers, which do not run as real pods. */
   readonly dnsServers: readonly ServerPod[];
   /**
    * The pods that represent the ingress controller as a connection target. The controller listens at the
@@ -140,7 +141,9 @@ export class PolicyIndex {
     return facts;
   }
 
-  /** Whether a peer of a policy in `namespace` matches the given party. */
+  /**
+   * Whether a `from` or `to` entry matches one side of a connection. `namespace` is the policy's namespace.
+   */
   matchesPeer(peer: Peer, namespace: string, party: Party): boolean {
     if (peer.kind === 'block') return this.#addressesOf(party).some((address) => isInBlock(peer, address));
     return 'pod' in party && hasOwnNetwork(party.pod) && isSelected(peer, namespace, this.factsOf(party.pod));

@@ -7,6 +7,7 @@ const policyNamesMax = 3;
  * that no policy can affect.
  */
 export function verdictText(verdict: Verdict | undefined): string {
+  // `always` is set to a reason when the connection is exempt from policies.
   if (verdict?.always === 'itself') return 'a pod may always reach itself';
   if (verdict?.always === 'node') return 'a node and its own pods may always reach each other';
   const reasons = (['egress', 'ingress'] as const).flatMap((direction) => {

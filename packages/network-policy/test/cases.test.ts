@@ -14,7 +14,9 @@ import {
 /**
  * Connections with their expected verdicts. "x/b -> y/a:80" is a TCP connection from pod b in namespace x to
  * port 80 of pod a in namespace y. The namespaces x, y and z each have the pods a, b and c. Policies are in
- * namespace x by default. Pods named a run on the node 192.0.2.1, and all other pods on 192.0.2.2.
+ * namespace x by default. Pods named a run on the node 192.0.2.1, and all other pods on 192.0.2.2. The port
+ * named `http` is 8080 in pods named c, and otherwise 80. x/a has the address 10.244.1.10, and x/b has
+ * 10.244.2.11.
  */
 interface Case {
   readonly title: string;

@@ -144,7 +144,7 @@ function sameSet(a: readonly string[], b: readonly string[]): boolean {
 
 /**
  * Converts random bytes to a hexadecimal serial number. A serial number must be positive and at most 20 bytes
- * long (RFC 5280, 4.1.2.2), so the top bit is cleared.
+ * long (RFC 5280, 4.1.2.2), so the top bit is cleared. The next bit is set to avoid a leading zero byte.
  */
 export function serialText(bytes: Uint8Array): string {
   const serial = Buffer.from(bytes);

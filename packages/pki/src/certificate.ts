@@ -64,7 +64,7 @@ export function signCertificate(fields: CertificateFields, issuerKey: KeyObject)
   return new X509Certificate(sequence(tbsCertificate, algorithm, signature)).toString();
 }
 
-/** Years before 2050 have two digits (4.1.2.5). */
+/** Years before 2050 have two digits (RFC 5280, 4.1.2.5). */
 function encodeTime(date: Date): Uint8Array {
   const text = Buffer.from(date.toISOString().replaceAll(/[-:T]|\.\d+/g, ''));
   return date.getUTCFullYear() < 2050
@@ -89,13 +89,14 @@ export function subjectOf({ raw }: X509Certificate): NameAndKey {
   return { name: sequence(name.body), publicKey: sequence(publicKey.body) };
 }
 
+/** Returns the content of the DER element with this index, without its tag and length. */
 function bodyAt(der: Uint8Array, index: number): Uint8Array {
   const element = decodeElements(der)[index];
   if (element === undefined) throw new Error('the certificate lacks a field');
   return element.body;
 }
 
-/** The hash of the key's bits (4.2.1.2). */
+/** The hash of the key's bits (RFC 5280, 4.2.1.2). */
 function keyIdentifier({ publicKey }: NameAndKey): Uint8Array {
   const bits = bodyAt(bodyAt(publicKey, 0), 1).subarray(1);
   return createHash('sha1').update(bits).digest();

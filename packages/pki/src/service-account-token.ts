@@ -22,8 +22,8 @@ export interface TokenClaims {
   readonly issuedAt: number;
   readonly expires: number;
   /**
-   * Clients should renew the token by this time. It stays valid longer only for old
-   * clients that do not renew tokens.
+   * Clients should renew the token by this time. The token stays valid until `expires` only for old clients
+   * that do not renew tokens.
    */
   readonly warnAfter?: number | undefined;
   readonly id: string;

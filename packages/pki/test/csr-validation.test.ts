@@ -18,13 +18,14 @@ s6AnwakkOCpy
 
 t.test('a CSR with a curve that WebCrypto lacks passes validation, but cannot be signed', async (t) => {
   t.equal(await csrProblem(p224Csr), undefined);
+  // The signer refuses a CSR for which `readRequest` returns undefined.
   t.equal(await readRequest(p224Csr), undefined);
 });
 
 t.test('a CSR whose signature is not DER is invalid', async (t) => {
   t.equal(await csrProblem(p256Csr), undefined);
   const der = Buffer.from(p256Csr.replace(/-----[^-]+-----/g, ''), 'base64');
-  // The signature follows the identifier of ecdsa-with-SHA256 and the head of a bit string.
+  // The signature follows the identifier of ecdsa-with-SHA256 and the three header bytes of a bit string.
   const algorithm = Buffer.from('2a8648ce3d040302', 'hex');
   der.fill(0xff, der.lastIndexOf(algorithm) + algorithm.length + 3);
   const pem = `-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n-----END CERTIFICATE REQUEST-----`;

@@ -54,6 +54,7 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
     t.match(certificate.subject, /CN=system:node:node-1/);
     t.match(certificate.subject, /O=system:nodes/);
     t.equal(certificate.subjectAltName, 'DNS:node-1, IP Address:127.32.0.1');
+    // These are the object identifiers of serverAuth and clientAuth.
     t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']);
     t.equal(certificate.ca, false);
     const tls = await loadTls(world, {
@@ -80,6 +81,7 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
     const withFewerHosts = await ensureCertificate({ hosts: ['node-1'] });
     t.not(withFewerHosts, await ensureCertificate({ hosts: ['node-1', 'node-9'] }), 'other hosts');
     const latestPem = await ensureCertificate();
+    // A certificate is valid for 365 days, and is renewed in the last 30.
     skewClock(340 * dayMs);
     t.not(await ensureCertificate(), latestPem, 'about to expire');
   });
@@ -105,6 +107,7 @@ t.test('ensurePki rejects a mismatched, expiring or incomplete CA, and says what
     await world.disk.writeFileAtomic(`${directory}/ca.key`, await readPkiFile(world, 'node-1.key'));
     await t.rejects(ensurePki(world, directory, [request]), /do not belong together.*remove \/pki/s);
     await world.disk.writeFileAtomic(`${directory}/ca.key`, caKey);
+    // The CA is valid for 3,650 days.
     skewClock(3_640 * dayMs);
     await t.rejects(ensurePki(world, directory, [request]), /expires on/);
     await world.disk.remove(`${directory}/ca.key`);
@@ -113,6 +116,7 @@ t.test('ensurePki rejects a mismatched, expiring or incomplete CA, and says what
 });
 
 t.test('every component has its Kubernetes identity', async (t) => {
+  // `electedInstances` is the number of replicas of each component that uses leader election.
   const requests = componentCertificates({
     etcdMembers: 1,
     apiservers: 1,
@@ -181,6 +185,7 @@ t.test('a certificate can be replaced by an expired one, and the next start rene
 });
 
 t.test('OpenSSL reads unusual names, addresses and dates as they were given', async (t) => {
+  // X.509 encodes dates from 2050 on in a different format.
   const options = { nowMs: Date.UTC(2049, 11, 31), days: 2, serialNumber: new Uint8Array(16).fill(0xff) };
   const authority = await createAuthority('ça', options);
   const addresses = ['::', '::1', 'fd00::', 'FD00:0:a::1:20', '1:2:3:4:5:6:7:8', '::ffff:1.2.3.4'];

@@ -26,6 +26,7 @@ const claims: TokenClaims = {
   id: 'j',
 };
 
+/** Runs a test with a simulated disk and clock. The loop also yields to the real event loop. */
 async function withSimulatedWorld(body: (world: World) => Promise<void>): Promise<void> {
   const simulation = createSimulation({ seed: 1 });
   let isDone = false;

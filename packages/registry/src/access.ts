@@ -15,8 +15,8 @@ export interface RegistryFolders {
    */
   readonly hostsFolders: readonly string[];
   /**
-   * If the node runs in a container, the host path of the first of `hostsFolders`. Error messages show this
-   * path.
+   * If the node runs in a container, the path that the first of `hostsFolders` has on the user's machine.
+   * Error messages show this path.
    */
   readonly shownFolder?: string | undefined;
   readonly warn?: Warn;
@@ -46,7 +46,9 @@ export async function readDefaultCredentials(
   return undefined;
 }
 
-/** Runs a registry operation, and rethrows any RegistryError with host paths and advice in its message. */
+/**
+ * Runs a registry operation, and rethrows any RegistryError with the user's paths and advice in its message.
+ */
 export async function withUserFacingErrors<T>(
   folders: RegistryFolders,
   { registry }: ImageReference,

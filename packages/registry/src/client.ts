@@ -65,7 +65,10 @@ export class RegistryClient {
     this.#options = options;
   }
 
-  /** Returns the digest of a tag without counting as a pull. Undefined: the registry does not report it. */
+  /**
+   * Returns the digest of a tag with a HEAD request, which does not count against the pull limit. Returns
+   * undefined if the registry reports no digest.
+   */
   async fetchDigest(tag: string): Promise<string | undefined> {
     const request: RegistryRequest = { method: 'HEAD', headers: { accept: manifestTypes } };
     const { headers, discard } = await this.#request(

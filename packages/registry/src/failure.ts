@@ -49,6 +49,7 @@ function explainConnectionError(error: unknown, url: URL, host: RegistryHost): s
 }
 
 function plainHttpAdvice({ url, directory, section, namespace }: RegistryHost): string {
+  // `section` and `namespace` are set only for mirrors, whose addresses are already in hosts.toml.
   if (section !== undefined || namespace !== undefined)
     return `begin its address in ${directory}/hosts.toml with http://`;
   // Recommend a folder for this host, because a "server" setting in _default/hosts.toml would apply to all

@@ -46,9 +46,9 @@ export function registryFolders(
 }
 
 /**
- * Returns the servers to ask for a registry's images, in this order. Reads containerd's
- * `FOLDER/REGISTRY/hosts.toml` from the first folder that has one for the registry, or a `_default`. Rejects
- * with RegistryError if it cannot be read.
+ * Returns the servers that may have a registry's images, in the order in which to try them. Reads
+ * containerd's `FOLDER/REGISTRY/hosts.toml` from the first folder that has one for the registry, or a
+ * `_default`. Rejects with RegistryError if it cannot be read.
  */
 export async function loadRegistryHosts(
   world: World,
@@ -157,8 +157,8 @@ interface Table {
 }
 
 /**
- * `start` is the table's position in the text. The TOML parser reports no line numbers, so errors find a
- * key's line by searching from that position.
+ * Wraps a parsed TOML table, and warns about misspelled keys. `start` is the table's position in the text.
+ * The TOML parser reports no line numbers, so errors find a key's line by searching from that position.
  */
 function createTable(file: HostsFile & { readonly path: string }, settings: object, start: number): Table {
   const table: Table = {

@@ -35,7 +35,7 @@ interface ImageSource {
   importBlob(path: string): Promise<Descriptor | undefined>;
 }
 
-/** An entry of `manifest.json` in what `docker save` writes. */
+/** An entry of `manifest.json` in a `docker save` archive. */
 interface DockerImage {
   readonly Config: string;
   readonly RepoTags?: readonly string[] | null;
@@ -50,9 +50,9 @@ const dockerTypes = {
 const nameAnnotations = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'];
 
 /**
- * Adds the images of a file to the store: what `docker save` and `podman save` write, and OCI image layouts
- * as folder or archive, which `skopeo copy` and `docker buildx build --output type=oci` write. Archives may
- * be compressed. Rejects with RegistryError if it is none of these, or with the file system's error.
+ * Adds the images of a file to the store. The file is an archive from `docker save` or `podman save`, or an
+ * OCI image layout (folder or archive), such as the output of `skopeo copy`. Archives may be compressed.
+ * Rejects with RegistryError if it is none of these, or with the file system's error.
  */
 export async function loadImages(options: LoadOptions): Promise<StoredImage[]> {
   return loadImageFile(options, await openImageFile(options.path));
@@ -135,7 +135,7 @@ async function loadOciLayout(options: LoadOptions, source: ImageSource): Promise
   const images: StoredImage[] = [];
   for (const name of imageNames) {
     const matchingManifests = manifests.filter((candidate) => layoutName(options, candidate) === name);
-    // A layout may name the image of each platform, or one index for all.
+    // A name refers either to one manifest per platform, or to a single multi-platform index.
     const [firstManifest] = matchingManifests;
     const rootDescriptor =
       matchingManifests.length === 1 && firstManifest !== undefined
@@ -211,6 +211,7 @@ async function readText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
 async function archiveSource(store: ImageStore, file: ImageFile): Promise<ImageSource> {
   const blobs = new Map<string, Descriptor>();
   const symlinkTargets = new Map<string, string>();
+  // The empty path selects the archive itself. `readTar` yields each entry, then its data as Buffers.
   const entries = readTar(decompress(file.read('')));
   for (let next = await entries.next(); next.done !== true; ) {
     const entry = next.value;

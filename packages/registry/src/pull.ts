@@ -156,7 +156,8 @@ async function fetchDocument(
 }
 
 /**
- * Returns this machine's manifest, also from an index inside the index. `storeDocument` stores a document.
+ * Returns the manifest for this machine's platform, following nested indexes. `storeDocument` must add the
+ * given manifest or index to the store.
  */
 export async function resolveManifest(
   { store, architecture }: Pick<PullOptions, 'store' | 'architecture'>,

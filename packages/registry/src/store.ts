@@ -96,7 +96,9 @@ export class ImageStore {
     await this.#world.disk.writeFileAtomic(this.#nameFile(image.name), encodeDocument(recordFormat, image));
   }
 
-  /** Removes a name. Its blobs stay until collect() is called. Returns false if there is no such image. */
+  /**
+   * Removes a name. Its blobs stay until `collectGarbage` is called. Returns false if there is no such image.
+   */
   async remove(name: string): Promise<boolean> {
     const path = this.#nameFile(name);
     if (!(await this.#world.disk.exists(path))) return false;
@@ -147,6 +149,7 @@ export class ImageStore {
   async #addIfMissing(descriptor: Descriptor, add: () => Promise<void>, signal?: AbortSignal): Promise<void> {
     while (!(await this.hasBlob(descriptor.digest))) {
       signal?.throwIfAborted();
+      // The lock is named after the digest's first two hex digits, so there are at most 256 blob locks.
       const lock = await this.#tryLock(descriptor.digest.split(':')[1]?.slice(0, 2) ?? '');
       if (lock === undefined) continue;
       try {
@@ -244,8 +247,8 @@ export class ImageStore {
   }
 
   /**
-   * Runs a pull or a load, and lists it as in progress meanwhile. The work calls `blobs` once it knows which
-   * blobs it needs. Blobs are not collected while it runs.
+   * Runs a pull or a load, and lists it as in progress meanwhile. `work` gets a callback, through which it
+   * reports the blobs that it needs. Blobs are not collected while it runs.
    */
   async trackPull<T>(
     name: string,

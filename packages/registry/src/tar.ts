@@ -117,6 +117,8 @@ async function* readEntries(source: ByteReader, sparse: boolean): AsyncGenerator
 }
 
 function parseEntry(header: Buffer, flag: string, sizeInHeader: number, extensions: Extensions): TarEntry {
+  // A ustar header has the name at offset 0, the link target at 157, the magic at 257 and the name's prefix
+  // at 345.
   const prefix = header.toString('latin1', 257, 263) === 'ustar\0' ? readTextField(header, 345, 155) : '';
   const name = extensions.path ?? `${prefix === '' ? '' : `${prefix}/`}${readTextField(header, 0, 100)}`;
   const type = typesByFlag[flag];

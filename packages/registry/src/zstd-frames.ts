@@ -48,6 +48,7 @@ async function* readFrame(source: ByteReader): AsyncGenerator<Buffer> {
   let frameHeader = await readExactly(source, frameHeaderBytes(descriptor));
   for (let isLast = false; !isLast; frameHeader = Buffer.alloc(0)) {
     const blockHeader = await readExactly(source, blockHeaderBytes);
+    // Bit 0 marks the last block, bits 1 and 2 are the block type, and the rest is the size.
     const fields = blockHeader.readUIntLE(0, blockHeaderBytes);
     isLast = (fields & 1) === 1;
     const contentBytes = ((fields >> 1) & 3) === runLengthBlock ? 1 : fields >> 3;

@@ -56,6 +56,7 @@ t.test('a later pull reuses cached layers, but notices a moved tag or revoked cr
   const { image, store, warning } = await pullIntoNewStore();
   t.strictSame([image.digest, layerDownloadCount(), warning], [digest, 1, undefined]);
   t.ok(readFileSync(store.blobPath(digestOf(layer))).equals(layer));
+  // The hook returns true to say that it has handled the request.
   registry.intercept = (_, response) => response.writeHead(403).end() !== undefined;
   await t.rejects(pullIntoNewStore(), { code: 'denied' });
 });
@@ -70,7 +71,7 @@ t.test('a damaged blob is reported and replaced', async (t) => {
   t.strictSame([(await pullIntoNewStore()).warning, layerDownloadCount()], [undefined, 2]);
 });
 
-t.test('concurrent runs share entries, and emptying the cache does not affect their stores', async (t) => {
+t.test('concurrent pulls share entries, and emptying the cache does not affect their stores', async (t) => {
   const { directory, root, layer, run: pullIntoNewStore, open: openTestCache } = await setUpCache(t);
   const runs = await Promise.all([pullIntoNewStore(), pullIntoNewStore(), pullIntoNewStore()]);
   // The layer has 1,000 bytes, and the image configuration, "{}", has 2.
@@ -101,6 +102,8 @@ t.test('the least recently used entries are evicted, and a failed save is a warn
 
 t.test('opening the cache removes the scratch folders of killed processes only', async (t) => {
   const { directory, root, open: openTestCache } = await setUpCache(t);
+  // Each process that opens the cache gets a scratch folder in `runs`. This script is killed while it saves
+  // an entry.
   const script = `
     const { disk } = (await import('@kubelab/world')).createRealWorld({ host: 'test' });
     const { openCache } = await import('../src/cache/maintenance.adapter.js');

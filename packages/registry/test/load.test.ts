@@ -28,7 +28,10 @@ function setUp(t: Test) {
   return { directory, store, load, write, pack: createTar };
 }
 
-/** Writes an OCI image layout with two platforms, as `docker buildx` does, and returns the layers' data. */
+/**
+ * Writes an OCI image layout with two platforms, as `docker buildx` does, and returns the amd64 layer, the
+ * index and the amd64 manifest's digest.
+ */
 function writeLayout(write: (path: string, data: Buffer | object) => void, folder: string, refName?: string) {
   const writeBlob = (content: Buffer | object, mediaType: string) => {
     const data = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content));

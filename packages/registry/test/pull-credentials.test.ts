@@ -1,3 +1,6 @@
+// Tests pull from a mock registry. Its `intercept` hook sees each request first, and returns true if it has
+// sent the response.
+
 import { randomBytes } from 'node:crypto';
 import t from 'tap';
 import { digestOf, MockRegistry } from './mock-registry.js';

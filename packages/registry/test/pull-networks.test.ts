@@ -68,6 +68,10 @@ function writeTextFile(path: string, text: string): void {
   writeFileSync(path, text);
 }
 
+/**
+ * `before` is the initial content of hosts.toml. `shownFolder` is the path that errors show to the user when
+ * the node runs in a container.
+ */
 const certificateCases = [
   { title: 'Docker Hub' },
   { title: 'Docker Hub in docker compose', folders: { shownFolder: './certs.d' } },
@@ -105,7 +109,7 @@ t.test("an HTTPS proxy's IP address is not sent as the TLS server name", async (
   t.strictSame(serverNames, []);
 });
 
-t.test('the advice for a registry without TLS works, and leaves _default alone', async (t) => {
+t.test('the advice for a registry without TLS works, and does not change the _default hosts.toml', async (t) => {
   const { registry, pull, writeHostsToml, host, directory } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
   writeHostsToml('_default', '');

@@ -1,3 +1,6 @@
+// Tests image pulls from a mock registry. Its `intercept` hook sees each request first, and returns true if
+// it has sent the response.
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -68,7 +71,7 @@ t.test('an interrupted download resumes, also after the process was killed', asy
   t.ok(readFileSync(store.blobPath(digestOf(layerData))).equals(layerData));
 });
 
-t.test('data with a wrong digest are refused and deleted', async (t) => {
+t.test('a blob with a wrong digest is refused and deleted', async (t) => {
   const { registry, pull, host, directory } = await setUp(t);
   const layerData = randomLayer();
   registry.addImage('app', 'latest', [layerData]);
@@ -313,6 +316,7 @@ t.test('all connections go through the egress socket', async (t) => {
   const { registry, pull, writeHostsToml, directory } = await setUp(t);
   registry.addImage('app', 'latest', [randomLayer()]);
   const connectTargets: (string | undefined)[] = [];
+  // An egress socket is a Unix socket that serves HTTP CONNECT.
   const gateway = createServer().on('connect', ({ url }, socket) => {
     connectTargets.push(url);
     const [, port] = registry.host.split(':');
@@ -346,6 +350,7 @@ t.test('config.json has credentials for all pulls; errors show the path as the u
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     return true;
   };
+  // A node in a container sets `shownFolder` to the path of certs.d on the user's machine.
   const pullInNode = (name: string) => pull(name, { shownFolder: './.kubelab/certs.d' });
   await t.rejects(pullInNode(`${host}/app`), { message: 'belong in ./.kubelab/certs.d/config.json' });
   writeHostsToml(host, 'server =');

@@ -76,6 +76,7 @@ class StoreClient implements Store {
 
   constructor(context: WireContext, options: StoreClientOptions) {
     this.#context = context;
+    // Records in telemetry when the client loses a member and when it recovers.
     this.#failoverSteps = new FailoverSteps(context.telemetry, 'etcd-raft', { failsOverImmediately: false });
     this.#members = new Members(context.world, options.addresses, (address) =>
       dialWire(context, {
@@ -124,6 +125,7 @@ class StoreClient implements Store {
         });
       },
       onFailure: (error) => {
+        // The last argument is how long the call has been failing.
         if (member !== undefined) this.#members.recordFailure(member, error, Number.POSITIVE_INFINITY);
       },
       onClose: () => this.#watches.delete(watch),
@@ -228,8 +230,8 @@ class StoreClient implements Store {
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
         const failure = fromWireError(error);
-        // Gives up on errors that even a read would not retry. Any other error is recorded as a member
-        // failure, even for a write that cannot be retried.
+        // `mayRetry(failure, false)` tests whether a read could be retried. Such errors count against the
+        // member, even if this call is a write that must not be repeated.
         if (isAborted() || this.#closed || !mayRetry(failure, false)) throw failure;
         const nowMs = clock.monotonicMs();
         failingSinceMs ??= nowMs;

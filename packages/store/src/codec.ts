@@ -17,8 +17,9 @@ import type {
 
 /**
  * The binary encoding of the store's messages, and of transactions in the Raft log: fields have no tags and
- * appear in the order in which this file writes them. README.md describes the encoding. Decoders throw
- * BytesError for input that no encoder writes.
+ * appear in the order in which this file writes them. README.md describes the encoding. `reader.flags(mask)`
+ * reads a byte in which only the bits of `mask` may be set. Decoders throw BytesError for input that no
+ * encoder writes.
  */
 const operationTypes = ['put', 'deleteRange', 'range', 'txn'] as const;
 const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value'] as const;

@@ -43,6 +43,7 @@ function firstWatchedKey(reader: ByteReader): string {
   reader.uint();
   reader.uint();
   reader.u8();
+  // Each event is a type byte, which is skipped below, followed by the key.
   const eventCount = reader.uint();
   if (eventCount === 0) return '';
   reader.u8();

@@ -32,7 +32,7 @@ export function decodeLeaseGrantResponse(bytes: Uint8Array): LeaseGrantResponse 
   return requireFullyRead(reader, { header: readHeader(reader), id: reader.bigUint(), ttl: reader.uint() });
 }
 
-/** `keys` is only used by time-to-live requests. */
+/** `includeKeys` is only used by time-to-live requests. */
 export function encodeLeaseId(id: LeaseId, includeKeys = false): Uint8Array {
   return new ByteWriter(16)
     .bigUint(id)

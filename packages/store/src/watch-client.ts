@@ -21,9 +21,10 @@ export interface WatchSource {
 }
 
 /**
- * A watch that survives broken streams. Invariant: all events before `#nextRevision` have been delivered.
- * Members send whole revisions, so a new stream that starts there neither repeats nor omits events. A watch
- * that starts "now" has no such revision before its first response, and simply starts again.
+ * A watch on kubelab's Raft store that survives broken streams. Invariant: all events before `#nextRevision`
+ * have been delivered. Members send whole revisions, so a new stream that starts there neither repeats nor
+ * omits events. A watch that starts "now" has no such revision before its first response, and simply starts
+ * again.
  */
 export class ResumingWatch implements StoreWatch {
   readonly #world: World;

@@ -211,7 +211,7 @@ t.test(
   },
 );
 
-t.test('a revision that is too large for one response is split into fragments, as in etcd', async (t) => {
+t.test('a watch that allows fragments delivers each event of large revisions exactly once', async (t) => {
   const watch = store.watch({ key: toBytes('/f/'), rangeEnd: prefixEnd(toBytes('/f/')), fragment: true });
   const responses = watch[Symbol.asyncIterator]();
   const { header } = await nextResponse(responses);

@@ -179,6 +179,7 @@ async function ensureConnectedToFollower(): Promise<void> {
     if (leader !== header.memberId) return;
     // Longer than an election timeout.
     await withPausedMember(() => world.timers.sleep(1_500));
+    // This write completes only when a new leader has been elected.
     await put('/follows', 'x');
   }
 }
@@ -193,6 +194,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
     return response?.events.map(({ kv }) => toText(kv.key));
   };
   await withPausedMember(async (name) => {
+    // An earlier test in this file wrote /f/0.
     t.equal((await store.range({ key: toBytes('/f/0') })).count, 1);
     t.not((await store.status()).name, name);
     await put('/h/1', 'x');

@@ -25,6 +25,7 @@ function headerAt(revision: number) {
   return { clusterId: '0', memberId: '0', revision, raftTerm: 1 };
 }
 
+/** Builds a watch response. etcd marks its response to a progress request with the watch ID -1. */
 function watchReply(revision: number, fields: Partial<EtcdResponse> = {}): EtcdResponse {
   return {
     header: headerAt(revision),
@@ -205,6 +206,7 @@ function createOldServer(
 }
 
 t.test('a progress notification from an old etcd is ignored if it overtakes events', async (t) => {
+  // Each row is a revision, a key, and true for a put or false for a deletion.
   const oldServer = createOldServer([
     [2, '/a', true],
     [5, '/b', true],

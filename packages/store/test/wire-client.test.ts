@@ -177,7 +177,7 @@ t.test("a client dials the reported leader directly if the leader's name is its 
   }
 });
 
-t.test('if only the name of the leader is known, its address is found by asking the members', async (t) => {
+t.test('if only the name of the leader is known, its address is found by dialing the members', async (t) => {
   for (const seed of seeds) {
     const cluster = new FakeCluster(seed, (host) => `member-${host}`);
     await cluster.run(async () => {

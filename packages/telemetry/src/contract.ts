@@ -111,13 +111,13 @@ export interface MessageCollector {
    */
   nowMs(): number;
   /**
-   * The open streams of `debug.messages`. While no stream is open, only a sample of application connections
-   * is recorded.
+   * The clients that are streaming messages through the `debug.messages` method. While no stream is open,
+   * only a sample of application connections is recorded.
    */
   readonly watchers: Set<object>;
   /** Uses one slot of a ring buffer, so it is cheap if nobody follows. */
   record(message: MessageRecord, readContent?: ReadContent): void;
-  /** Whether a follower wants contents. Otherwise `read` is never called. */
+  /** Whether a follower wants contents. Otherwise `readContent` is never called. */
   isCapturing(): boolean;
   /** The latest records, oldest first; at most `messagesMax` (4,096 by default) and 2 MiB. */
   recent(): MessageRecord[];
@@ -200,7 +200,7 @@ export interface Tracer {
   newSampledContext(): Traceparent;
   /** The time of spans and steps, in milliseconds since the epoch. Injected clock faults do not change it. */
   nowMs(): number;
-  /** Records a step for incident reports. */
+  /** Records a step: one event in a component's reaction to a failure, which incident reports show. */
   recordStep(step: Step): void;
   /**
    * The collected spans, oldest first; at most `spansMax` (8,192 by default) and 8 MiB. With
@@ -227,5 +227,6 @@ export interface Telemetry {
   readonly log: Logger;
   readonly messages: MessageCollector;
   readonly tracer: Tracer;
+  /** Buffers records until the history service has stored them. */
   readonly journal: Journal;
 }

@@ -2,6 +2,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { printable } from './printable.js';
 
 const standardFields = new Set(['level', 'time', 'component', 'instance', 'traceId', 'msg', 'error']);
+/** Each level's letter and ANSI colour code. The code 90 is grey, and 36 is cyan. */
 const levelStyles: Readonly<Record<string, { readonly mark: string; readonly colour: number }>> = {
   debug: { mark: 'D', colour: 90 },
   info: { mark: 'I', colour: 32 },

@@ -1,6 +1,9 @@
 import type { Clock } from '@kubelab/world';
 
-/** The journal's lanes: a separate queue for each kind of record, highest priority first. */
+/**
+ * A journal buffers a component's records for the history service. It has a separate queue, called a lane,
+ * for each kind of record. This list has the highest priority first.
+ */
 export const lanes = [
   'steps',
   'elections',

@@ -7,6 +7,7 @@ export const messagesMaxDefault = 4_096;
 const bytesMax = 2 * 2 ** 20;
 /** Size of a record without its kind and key. */
 const recordBytes = 160;
+/** The estimated extra size of a record with a `hop`, which describes a proxied connection. */
 const hopBytes = 800;
 
 /**

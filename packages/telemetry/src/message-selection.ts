@@ -1,6 +1,6 @@
 // Matches the messages between components against a user's filters.
 
-/** Reports whether the kind contains the text, ignoring case. */
+/** Reports whether a message's kind, such as `AppendEntries`, contains the filter, ignoring case. */
 export function matchesKind(kind: string, filter: string): boolean {
   return kind.toLowerCase().includes(filter.toLowerCase());
 }

@@ -32,6 +32,7 @@ export interface MetricValues {
   distribution(name: string): Distribution | undefined;
 }
 
+/** A counter or a gauge. They differ only in the type that is reported to Prometheus. */
 export class Counter implements Metric {
   readonly #series: SeriesMap<{ value: number }>;
   readonly #header: string;

@@ -101,7 +101,10 @@ export interface RaftFollowerStatus {
 /** A fault as listed by the chaos service. `fault` is a Fault of @kubelab/chaos. */
 export interface RecordedFault {
   readonly id: string;
-  /** A fault of chaos-0 or of a simulation. If it separates components, it has their names as `groups`. */
+  /**
+   * The fault that the chaos service or a simulation injected. A partition lists the component names of each
+   * side in `groups`.
+   */
   readonly fault: unknown;
   /** Description for people, such as `partition etcd-raft-0 | etcd-raft-1, etcd-raft-2`. */
   readonly text: string;

@@ -13,6 +13,7 @@ const lastHeartbeatsMax = 2;
 const repeatsMax = 3;
 /** A repeated message after this long belongs to another election. */
 const repeatWindowMs = 30_000;
+/** The estimated size of a record without its key. */
 const recordBytes = 200;
 
 export const electionKinds: ReadonlySet<string> = new Set([
@@ -73,6 +74,7 @@ export class SavedMessages {
     this.#repeats.clear();
   }
 
+  /** Adds the record to one of the journal's queues (`lane`), from which the history service collects it. */
   #save(lane: 'elections' | 'lastMessages', record: MessageRecord): void {
     const truncatedRecord = truncateMessage(record);
     this.#journal.addLazy(

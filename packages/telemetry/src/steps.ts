@@ -7,7 +7,10 @@
 /** Identifies what a step is about, as `TYPE/NAME`. */
 export type Subject<Type extends string = string> = `${Type}/${string}`;
 
-/** Steps of these kinds have this type of subject, and may have these details but no others. */
+/**
+ * One variant of `Step`. `Kind` lists its kinds, `Type` is the prefix of its subject, and `Allowed` names the
+ * `StepDetails` fields that it may have. The comments in `Step` show the formats of subjects.
+ */
 type StepVariant<
   Kind extends string,
   Type extends string,

@@ -1,4 +1,5 @@
-// Creates and parses W3C traceparent values, which have the form VERSION-TRACEID-SPANID-FLAGS.
+// Creates and parses W3C traceparent values, which have the form VERSION-TRACEID-SPANID-FLAGS. A value has 55
+// characters: the trace ID starts at offset 3, the span ID at 36 and the flags at 53.
 
 import type { Traceparent } from './contract.js';
 
@@ -68,6 +69,7 @@ export function sampledTraceparent(trace: Traceparent): Traceparent {
  */
 export function rootTraceparent(random: RandomBytes, samplingRatio: number): Traceparent {
   const ids = toHex(random.bytes(24));
+  // Converts the trace ID's last 13 hex digits (52 bits, which a number holds exactly) to a fraction below 1.
   const idFraction = Number.parseInt(ids.slice(19, 32), 16) / 16 ** 13;
   return `00-${ids.slice(0, 32)}-${ids.slice(32)}-${idFraction < samplingRatio ? '01' : '00'}`;
 }

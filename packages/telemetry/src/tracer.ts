@@ -34,7 +34,10 @@ export interface TracerOptions {
   readonly world: Pick<World, 'clock' | 'random'>;
   readonly samplingRatio?: number | undefined;
   readonly spansMax?: number | undefined;
-  /** Receives finished spans and incident steps, for the history service. */
+  /**
+   * Receives finished spans and incident steps (the entries in a failure's timeline), for the history
+   * service.
+   */
   readonly journal?: Journal | undefined;
   /** Incident steps of sampled traces are also logged here, so that the log links to the trace. */
   readonly log?: Logger | undefined;
@@ -150,6 +153,7 @@ class RingTracer implements Tracer {
   #storeSpan(span: OpenSpan, error: string): void {
     const { component, instance } = this.#options;
     const { name, kind, traceparent, parent, startMs } = span.fields;
+    // A traceparent has the form `00-TRACEID-SPANID-FLAGS`, with IDs of 32 and 16 hex digits.
     const record: SpanRecord = {
       traceId: traceparent.slice(3, 35),
       spanId: traceparent.slice(36, 52),

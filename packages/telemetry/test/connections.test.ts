@@ -61,6 +61,7 @@ t.test('without a watcher, connections above the rate limit are counted but not 
     21,
     'under load, only one more connection is recorded per second',
   );
+  // A watcher is a client that streams the messages. With a watcher, all 500 connections are recorded.
   telemetry.messages.watchers.add({});
   const recordedHops = open500Connections(2_000);
   t.equal(new Set(recordedHops.map((hop) => hop?.id)).size, 521);
@@ -136,6 +137,8 @@ t.test('a DNS query belongs to the next connection of the same client to that Se
     0,
   );
   joiner.add(hopRecord('flow', 'kube-proxy', { service: systemServices.dns, upstream: 'p:1' }), 0);
+  // These come from another client, go to another Service, and then match twice. The results begin with the
+  // DNS flow itself, and `questions` holds each connection's DNS queries.
   const laterConnections = [{ source: '10.0.0.2:1' }, { service: 'shop/web' }, {}, {}];
   for (const [index, overrides] of laterConnections.entries())
     joiner.add(hopRecord(String(index), 'kube-proxy', overrides), 0);

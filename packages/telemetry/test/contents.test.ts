@@ -132,6 +132,7 @@ t.test('captured bodies are truncated, and writes are still captured after a flo
 t.test('the archive pairs requests with responses, and keeps writes in a flood of reads', async (t) => {
   const archive = new MessageArchive(100);
   const request = archive.add(buildRecord({ kind: 'POST', requestId: 1, content: '{"body":"asked"}' }));
+  // A response repeats its request's `requestId` in `answerTo`. Of several matches, the closest in time wins.
   const responseFields = { from: 'b', to: 'a', kind: 'POST ok' };
   archive.add(buildRecord({ ...responseFields, timeMs: 1, answerTo: 2 }));
   archive.add(buildRecord({ ...responseFields, timeMs: 900, answerTo: 1 }));

@@ -46,7 +46,7 @@ t.test(
   },
 );
 
-t.test('values of Secrets are not printed', async (t) => {
+t.test('with hideValues, changed fields are listed without their values', async (t) => {
   t.strictSame(describeChanges({ data: { a: 'c2VjcmV0' } }, { data: { a: 'bmV3', b: 'eA==' } }, true), [
     'data.a ... -> ...',
     'data.b = ...',

@@ -1,3 +1,6 @@
+// A recording is a file of JSON lines with a cluster's messages and states. Each entry has `t`, the
+// milliseconds since the start.
+
 import t from 'tap';
 import {
   parseRecording,

@@ -16,6 +16,10 @@ function setUp() {
       bytes: 1,
       trace: undefined,
     });
+  /**
+   * Returns the timestamps of the messages in one queue (`lane`) of the journal, which buffers records for
+   * the history service.
+   */
   const savedTimes = (lane: Lane) =>
     (journal.read(lane, 0, 2 ** 20)?.lines ?? [])
       .map((line) => JSON.parse(line).timeMs)

@@ -61,7 +61,7 @@ t.test('spans that are not sampled are neither created nor stored', async (t) =>
   t.strictSame(tracer.spans(), []);
 });
 
-t.test('spans keep cause, times, attributes, links and errors', async (t) => {
+t.test('spans keep their parent, times, attributes, links and errors', async (t) => {
   const tracer = createTestTracer();
   const rootContext = rootTraceparent(world.random, 1);
   const span = tracer.adopt('request', 'server', rootContext, undefined);
@@ -73,6 +73,7 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
   child?.end();
   tracer.record('disk', rootContext, world.clock.monotonicMs() - 10, { 'raft.index': 3 });
   span?.end();
+  // In a traceparent, characters 3 to 35 are the trace ID, and 36 to 52 are the span ID.
   const spans = tracer.spans(rootContext.slice(3, 35));
   t.strictSame(
     spans.map(({ name }) => name),
@@ -89,7 +90,7 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
   t.strictSame(tracer.spans('0'.repeat(32)), []);
 });
 
-t.test('the collector is a ring buffer; a listener that throws is removed', async (t) => {
+t.test('the tracer keeps only the latest spans; a listener that throws is removed', async (t) => {
   const tracer = createTestTracer({ spansMax: 3 });
   let listenerCalls = 0;
   tracer.onEnd(() => {
@@ -184,6 +185,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   const [resource] = exportRequest.resourceSpans;
   t.match(JSON.stringify(resource.resource), '"service.name","value":{"stringValue":"tester"}');
   const [exportedSpan] = resource.scopeSpans[0].spans;
+  // In OTLP, kind 2 is a server span, and status code 2 is an error.
   t.match(exportedSpan, {
     traceId: rootContext.slice(3, 35),
     spanId: rootContext.slice(36, 52),

@@ -96,6 +96,8 @@ function createSite(layout: ClusterLayout, instance: Instance): Site {
     address: layout.address(other, port),
     containerIp: layout.containerIp(other),
   });
+  // `topology.own` holds per-instance settings. `phase` is set while an instance is being added, removed or
+  // replaced.
   const isActivePeer = ({ name, description }: Instance) =>
     name === instance.name || description.perNode || topology.own?.[name]?.phase === undefined;
   return {

@@ -33,7 +33,10 @@ export interface ComponentDescription<Kind extends string = string> {
   /** Other kinds that the component waits for at startup. */
   readonly waitsFor?: readonly string[];
   readonly identity: Identity;
-  /** The component's ports by name. `wire` has the debug service, /metrics, and the component's own API. */
+  /**
+   * The component's ports by name. `wire` is for kubelab's RPC protocol between components. It has the debug
+   * service, /metrics, and the component's own API.
+   */
   readonly ports: { readonly wire: Port } & Readonly<Record<string, Port>>;
   /** The flags of an instance, without those that all components have. */
   readonly flags: (site: Site) => Flags;
@@ -62,13 +65,13 @@ export interface Topology {
   readonly containers?: boolean;
   /** The NodePorts that are published on the user's machine, because it cannot reach the nodes directly. */
   readonly nodePorts?: PortRange | undefined;
-  /** A compose file that version 0.7 wrote has no container for history-0. */
+  /** True if the cluster has no history service, as with a compose file that version 0.7 wrote. */
   readonly withoutHistory?: boolean;
-  /** The machines over which the containers are spread, any one of which may fail. Default: 1. */
+  /** The number of machines over which the containers are spread, any one of which may fail. Default: 1. */
   readonly machines?: number;
   /**
-   * The numbers of the instances of each kind that `kubelab add`, `remove` or `up --without` have changed:
-   * `{ scheduler: [1, 2] }`. Kinds with `perNode` follow `kubelet`, unless they have an entry.
+   * The instance numbers (name suffixes) of each kind that `kubelab add`, `remove` or `up --without` have
+   * changed: `{ scheduler: [1, 2] }`. Kinds with `perNode` follow `kubelet`, unless they have an entry.
    */
   readonly numbers?: Readonly<Record<string, readonly number[]>> | undefined;
   /** The settings of single instances, by their names. */
@@ -78,7 +81,7 @@ export interface Topology {
 /** The differences between one instance and the others of its kind. */
 export interface InstanceSettings extends NodeSettings {
   /**
-   * Set while the instance is being added, removed or replaced. Clients do not call such a member or
+   * Set while the instance is being added, removed or replaced. Clients do not call such an etcd member or
    * apiserver.
    */
   readonly phase?: 'joining' | 'leaving' | 'replacing';
@@ -210,7 +213,7 @@ export interface Settings {
   readonly hollowNodes?: string | undefined;
   readonly egressSocket?: string | undefined;
   readonly cgroupRoot?: string | undefined;
-  /** A further HOST:PORT of the endpoint, for nodes on other machines. */
+  /** An additional HOST:PORT of the API's load balancer, for nodes on other machines. */
   readonly advertisedApi?: string | undefined;
   /** The CIDR of all pods. Set if some pods are reached through other nodes' addresses. */
   readonly clusterCidr?: string | undefined;

@@ -134,6 +134,7 @@ export class ClientSession {
     }
   }
 
+  /** Returns how long the server may be silent before the client pings it. */
   #pingAfterMs(): number {
     if (this.inFlightCount > 0) return limits.quietMs;
     return this.#sendsDatagrams ? limits.datagramQuietMs : limits.idleQuietMs;
@@ -173,6 +174,7 @@ export class ClientSession {
   }
 
   #retireIfIdle(): void {
+    // 1000 is WebSocket's code for a normal closure.
     if (this.#isRetiring && this.inFlightCount === 0) this.close(1000, 'done');
   }
 

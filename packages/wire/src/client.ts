@@ -53,7 +53,9 @@ class Client implements WireClient {
   readonly #openSessions = new Set<ClientSession>();
   #dialController: AbortController | undefined;
   #redialTimer: Timer | undefined;
+  /** The failures since the last stable connection. They determine the backoff. */
   #backoffFailures = 0;
+  /** The failures since the last connection of any length. Callers read this count. */
   #dialFailures = 0;
   dialError: NetworkErrorCode | undefined;
   /** The last connection closed without a close message. */
@@ -161,6 +163,7 @@ class Client implements WireClient {
     const closedError = new WireError('canceled', 'the client was closed');
     for (const pendingCall of this.#queuedCalls) failPending(pendingCall, closedError);
     this.#queuedCalls.clear();
+    // 1000 is WebSocket's code for a normal closure.
     for (const session of [...this.#openSessions]) session.close(1000, 'done');
     return Promise.resolve();
   }

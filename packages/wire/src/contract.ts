@@ -109,8 +109,8 @@ export interface WireService {
    */
   readonly authorize?: (peer: Identity, method: string) => void;
   /**
-   * Pages by path, such as `/metrics`, for GET requests over HTTPS on the same port.
-   * authorize() gets the path as the method.
+   * Handlers by path, such as `/metrics`, for GET requests over HTTPS on the same port. authorize() gets the
+   * path as the method.
    */
   readonly pages?: Readonly<Record<string, () => Page | Promise<Page>>> | undefined;
   /** Describes a message of this service for traces. Default: the method as kind, and no key. */
@@ -159,7 +159,7 @@ export interface DialOptions {
   readonly to: string;
   /** Tries the next address while an attempt is still pending. CLI commands use this to connect faster. */
   readonly overlapsAttempts?: boolean | undefined;
-  /** Replaces `limits.connectTimeoutMs`, if there is no other server to try. */
+  /** Replaces `limits.connectTimeoutMs`, for callers that have no other server to try. */
   readonly connectTimeoutMs?: number | undefined;
   /** Replaces `limits.silenceMaxMs`, for long work that no other server could take over. */
   readonly silenceMaxMs?: number | undefined;

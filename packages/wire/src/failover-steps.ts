@@ -8,7 +8,10 @@ const lossDescriptions: Readonly<Record<ConnectionLoss, string>> = {
   leaving: 'it is shutting down',
 };
 
-/** Records how a client loses its server and fails over to another one, for incident reports. */
+/**
+ * Records how a client loses its server and fails over to another one, as steps in the timeline of an
+ * incident report.
+ */
 export class FailoverSteps {
   readonly #telemetry: Telemetry;
   readonly #subject: Subject<'link'>;
@@ -16,7 +19,7 @@ export class FailoverSteps {
   #lostServer: string | undefined;
 
   /**
-   * `kind` is the servers' component kind. `failsOverImmediately`: the client looks for another server
+   * `serverKind` is the servers' component kind. `failsOverImmediately`: the client looks for another server
    * immediately, and not only with its next request.
    */
   constructor(
@@ -32,6 +35,8 @@ export class FailoverSteps {
   recordLoss(server: string, loss: ConnectionLoss): void {
     if (this.#lostServer === server) return;
     this.#lostServer = loss === 'silent' && !this.#failsOverImmediately ? undefined : server;
+    // The step's `wait` shows this timeout beside Kubernetes' default. `endsHere` tells the report not to
+    // expect a later recovery step.
     const value = formatSeconds(limits.quietMs + limits.silenceMaxMs);
     const kubernetesDefault = '45 s in client-go, 40 s for connections to etcd';
     this.#telemetry.tracer.recordStep({

@@ -6,9 +6,11 @@ import { limits } from './limits.js';
 import { writeVarint } from './varint.js';
 
 /**
- * A WebSocket message contains one or more frames that were sent together. Format of a frame, little endian:
- * `[u32: bytes that follow][u8: type][fields][payload: the rest]`. README.md lists the fields. Only the side
- * that opened the connection starts requests and streams, so requests and streams share one ID counter.
+ * Encodes and decodes the frames of kubelab's RPC protocol between components. A WebSocket message contains
+ * one or more frames. A frame's "head" is its small msgpack part, which precedes the raw payload. Format of a
+ * frame, little endian: `[u32: bytes that follow][u8: type][fields][payload: the rest]`. README.md lists the
+ * fields. Only the side that opened the connection starts requests and streams, so requests and streams share
+ * one ID counter.
  */
 export const protocolVersion = 2;
 
@@ -142,6 +144,7 @@ export class FrameBatch {
     const payload = message?.payload ?? noBytes;
     const head = encodeHead(frame);
     const texts = textFieldsOf(frame);
+    // This is an upper bound: 64 bytes for the numeric fields, and 3 bytes of UTF-8 for each character.
     const overheadBytes = 64 + head.byteLength + 3 * (texts.first.length + texts.second.length);
     if (overheadBytes + payload.byteLength > limits.messageBytesMax)
       throw tooLargeError(payload.byteLength + head.byteLength);

@@ -42,6 +42,7 @@ export class KeepAlive {
     this.#handlers = handlers;
   }
 
+  /** How long the peer has left a request or a ping unanswered. */
   get silentMs(): number {
     return (this.#missedChecks ?? 0) * limits.pingIntervalMs;
   }

@@ -1,4 +1,4 @@
-/** All limits of a connection, and what happens at each. */
+/** The size limits and timeouts of kubelab's RPC connections between components. */
 export const limits = {
   /**
    * A larger message is refused by its sender (`resourceExhausted`), or closes the receiver's connection with
@@ -60,8 +60,9 @@ export const limits = {
    */
   stableAfterMs: 2_000,
   requestDeadlineMs: 10_000,
-  /** Resolution of deadlines. */
+  /** The interval at which calls are checked for expired deadlines. */
   sweepIntervalMs: 50,
 } as const;
 
+/** WebSocket close codes. */
 export const closeCodes = { goingAway: 1001, protocolError: 1002, broken: 1006, overloaded: 1013 } as const;

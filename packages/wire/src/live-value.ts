@@ -38,7 +38,7 @@ export function currentValueOf<T>(value: MaybeLive<T>): T {
   return value instanceof LiveValue ? value.current : value;
 }
 
-/** Like Changing.onChange(). A fixed value never calls the listener. */
+/** Like `LiveValue.onChange()`. A fixed value never calls the listener. */
 export function onChange<T>(value: MaybeLive<T>, listener: (value: T) => void): () => void {
   return value instanceof LiveValue ? value.onChange(listener) : () => {};
 }

@@ -14,6 +14,7 @@ const overloadSlowdown = 3;
 export type QueryWorld = Pick<World, 'clock' | 'timers' | 'disk'>;
 
 export interface TimeoutResult {
+  /** The real elapsed time, without any adjustment for load. */
   readonly waitedMs: number;
   readonly isOverloaded: boolean;
 }
@@ -25,6 +26,7 @@ export interface TimeoutResult {
  */
 export class LoadAdjustedTimer {
   readonly #world: QueryWorld;
+  /** Measures elapsed time, without long pauses of this process. */
   readonly #observedTime: ObservedTime;
   readonly #startedAtMs: number;
   #observedMs = 0;
@@ -36,7 +38,7 @@ export class LoadAdjustedTimer {
     this.#startedAtMs = world.clock.monotonicMs();
   }
 
-  /** Waits briefly, and returns the time counted so far. */
+  /** Waits briefly, and returns the load-adjusted time since the start. */
   async tick(): Promise<number> {
     await this.#world.timers.sleep(tickMs);
     const slowdown = await currentSlowdown(this.#world);

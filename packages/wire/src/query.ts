@@ -111,10 +111,11 @@ async function waitForFailureReason(
         throw new WireError('unauthenticated', 'a certificate was not accepted');
       if (client.dialError !== undefined && client.dialError !== 'timeout') return 'down';
       if (countedMs >= downCheckAfterMs) downCheck ??= isDown?.(name);
-      // The race reads the lookup's result without waiting for it.
+      // The race yields the result of `downCheck` if it has already settled, and otherwise false.
       if (await Promise.race([downCheck, false])) return 'down';
     }
     if (countedMs < (client.connected ? connectedTimeoutMs : timeoutMs)) continue;
+    // `waitedMs` is the real elapsed time, without the adjustment for load.
     const { isOverloaded, waitedMs } = timer.timeoutResult();
     if (!isOverloaded || waitedMs >= busyTimeoutMs) break;
   }

@@ -59,6 +59,10 @@ export function responseLabel({ kind, key, trace }: FrameLabel, outcome: string)
   return { kind: `${kind} ${outcome}`, key, trace };
 }
 
+/**
+ * Classifies a frame for link faults: a `single` frame can be lost alone, but losing an `ordered` frame
+ * breaks the connection.
+ */
 function deliveryOf(type: Frame['type']): FrameInfo['delivery'] {
   return type === 'datagram' ? 'datagram' : unaryFrameTypes.has(type) ? 'single' : 'ordered';
 }

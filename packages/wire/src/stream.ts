@@ -10,7 +10,8 @@ import { limits } from './limits.js';
 import type { FrameLabel, Session } from './session.js';
 
 /**
- * The part of a connection that a stream uses. A client's stream has no port while it waits for a connection.
+ * The part of a connection that a stream uses. A client's stream has no transport while it waits for a
+ * connection.
  */
 export interface StreamPort {
   /** Throws WireError if the message cannot be sent. */

@@ -29,6 +29,7 @@ const maxSafe = BigInt(Number.MAX_SAFE_INTEGER);
 
 export function bigVarintBytes(value: bigint): number {
   if (value <= maxSafe) return varintBytes(Number(value));
+  // The lowest 49 bits fill seven bytes, and the remaining bits fit into a number.
   return 7 + varintBytes(Number(value >> 49n));
 }
 

@@ -98,6 +98,7 @@ t.test('a message for many streams is sent once, and decoded to one object', asy
     messageFrame(4),
   ];
   const bytes = encode(...sentFrames);
+  // The payload is sent twice: once for the first three frames, and again after the streamEnd frame.
   t.ok(bytes.byteLength < 2 * 350);
   const decoded = decode(bytes);
   t.strictSame(decoded, sentFrames);

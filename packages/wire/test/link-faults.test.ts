@@ -111,6 +111,7 @@ t.test('on a lossy link, requests are late but in order; datagrams get lost', as
       client.sendDatagram('tick', buildMessage(n));
     }
     stream.end();
+    // Waits until the server has ended the stream.
     for await (const _nothing of stream);
     t.strictSame(receivedHeads, [...Array(40).keys()], 'no stream message is lost or reordered');
     t.ok(datagramCount > 10 && datagramCount < 40, `${datagramCount} of 40 datagrams`);

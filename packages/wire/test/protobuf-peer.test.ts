@@ -4,7 +4,7 @@ import t from 'tap';
 import * as own from '../src/protobuf/index.js';
 
 /**
- * Compares kubelab's protobuf codec with protobufjs, an independent implementation
+ * Compares kubelab's protobuf codec (imported as `own`) with protobufjs, an independent implementation
  * (docs/design/decisions/0008-protobuf.md).
  */
 const { root } = protobufjs.parse(`syntax = "proto3";

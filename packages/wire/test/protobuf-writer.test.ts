@@ -17,6 +17,7 @@ for (const [name, [write, expectedHex]] of Object.entries(cases))
       const writer = new ProtobufWriter();
       for (let at = 0; at < prefilledBytes; at += 1) writer.varint(7);
       write(writer);
+      // The writer fills its buffer backwards, so the value that was written last comes first.
       if (Buffer.from(writer.take()).toString('hex') !== expectedHex + '07'.repeat(prefilledBytes))
         failingFillLevels.push(prefilledBytes);
     }

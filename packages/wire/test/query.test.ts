@@ -88,6 +88,7 @@ t.test(
   async (t) => {
     const { hosts, caller, world, serveWithDelay, measure } = setUp();
     const { network, timers } = caller.world;
+    // The host named `cut` is behind a partition, so connections to it hang.
     const connect: typeof network.connect = async (options) => {
       if (options.address.host === 'cut') await timers.sleep(50_000);
       return network.connect(options);
@@ -100,6 +101,7 @@ t.test(
         queryComponent(world, partitionedTarget, sendRead, { isDown: async () => true }),
       );
       t.strictSame([downQuery.result, downQuery.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
+      // A client starts at a random address, so several attempts cover both orders.
       for (let attempt = 0; attempt < 8; attempt += 1) {
         const client = hosts.dial(partitionedCaller, ['cut', 'a'], { overlapsAttempts: true });
         t.strictSame(await queryComponent(world, { name: 'any', client }, sendRead), {

@@ -14,8 +14,8 @@ export interface Host extends WireContext {
 }
 
 /**
- * A test fixture that runs wire clients and servers on the hosts of a simulated network. `run` advances
- * virtual time until the body is done.
+ * A test fixture that runs clients and servers of kubelab's RPC protocol ("wire") on the hosts of a simulated
+ * network. `run` advances virtual time until the body is done.
  */
 export class SimulatedHosts {
   readonly simulation: Simulation;

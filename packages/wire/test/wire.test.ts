@@ -6,6 +6,7 @@ import t from 'tap';
 import { limits, type Message, noBytes, WireError, type WireService, type WireStream } from '../src/index.js';
 import { SimulatedHosts } from './simulated-hosts.js';
 
+/** A message has a small structured `head` and a raw payload. */
 const buildMessage = (head: unknown, payload = noBytes): Message => ({ head, payload });
 const echoService: WireService = { unary: { echo: (request) => request } };
 
@@ -164,6 +165,7 @@ t.test('frames stay in order on a link with a changing delay', async (t) => {
       if (n % 7 === 0) await b.world.timers.sleep(3);
     }
     clientStream.end();
+    // Waits until the server has ended the stream.
     for await (const _nothing of clientStream);
     t.strictSame(
       receivedHeads,
@@ -298,6 +300,7 @@ t.test('a client that was refused for 4 s connects within 250 ms after the serve
 t.test('a slow reader is disconnected with a clear error, and memory stays bounded', async (t) => {
   const hosts = new SimulatedHosts();
   const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
+  // Flow control counts 64 bytes of overhead for each message, in addition to this payload.
   const chunk = new Uint8Array(64 * 1024);
   await hosts.run(async () => {
     let queuedBytesMax = 0;

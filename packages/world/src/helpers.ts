@@ -1,4 +1,4 @@
-// Small functions that all parts share. This file imports nothing, so the dashboard can use it too.
+// Small functions that all packages share. This file imports nothing, so the dashboard can use it too.
 
 /** Whether the value is an object, and neither null nor a list. */
 export function isRecord(value: unknown): value is Record<string, unknown> {

@@ -7,7 +7,7 @@ const kubelabTimings = {
    * election timeout or for the Lease to expire.
    */
   detectsProcessExit: true,
-  /** A member without a leader asks for pre-votes before its election timeout. */
+  /** If true, an etcd member without a leader asks for pre-votes before its election timeout. */
   electsEarly: true,
   /**
    * How often a leader renews its Lease. Each renewal is a write that the store syncs to disk. Two failed
@@ -16,7 +16,7 @@ const kubelabTimings = {
   leaseRenewMs: 5_000,
   /** How often a standby checks the leader election Lease. */
   leasePollMs: 4_000,
-  /** The leader takes a short Lease while it serves Ingresses. */
+  /** If true, the active cloud-controller-manager takes a short Lease while it serves Ingresses. */
   shortensLeases: true,
   nodeCheckMs: 1_000,
   /** Pods of a deleted Node stay this long. */

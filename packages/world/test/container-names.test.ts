@@ -36,6 +36,8 @@ t.test('DNS lookups of stopped containers do not delay other connections', async
   const programPath = fileURLToPath(new URL('./container-names-main.js', import.meta.url));
   const { status, stdout, stderr } = runInContainer(process.execPath, programPath);
   t.equal(status, 0, 'the clients finish', { stderr });
+  // `first` has the live names, which resolve while dead names hang. `failsFirst` is the name that had timed
+  // out before. `restarted` and `moved` follow DNS changes, and `searched` needs the search domain.
   t.strictSame(JSON.parse(stdout), {
     first: ['127.0.0.2', '127.0.0.4'],
     failures: ['EAI_AGAIN'],

@@ -43,6 +43,7 @@ t.test('a folder lock has one holder, whose name is shown, and kill -9 frees it'
     'one process cannot take the lock twice',
   );
   await lock.release();
+  // Each acquisition increments the number of the lock file, and this was the third.
   t.match(readdirSync(directory), ['lock.3'], 'only one file remains');
   await (await disk.lock(directory, noWait)).release();
 });

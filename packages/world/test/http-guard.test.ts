@@ -79,5 +79,6 @@ t.test('unusual request targets are parsed as paths', async (t) => {
 t.test('header values are encoded as UTF-8, and close reasons are cut between characters', async (t) => {
   t.equal(Buffer.from(encodeHeaderValue('Zoë 漢'), 'latin1').toString(), 'Zoë 漢');
   t.equal(truncateCloseReason('short'), 'short');
+  // A WebSocket close reason holds 123 bytes, and each of these characters takes 3.
   t.equal(truncateCloseReason('漢'.repeat(100)), '漢'.repeat(41));
 });

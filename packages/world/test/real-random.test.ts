@@ -14,6 +14,7 @@ t.test('pooled random bytes are never returned twice, and are not overwritten by
   t.equal(distinctValues.size, 2_000);
   t.notOk(distinctValues.has('0'.repeat(32)));
   t.ok(draws.every(([bytes, hex]) => Buffer.from(bytes).toString('hex') === hex));
+  // Requests for more than 64 bytes bypass the pool.
   t.strictSame(
     [0, 1, 64, 65, 5_000].map((length) => random.bytes(length).byteLength),
     [0, 1, 64, 65, 5_000],

@@ -88,6 +88,7 @@ t.test('after a power cut, an atomic write is there completely or not at all', a
     await runWithDisk(simulation, (disk) => disk.writeFileAtomic('d/file', 'old'));
     const { disk } = simulation.world('a');
     disk.writeFileAtomic('d/file', 'new').catch(() => undefined);
+    // Each seed cuts the power at a different moment, 0 to 2 ms after the write begins.
     await simulation.run({ untilMs: simulation.nowMs + seed / 20 });
     simulation.crash('a');
     outcomes.add(await runWithDisk(simulation, readTestFile));

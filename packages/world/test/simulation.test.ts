@@ -167,6 +167,7 @@ t.test('a link that stays blocked breaks existing connections, and new connectio
   simulation.network.setFaults('a', 'b', { blocked: true });
   client.send([toBytes('never')]);
   await advanceTime(simulation, 10_000);
+  // 1006 is WebSocket's close code for a broken connection.
   t.strictSame(closeEvents.toSorted(), ['client 1006', 'server 1006']);
   const connectOptions = {
     address: { host: 'b', port: 1 },

@@ -30,6 +30,7 @@ export interface HandlerDependencies {
   readonly flowControl: FlowControl;
   /** Injected API faults. */
   readonly faults: ApiFaults;
+  /** The registry behind /metrics. */
   readonly metrics: Metrics;
   /** Prometheus metrics of the requests. */
   readonly apiMetrics: ApiMetrics;

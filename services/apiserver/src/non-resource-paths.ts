@@ -61,6 +61,7 @@ export async function serveNonResource(
   if (response !== undefined) return response;
   const keysReply = tokenKeysReply(dependencies, path);
   if (keysReply !== undefined) return keysReply;
+  // These handlers serve /version, /statusz and /flagz.
   const handler = dependencies.aboutPages.get(path.replace(/\/$/, ''));
   if (handler !== undefined) return handler(call);
   if (path === '/metrics') {

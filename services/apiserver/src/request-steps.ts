@@ -36,11 +36,11 @@ export interface RequestState {
   readonly audit: RequestAudit | undefined;
   /** For a custom resource, it is undefined until the request is routed. */
   kind: KindInfo | undefined;
-  /** Undefined until the user is known. */
+  /** The request's FlowSchema and priority level. Undefined until the user is known. */
   flow: Flow | undefined;
   /** Undefined unless faults are injected or requests are observed. */
   faultyRequest: FaultyRequest | undefined;
-  /** The handler calls this when it returns. */
+  /** Releases the request's flow control seats. The handler calls this function when it returns. */
   releaseSeats: Release;
 }
 

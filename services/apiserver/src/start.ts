@@ -71,7 +71,7 @@ export interface ApiserverConfig extends ComponentConfig {
   readonly audit?: AuditConfig | undefined;
   /** Default: Node, RBAC. */
   readonly authorizationModes?: readonly AuthorizationMode[];
-  /** Default: `all`. */
+  /** Which objects to create beyond those of kube-apiserver, such as kubelab's roles. Default: `all`. */
   readonly extraObjects?: ExtraObjects;
   /**
    * Interval of compactions of the store. The default is Kubernetes' 5 minutes. 0 disables them, if

@@ -34,6 +34,7 @@ export async function readStoreFlags(
   if (type !== 'kubelab' && type !== 'etcd') throw new FlagError(`--store is kubelab or etcd, not '${type}'`);
   if ((certFile === '') !== (keyFile === ''))
     throw new FlagError('--etcd-certfile and --etcd-keyfile go together: one is missing');
+  // The server list may be a live value, which changes while the apiserver runs.
   const parsedServers = parseServers(currentValueOf(flags.servers));
   const servers = mapLiveValue(flags.servers, (texts) => parseServers(texts).map(({ address }) => address));
   const httpCount = parsedServers.filter(({ scheme }) => scheme === 'http').length;

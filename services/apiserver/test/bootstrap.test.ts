@@ -18,6 +18,7 @@ t.test('requests that arrive during startup wait until the default roles exist',
   store.isUnavailable = true;
   const server = await startServer(store);
   t.teardown(() => server.stop());
+  // The user "reader" has no RoleBinding, so the default roles allow it discovery, but no access to Secrets.
   const tls = server.identities.reader;
   if (tls === undefined) throw new Error('the reader has no certificate');
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
@@ -32,7 +33,8 @@ t.test('requests that arrive during startup wait until the default roles exist',
 
 t.test('an apiserver creates the roles if the instance that initialized the store has exited', async (t) => {
   const store = await openTestStore(world);
-  // Simulate an apiserver that wrote the format record and exited before it created the roles.
+  // Simulate an apiserver that recorded the store's data format and exited before it created the roles.
+  // `ensureStoreFormat` returns whether it wrote that record.
   t.equal(await ensureStoreFormat(store, minorOf(world)), true);
   t.equal(await ensureStoreFormat(store, minorOf(world)), false);
   const server = await startReadyServer(store);

@@ -1,5 +1,6 @@
 // Tests fault injection in the apiserver: failed, delayed and lost responses, paused ("held") or lagging
-// watches, and stale lists. Healing a fault removes it.
+// watches, and stale lists. Healing a fault removes it. Watch events are summarized as "<type> <object
+// name>", so errors and bookmarks show the name "undefined".
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -12,7 +13,7 @@ import t, { type Test } from 'tap';
 import { admin, eventually, pick, startReadyServer, type TestServer } from './harness.js';
 import { configMapsPath, startWatch } from './watching.js';
 
-/** Longer than any test, so that only healing ends a wait. */
+/** This delay is longer than any test, so it ends only when the fault is healed. */
 const delayMs = 600_000;
 let server: TestServer;
 let faultCount = 0;
@@ -35,6 +36,7 @@ const configMapExists = async (name: string) =>
 const syncRevision = async () =>
   String((await server.call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
+/** Returns the arguments for connecting to the apiserver over wire, kubelab's internal RPC protocol. */
 function wireArguments({ world, identities, apiserver }: TestServer, user = 'admin') {
   const tls = identities[user];
   assert.ok(tls);
@@ -125,7 +127,7 @@ async function testRequests(t: Test): Promise<void> {
     t.notOk(await configMapExists('too-late'));
   });
 
-  await t.test('an observer acts between a write and its response', async (t) => {
+  await t.test('an onResponse hook runs after the write is applied, and can drop the response', async (t) => {
     let wasApplied = false;
     const user = { ...admin, name: 'observed' };
     const stopObserving = server.apiserver.faults.observe(user.name, {
@@ -164,10 +166,11 @@ async function testTransports(t: Test): Promise<void> {
     t.teardown(() => secondServer.stop());
     const faults = [
       { id: 'f1', fault: { kind: 'api', effect: 'fail', code: 500, name: 'nth-*', skip: 1, count: 2 } },
+      // A fault ignores its first `skip` matching requests, and then affects the next `count`.
       { id: 'f2', fault: { kind: 'api', effect: 'holdWatch', resource: 'configmaps', count: 1, delayMs: 1 } },
     ];
     for (const instance of [server, secondServer]) await setFaults(instance, faults);
-    // Loads the second cache, so that it keeps the following events.
+    // This list starts the second apiserver's watch cache, so that the cache records the events that follow.
     await secondServer.call('GET', configMapsPath);
     const query = { resourceVersion: await syncRevision() };
     const codes: number[] = [];

@@ -23,7 +23,7 @@ export class FaultyStore implements Store {
   readonly #onClosed: () => Promise<void>;
   readonly #watches = new Set<BreakableWatch>();
   #refCount = 0;
-  /** While true, every call fails as if no member could be reached. */
+  /** While true, every call fails as if etcd had no leader. */
   isUnavailable = false;
   /** Delay for each response of a watch. */
   watchDelayMs = 0;
@@ -119,6 +119,7 @@ export class FaultyStore implements Store {
   }
 }
 
+/** Wraps a watch so that a test can delay its responses, or end it with an error. */
 class BreakableWatch implements StoreWatch {
   readonly #watch: StoreWatch;
   readonly #delay: () => Promise<void>;

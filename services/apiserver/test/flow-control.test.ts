@@ -11,7 +11,10 @@ import { flowControlObjects } from '../src/objects/bootstrap-objects.js';
 import { parseRequestInfo } from '../src/request/request-info.js';
 import { admin, eventually, startReadyServer } from './harness.js';
 
-/** API priority and fairness (KEP-1040). */
+/**
+ * Tests API Priority and Fairness (KEP-1040). A seat is a unit of concurrency, and a flow is the requests of
+ * one client within a FlowSchema.
+ */
 
 const defaultSchemas = flowControlObjects.flatMap(([, object]) =>
   object.kind === 'FlowSchema' ? [{ schema: object as FlowSchema }] : [],
@@ -68,6 +71,7 @@ t.test('the matching FlowSchema with the lowest precedence applies', async (t) =
 });
 
 t.test('a flow always gets the same set of distinct queues', async (t) => {
+  // Shuffle sharding picks 6 of 128 queues for the user "jane" in the FlowSchema "s".
   const assignedQueues = dealHand('s', 'jane', 128, 6);
   t.equal(new Set(assignedQueues).size, 6);
   t.ok(assignedQueues.every((queue) => queue >= 0 && queue < 128));
@@ -77,6 +81,7 @@ t.test('a flow always gets the same set of distinct queues', async (t) => {
 });
 
 t.test('priority levels share seats: they lend unused ones, and get them back', async (t) => {
+  // The server has 600 seats in total.
   const limits = computeLimits(defaultLevels, 600);
   t.strictSame(limits.get('global-default'), { nominal: 49, lower: 24, upper: 600 });
   t.strictSame(limits.get('exempt'), { nominal: 0, lower: 0, upper: 600 });
@@ -102,7 +107,7 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
     if (name !== 'exempt') t.ok(Math.abs((limitsWithAllBusy.get(name) ?? 0) - nominal) <= 60, name);
 });
 
-t.test('lists occupy seats by the number of their objects', async (t) => {
+t.test('a list needs more seats the more objects it returns', async (t) => {
   const seats = (path: string, query: Readonly<Record<string, string[]>>, objectCount: number) =>
     estimateSeats(parseRequestInfo('GET', path, query), query, { levelSeats: 100, count: () => objectCount });
   t.equal(seats('/api/v1/pods', {}, 50), 1);
@@ -135,8 +140,9 @@ function createLevel(type: 'Queue' | 'Reject', limit: number) {
   return { simulation, level, refusals: rejectionReasons, acquire };
 }
 
-t.test('without queues, one request too many is rejected', async (t) => {
+t.test('a priority level without queues rejects requests above its seat limit', async (t) => {
   const { refusals: rejectionReasons, acquire } = createLevel('Reject', 2);
+  // `acquire` returns a release function if a seat is free, and a promise if the request is queued.
   const releaseFirst = acquire('jane');
   acquire('jane');
   t.throws(() => acquire('jane'), { code: 429, status: { details: { retryAfterSeconds: 1 } } });

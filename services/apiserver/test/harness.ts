@@ -33,6 +33,7 @@ export interface TestServer {
   readonly apiserver: RunningApiserver;
   readonly directory: string;
   readonly caPem: string;
+  /** The keys, issuer and audiences for ServiceAccount tokens. */
   readonly tokens: TokenConfig;
   /** Certificates of `admin` and of `reader`, who is in no group. */
   readonly identities: Readonly<Record<string, TlsMaterial>>;
@@ -223,7 +224,10 @@ export async function startReadyServer(
   return server;
 }
 
-/** The default is the newest version, which has all kinds. */
+/**
+ * Starts a ready apiserver that emulates a Kubernetes version. The default is the newest version, which
+ * serves all kinds.
+ */
 export function startServerWithVersion(
   kubernetesVersion = newestVersion,
   store?: FaultyStore,

@@ -10,9 +10,9 @@ import { createLinks } from '@kubelab/wire';
 import t from 'tap';
 import { pick, startReadyServer } from './harness.js';
 
-// Own process: this file tests clients that connect with a kubeconfig, including an external program that a
-// component runs ("hosts"). That program's watchdog kills the host's process group, so other test files must
-// not share this process.
+// Own process: this file tests clients that connect with a kubeconfig. One is a hosted program: an external
+// binary that a kubelab component (its host) starts. The watchdog of that program kills the host's process
+// group, so other test files must not share this process.
 const server = await startReadyServer();
 t.teardown(() => server.stop());
 const { world, directory, apiserver } = server;

@@ -40,6 +40,8 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   const queue = new EventQueue();
   const receivedEvents: string[] = [];
   const push = (text: string) => queue.push(Buffer.from(text), undefined);
+  // The queue offers events to `trySend` for direct delivery, which this test records as "taken". Rejected
+  // events, here "large", are queued and then "read".
   queue.trySend = ({ bytes }) => `${bytes}` !== 'large' && receivedEvents.push(`taken ${bytes}`) > 0;
   push('early');
   const readerDone = (async () => {
@@ -54,7 +56,7 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   t.strictSame(receivedEvents, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
 });
 
-t.test('concurrent reads share a revision request, unless it is already in flight', async (t) => {
+t.test('reads that arrive during a request for the etcd revision share the next request', async (t) => {
   const pendingResolvers: ((revision: number) => void)[] = [];
   const revisionCheck = new RevisionCheck(() => new Promise((resolve) => pendingResolvers.push(resolve)));
   const firstRead = revisionCheck.getCurrent();
@@ -71,7 +73,7 @@ t.test('concurrent reads share a revision request, unless it is already in fligh
   await t.rejects(failingCheck.getCurrent(), /away/);
 });
 
-t.test('metrics: cumulative buckets, escaped labels, a bound on series', async (t) => {
+t.test('metrics have cumulative buckets, escaped labels and a limited number of series', async (t) => {
   const metrics = new Metrics();
   const histogram = metrics.histogram('s', 'Seconds.', ['v'], [1, 2]);
   for (const value of [0.5, 1.5, 3]) histogram.observe({ v: 'a"b\n\\' }, value);

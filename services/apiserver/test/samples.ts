@@ -16,6 +16,10 @@ export interface Sample {
    * only with `-o wide`.
    */
   readonly headers?: string;
+  /**
+   * The expected first cells of the table row. A regular expression stands for a varying value, such as the
+   * age.
+   */
   readonly cells?: readonly unknown[];
   readonly [field: string]: unknown;
 }

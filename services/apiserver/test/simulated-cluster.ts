@@ -20,6 +20,7 @@ import { openMemoryStore } from './test-store.js';
 
 const admin = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] };
 const callTimeoutMs = 3_600_000;
+/** More simulator events (such as timers) per virtual second indicate a busy loop. */
 const eventsPerSecondMax = 20_000;
 
 let sharedTls: Promise<TlsMaterial> | undefined;
@@ -188,7 +189,7 @@ export class SimulatedCluster {
     return this.runUntilDone(() => this.client.for(kind).delete(target, options));
   }
 
-  /** Returns `Reason: message` of every Event, in the order of their first appearance. */
+  /** Returns `Reason: message` of every Event, sorted by resourceVersion. */
   async events(reason?: string): Promise<string[]> {
     const events = await this.list<Event>(eventKind);
     const matchingEvents = events.filter((event) => reason === undefined || event.reason === reason);
@@ -198,8 +199,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Advances virtual time. Fails if the time does not advance, which happens if two
-   * controllers undo each other's work.
+   * Advances virtual time. Throws if the simulation is in a busy loop, which happens if two controllers undo
+   * each other's work.
    */
   async advance(ms: number): Promise<void> {
     const eventsBefore = this.simulation.events;

@@ -16,6 +16,10 @@ export function openMemoryStore(world: World): Store {
   return openSoloStore(world, silentTelemetry(world, 'etcd-raft', 'solo'));
 }
 
+/**
+ * Opens the store that KUBELAB_TEST_STORE selects, wrapped so that tests can inject failures. Only the
+ * in-memory store keeps the trace context of writes.
+ */
 export async function openTestStore(world: World): Promise<FaultyStore> {
   if (storeType === 'memory')
     return new FaultyStore(openMemoryStore(world), { keepsTraces: true, onClosed: () => Promise.resolve() });

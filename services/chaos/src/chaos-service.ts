@@ -4,12 +4,17 @@ import { noBytes, WireError, type WireService, type WireStream } from '@kubelab/
 import { isRecord } from '@kubelab/world/helpers';
 import type { ChaosEngine } from './engine.js';
 
+/** The possible requesters of a fault: the CLI, the dashboard ('page'), a Fault object or a scenario. */
 const knownOrigins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scenario'];
 /**
  * Maximum number of fault records queued for a streaming client. A client that reads too slowly is
  * disconnected and has to start again.
  */
 const pendingRecordsMax = 10_000;
+/**
+ * The CLI reports flags that do not apply to the fault, and each flag becomes a warning. This limits their
+ * number.
+ */
 const ignoredFlagsMax = 64;
 
 /**
@@ -17,6 +22,7 @@ const ignoredFlagsMax = 64;
  * members of the group kubelab:operators may call it.
  */
 export function createChaosService(engine: ChaosEngine): WireService {
+  // An RPC message has a JSON part (`head`) and a binary payload, which this service does not use.
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   return {
     authorize: requireOperator,

@@ -22,11 +22,14 @@ export interface ComponentState {
   readonly uptimeMs: number;
 }
 
-/** Wire addresses by the names of components. */
+/**
+ * The RPC address of each component, by name. The value is either fixed or "live", which means that it
+ * follows added and removed components.
+ */
 export type Addresses = MaybeLive<Readonly<Record<string, Address>>>;
 
 interface LazyConnection {
-  /** Connects at the first call. */
+  /** Returns the client, and connects on first use. */
   client(): WireClient;
   end(): Promise<void>;
 }
@@ -61,6 +64,10 @@ export class ComponentCalls {
     return currentValueOf(this.addresses)[name];
   }
 
+  /**
+   * Calls an RPC method of a component. `head` is the JSON part of the request, and the result is the JSON
+   * part of the response.
+   */
   async call(name: string, method: string, head: object, timeoutMs = defaultTimeoutMs): Promise<unknown> {
     const options = { deadlineMs: timeoutMs };
     return (await this.#getClient(name).request(method, { head, payload: noBytes }, options)).head;

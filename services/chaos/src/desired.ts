@@ -7,6 +7,7 @@ import type { AppliedFaults } from './state-file.js';
 export interface DesiredFaults extends CombinedProcessEffect {
   /** Whether the component's certificate should be expired. */
   readonly hasExpiredCertificate: boolean;
+  /** Network faults on this component's links, by the name of the peer. */
   readonly linkFaults: ReadonlyMap<string, readonly WireFault[]>;
   readonly disk: DiskFault | undefined;
   readonly skewMs: number;
@@ -15,7 +16,11 @@ export interface DesiredFaults extends CombinedProcessEffect {
   readonly hasTrafficFaults: boolean;
 }
 
-/** Combines all active effects on one component, by the rules in composition.ts of packages/chaos. Pure. */
+/**
+ * Combines all active effects on one component. An effect is the part of a fault that applies to one
+ * component, which its `at` field names. Effects are combined by the rules in composition.ts of
+ * packages/chaos. Pure.
+ */
 export function desiredFaultsOf(name: string, effects: readonly Effect[]): DesiredFaults {
   const linkFaults = new Map<string, WireFault[]>();
   let disk: DiskFault | undefined;
@@ -76,6 +81,7 @@ function mergeDiskFaults(fault: DiskFault | undefined, other: DiskFault): DiskFa
 /** A call to a component's debug service. */
 export interface DebugCall {
   readonly method: string;
+  /** The JSON arguments of the call. */
   readonly head: object;
 }
 
@@ -98,6 +104,7 @@ export function planDebugCalls(
       calls.push({ method: 'debug.links.set', head: { to, faults: desiredList } });
     }
   }
+  // `ownedFaults.world` is true if the engine has set a disk, clock or DNS fault on this component.
   if (ownedFaults.world && !isSameDiskFault(desired.disk, actual.disk))
     calls.push({ method: 'debug.disk.set', head: desired.disk ?? {} });
   if (ownedFaults.world && desired.skewMs !== actual.skewMs)

@@ -28,7 +28,10 @@ export interface ClusterView {
   readonly leader?: string | undefined;
   /** For each component kind with leader election, the instance that currently leads. */
   readonly activeInstances: ReadonlyMap<string, string>;
-  /** Facts that were looked up in the running cluster for this fault. */
+  /**
+   * Information that this fault needs from the running cluster. The caller fetches it in advance, so that
+   * resolving needs no I/O.
+   */
   readonly lookupResults?: LookupResults | undefined;
 }
 
@@ -38,6 +41,7 @@ export interface ClusterView {
  */
 export function resolveEffects(fault: Fault, cluster: ClusterView): readonly Effect[] {
   const effects = faultTypeOf(fault.kind).effects(fault, createResolver(cluster));
+  // A traffic fault affects API requests or pod traffic, and needs a component that can apply it.
   if (!isTrafficFault(fault)) return effects;
   validateSelectors(fault);
   if (effects.length > 0) return effects;
@@ -124,6 +128,8 @@ function resolveTargets(
     const problem = role === 'leader' ? 'etcd has no leader' : `no ${kind} is active`;
     throw new WireError('unavailable', `${problem} at this moment; try again`, { retryable: true });
   }
+  // A kind does not select observers, such as the chaos engine and the dashboard. They must be named
+  // explicitly.
   const matchingNames = instanceNames.filter(
     (name) => name === target || (kindOf(name) === target && !isObserver(name)),
   );

@@ -22,14 +22,15 @@ const pollIntervalMs = 100;
 const healedRecordsMax = 200;
 
 export interface AppliedFault {
+  /** How often the fault has affected traffic so far. */
   readonly hits: number;
   readonly warnings: readonly string[];
   heal(): Promise<void>;
 }
 
 /**
- * Resolves when the fault is in effect. Rejects with WireError if it is impossible, or if there are too many
- * faults.
+ * Applies a fault to API requests or pod traffic, and resolves when the fault is in effect. Rejects with
+ * WireError if the fault cannot be applied, or if too many faults are active.
  */
 export type ApplyFault = (
   fault: Exclude<TrafficFault, { readonly kind: 'podLink' }>,

@@ -29,7 +29,7 @@ import { type EngineState, type FaultEntry, isActive, type StateStorage } from '
 import { healUntrackedFaults } from './sweep.js';
 import { withActivity } from './traffic.js';
 
-/** The interval of checks of components that have faults or still have to be healed. */
+/** How often the engine checks the components that have faults or are still being healed. */
 const checkIntervalMs = 500;
 /** heal() reports components that are not healed within this time. The engine continues to heal them. */
 const healTimeoutMs = 20_000;
@@ -53,14 +53,15 @@ export interface InjectOptions {
   readonly reason?: string | undefined;
   /** Identifies the Fault object that requested the injection, if there is one. */
   readonly object?: string;
-  /** Flags of the command that do not apply to the fault. */
+  /** CLI flags that the user passed, but that do not apply to this kind of fault. */
   readonly ignoredFlags?: readonly string[];
 }
 
 /**
- * Injects faults, keeps them active while they last, and heals them. A fault is written to disk before it is
- * applied. If the engine is killed, it resumes the active faults after its restart, and heals those that have
- * expired or were being healed.
+ * Injects faults, keeps them active while they last, and heals them. Each fault consists of effects, whose
+ * `at` field names the affected component. A stored fault's `ending` flag means that its healing has begun. A
+ * fault is written to disk before it is applied. If the engine is killed, it resumes the active faults after
+ * its restart, and heals those that have expired or were being healed.
  */
 export class ChaosEngine {
   readonly #dependencies: EngineDependencies;
@@ -189,7 +190,8 @@ export class ChaosEngine {
       return { healed: [], notHealed: [] };
     }
     for (const { record } of entriesToHeal) this.#beginHealing(record.id);
-    // If this fails, the faults are still healed, but a restart before the next save would bring them back.
+    // If the save fails, the faults are still healed, but a restart before the next save would bring them
+    // back.
     if (entriesToHeal.length > 0 || this.#store.needsSave) await this.#store.save();
     const { world } = this.#dependencies;
     const deadlineMs = world.clock.monotonicMs() + healTimeoutMs;
@@ -337,6 +339,7 @@ export class ChaosEngine {
   }
 
   async #recordActivities(name: string, activities: readonly FaultActivity[]): Promise<void> {
+    // An activity is a component's report on a fault that the component currently applies.
     const updatedEntries = this.#store.unfinishedEntries.flatMap(
       (entry) => withActivity(entry, name, activities) ?? [],
     );
@@ -468,7 +471,7 @@ export class ChaosEngine {
     }
   }
 
-  /** A fault that is over retains its last warnings. */
+  /** Returns the current warnings of an active fault, or the last recorded warnings of a finished fault. */
   #warningsOf(entry: FaultEntry): readonly string[] {
     return isActive(entry)
       ? currentWarnings(entry, this.#store.activeEntries)

@@ -130,7 +130,10 @@ export class FaultController {
     this.#eventRecorder.stop();
   }
 
-  /** Creates the Fault CRD or updates an older one. Retries until it succeeds or the engine stops. */
+  /**
+   * Creates the Fault CRD or updates an older one. Retries until that succeeds, and returns false if the
+   * controller stops first.
+   */
   async #ensureCrd(): Promise<boolean> {
     const { world, telemetry, client } = this.#dependencies;
     const crdClient = client.for<CustomResourceDefinition>(crdKind);
@@ -191,8 +194,8 @@ export class FaultController {
       records: this.#recordsOf(object),
       nowMs: world.clock.nowMs(),
     });
-    // Do not retry a one-time fault that was rejected. Otherwise it would strike unexpectedly when a matching
-    // pod appears later.
+    // Do not retry a one-time fault that was rejected. Otherwise the fault would be injected unexpectedly
+    // when a matching pod appears later.
     const { phase: lastPhase, injections } = object.status ?? {};
     if (
       lastPhase === 'Failed' &&

@@ -23,7 +23,8 @@ export function createFaultStepRecorder(tracer: Tracer): (record: FaultRecord) =
         kind: 'fault.injected',
         subject,
         text: `injects fault ${id}: ${text}`,
-        // A traffic fault has no targets: the components that apply it are not affected themselves.
+        // A fault on API requests or pod traffic lists no targets, because the components that enforce the
+        // fault keep working.
         targets: isTrafficFault(fault) || pods !== undefined ? [] : targets,
         title: `fault ${id}: ${text}`,
         ...(pods && { pods: pods.map(podKey) }),
@@ -32,6 +33,8 @@ export function createFaultStepRecorder(tracer: Tracer): (record: FaultRecord) =
         sendsSignals,
       });
     }
+    // The report is attached after a fault has ended, so the end of a fault with a report is already
+    // recorded.
     if ((state !== 'healed' && state !== 'failed') || report !== undefined) return;
     for (const pod of fault.kind === 'podKill' && state === 'healed' ? targets : []) {
       const step = {

@@ -13,7 +13,7 @@ import {
 
 /** The number of past faults that are retained. */
 const finishedFaultsMax = 200;
-/** Limit of concurrent faults. Further ones are rejected. */
+/** `add` rejects a new fault while this many faults are active. */
 const activeFaultsMax = 100;
 
 /**
@@ -36,12 +36,14 @@ export class FaultStore {
   constructor(file: StateStorage, log: Logger, state: EngineState) {
     this.#stateFile = file;
     this.#log = log;
+    // In the state file, `next` is the next fault number, `owned` holds `appliedFaults`, and `ending` marks a
+    // fault that is being healed.
     this.#nextId = state.next;
     this.#entries = new Map(state.entries.map((entry) => [entry.record.id, entry]));
     this.appliedFaults = new Map(Object.entries(state.owned));
   }
 
-  /** Oldest first. */
+  /** All retained faults, oldest first. */
   get allEntries(): FaultEntry[] {
     return [...this.#entries.values()];
   }
@@ -95,7 +97,7 @@ export class FaultStore {
     });
   }
 
-  /** Rejects with DiskError. */
+  /** Writes the current state to disk. Rejects with DiskError. */
   save(): Promise<void> {
     return this.#runSerially(() => this.#write([]));
   }

@@ -1,4 +1,6 @@
-// Performs the initial injection of a fault, and decides whether it succeeded, partly succeeded or failed.
+// Performs the initial injection of a fault, and decides whether it succeeded, partly succeeded or failed. A
+// fault consists of effects, each on the component that its `at` field names. Lasting effects (such as a
+// pause) stay until the fault is healed; one-time effects (such as a kill) run once.
 import { type Effect, isStrict, nodeFaultMethods, type PodSelection } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
@@ -6,6 +8,7 @@ import { isLasting, type Reconciler } from './reconciler.js';
 import { instancesOf, isSupportingEffect } from './resolve.js';
 import type { FaultEntry } from './state-file.js';
 
+/** The timeout for a kubelet to crash the selected pods. */
 const crashDeadlineMs = 20_000;
 
 export interface InjectionDependencies {
@@ -26,7 +29,10 @@ export interface Injection {
   readonly problems: readonly string[];
 }
 
-/** Rejects if the fault has failed. The caller then has to undo its lasting effects. */
+/**
+ * Applies the effects of a fault. Rejects if the injection fails, in which case the caller must undo the
+ * lasting effects.
+ */
 export function applyFault(dependencies: InjectionDependencies, entry: FaultEntry): Promise<Injection> {
   return entry.effects.some(isLasting)
     ? applyLastingEffects(dependencies.reconciler, entry)
@@ -45,6 +51,8 @@ async function applyLastingEffects(
   await reconcileAll(instancesOf(effects).filter((name) => !targetNames.includes(name)));
   const problemPerTarget = await reconcileAll(targetNames);
   const problems = problemPerTarget.filter((problem) => problem !== undefined);
+  // Some faults must reach every target. Components that only have to cut a connection ('link', 'proxyCut')
+  // are exempt.
   const isRequiredTarget = (name: string | undefined) =>
     isStrict(record.fault) &&
     effects.some(({ kind, at }) => at === name && kind !== 'link' && kind !== 'proxyCut');

@@ -30,8 +30,10 @@ export interface LiveDependencies {
   readonly apiservers: MaybeLive<readonly Address[]>;
   readonly processes: ProcessControl;
   readonly labsDirectory: string;
+  /** Sends one GET request, and resolves with the error message, or with undefined on success. */
   readonly httpFailure: typeof probeHttp;
   readonly certify: ScenarioDependencies['issueCertificate'];
+  /** The request rate of the verdict's test workload. */
   readonly operationsPerSecond: number | undefined;
   readonly dataDirectory: string;
 }
@@ -101,7 +103,10 @@ function reportFaults({ engine, context }: LiveDependencies, verdict: LiveVerdic
   });
 }
 
-/** Gives a scenario access to the cluster. */
+/**
+ * Creates the clients and probes with which a scenario or exercise accesses the cluster. The caller must
+ * close them.
+ */
 function openScenarioDependencies(
   { context, tls, client, engine, calls, httpFailure, certify: issueCertificate }: LiveDependencies,
   verdict: LiveVerdict,

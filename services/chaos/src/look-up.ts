@@ -28,6 +28,7 @@ import { WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ComponentCalls } from './component-calls.js';
 
+/** The built-in Services that a fault can refer to as "api" and "dns". */
 const clusterServices = {
   api: { namespace: 'default', name: 'kubernetes' },
   dns: { namespace: 'kube-system', name: 'kube-dns' },
@@ -49,6 +50,8 @@ export async function lookUp(
     const resolvedTarget = await resolveTarget(client, target, kubelets).catch((error: unknown) =>
       throwLookupError(target, error),
     );
+    // The chaos service (chaos-0) controls only kubelab's own kubelets, not simulated (hollow) nodes or
+    // machines that joined the cluster.
     const uncontrolledNode = resolvedTarget.nodes.find((node) => !kubelets.includes(node));
     if (uncontrolledNode !== undefined) {
       const problem = `${target} includes ${uncontrolledNode}, a hollow or joined node that chaos-0 does not control`;
@@ -83,6 +86,7 @@ async function resolveTarget(
   target: string,
   kubelets: readonly string[],
 ): Promise<{ pods: FaultPod[]; nodes: string[] }> {
+  // A placement target names pods, the nodes of pods, or a zone, instead of a component.
   const placement = parsePlacementTarget(target);
   if (placement === undefined) {
     return { pods: [], nodes: kubelets.filter((name) => [name, 'kubelet', '*'].includes(target)) };

@@ -1,16 +1,23 @@
 // Pure functions that detect when concurrent faults block or contradict each other. The rules for combining
-// faults are in composition.ts of packages/chaos.
+// faults are in composition.ts of packages/chaos. A fault consists of effects, each on the component that its
+// `at` field names.
 import { type Effect, kindOf } from '@kubelab/chaos';
 import type { FaultEntry } from './state-file.js';
 
-/** Returns the ID of a fault that keeps the engine from reaching the component. */
+/**
+ * Returns the ID of a fault that makes the component unreachable for the chaos engine: the component is
+ * stopped ('down'), is paused ('asleep') or has an expired certificate.
+ */
 export function blockingFaultOf(name: string, activeFaults: readonly FaultEntry[]): string | undefined {
   const blocksComponent = ({ kind, at }: Effect) =>
     at === name && ['down', 'asleep', 'certificate'].includes(kind);
   return activeFaults.find(({ effects }) => effects.some(blocksComponent))?.record.id;
 }
 
-/** Returns the warnings from the injection, from the components, and about contradicting faults. */
+/**
+ * Returns all warnings of a fault: those raised at injection, those in the components' reports
+ * (`activities`), and conflicts with other active faults.
+ */
 export function currentWarnings(entry: FaultEntry, activeFaults: readonly FaultEntry[]): string[] {
   const componentWarnings = entry.effects.flatMap(({ at }) => entry.activities?.[at]?.warnings ?? []).sort();
   const conflicts = activeFaults.flatMap(

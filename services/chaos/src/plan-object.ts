@@ -47,6 +47,7 @@ export function planFaultObject({
   records,
   nowMs,
 }: PlanInput): ObjectPlan {
+  // A record's `object` field holds its `injectionKey`.
   const injectionIndexes = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
   // The engine drops old records, so the injection count in the object's status can be higher.
   const injectionCount = Math.max(status.injections ?? 0, ...injectionIndexes.map((index) => index + 1));

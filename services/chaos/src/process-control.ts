@@ -9,7 +9,7 @@ export interface ProcessRequest {
   readonly name: string;
   /** Whether the action on a kubelet also applies to the rest of its node, such as the pods. */
   readonly wholeNode: boolean;
-  /** With wholeNode: affects only the kubelet and its pods. */
+  /** If set together with `wholeNode`, the node's kube-proxy keeps running. */
   readonly sparesProxy?: boolean;
   /** The state that the caller has just observed. Default: running. */
   readonly from?: ProcessState;
@@ -64,7 +64,7 @@ export function createSupervisorControl(
     });
     return pendingStatus;
   };
-  /** Returns the state of the process before the action. */
+  /** Sends an action to the supervisor, and returns the state that the process had before. */
   const sendAction = async (
     action: string,
     request: ProcessRequest & { readonly podsOnly?: true },
@@ -79,7 +79,9 @@ export function createSupervisorControl(
   };
   const runAction = async (...request: Parameters<typeof sendAction>): Promise<void> =>
     void (await sendAction(...request));
-  /** Concurrent calls for one component share a restart. */
+  /**
+   * Certificate renewals in progress, by component, so that concurrent `renew` calls cause only one restart.
+   */
   const pendingRenewals = new Map<string, Promise<void>>();
   const fetchComponentStatus = async (name: string) => {
     const response = await fetchStatus();

@@ -8,9 +8,16 @@ import type { ProcessControl, ProcessState } from './process-control.js';
 import type { AppliedFaults } from './state-file.js';
 import { syncTrafficFaults, trafficFaultsFor } from './traffic.js';
 
+/**
+ * `links` lists the peers with link faults, `world` means a disk, clock or DNS fault, and `process` is set
+ * for a stopped ('down') or paused ('asleep') process.
+ */
 const noFaults: AppliedFaults = { links: [], world: false, process: null };
 
-/** Interrupts an update if one of its faults was rejected or healed while the component did not respond. */
+/**
+ * Thrown to restart a component's update if one of its faults was rejected or healed while the update waited
+ * for the component.
+ */
 class OutdatedUpdate extends Error {}
 
 interface ComponentUpdate {
@@ -31,9 +38,10 @@ export interface ReconcilerDependencies {
 }
 
 /**
- * Sets and removes faults on components so that they match the active effects. It is level-triggered: it
- * queries a component for its actual faults and changes the differences. A restarted component therefore gets
- * its faults again, and a fault counts as healed only when the component confirms it.
+ * Sets and removes faults on components so that they match the active effects. An effect is the part of a
+ * fault that applies to one component, which its `at` field names. It is level-triggered: it queries a
+ * component for its actual faults and changes the differences. A restarted component therefore gets its
+ * faults again, and a fault counts as healed only when the component confirms it.
  */
 export class Reconciler {
   readonly #dependencies: ReconcilerDependencies;
@@ -202,6 +210,8 @@ export class Reconciler {
     if (affectsPods) this.#recordPodsState(name, undefined);
     if (desiredFaults.process !== 'running') {
       log.info({ name, state, wanted: desiredFaults.process }, 'a component is stopped or paused');
+      // In a power-off, `silencedBy` names the kubelet that must cut the node's network before this process
+      // is killed.
       const { silencedBy } = desiredFaults;
       if (silencedBy !== undefined && state !== 'down') {
         await (silencedBy === name ? setTraffic() : this.#reconcileOrThrow(silencedBy));

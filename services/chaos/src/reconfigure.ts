@@ -4,7 +4,8 @@ import type { FaultEntry } from './state-file.js';
 /**
  * Updates a fault after components were added to or removed from the cluster. Returns undefined if no change
  * is needed. Effects on removed components, and on links to them, are dropped, so that they never reach a
- * later component with the same name. Only traffic faults extend to new components. Pure.
+ * later component with the same name. Only faults on API requests and pod traffic extend to new components.
+ * An effect is the part of a fault that applies to one component, which its `at` field names. Pure.
  */
 export function adaptToComponents(
   entry: FaultEntry,

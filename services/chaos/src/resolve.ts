@@ -18,6 +18,7 @@ import { type ClusterView, resolveEffects, warningsOf } from './effects.js';
 
 export interface ResolveDependencies {
   readonly calls: ComponentCalls;
+  /** Fetches the pods, nodes and Services that a fault refers to from the running cluster. */
   readonly lookUp: (lookups: RequiredLookups) => Promise<LookupResults>;
 }
 
@@ -60,6 +61,10 @@ export async function resolveFault(
   };
 }
 
+/**
+ * Returns the distinct components on which the effects act. An effect is the part of a fault that applies to
+ * one component, which its `at` field names.
+ */
 export function instancesOf(effects: readonly Effect[]): string[] {
   return [...new Set(effects.map(({ at }) => at))];
 }
@@ -82,6 +87,7 @@ async function findRoleHolders(
   calls: ComponentCalls,
   fault: Fault,
 ): Promise<Pick<ClusterView, 'leader' | 'activeInstances'>> {
+  // Targets can appear in many fields of a fault, so the whole JSON text is searched.
   const faultJson = JSON.stringify(fault);
   const activeInstances = new Map<string, string>();
   const leader = faultJson.includes('"leader"')

@@ -1,3 +1,6 @@
+// A component that has stopped ('down') or paused ('asleep') itself, or whose certificate has expired, is
+// called "held". It then accepts requests only on a separate port, its hold port.
+
 import { holdPortOffset } from '@kubelab/component';
 import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
@@ -45,9 +48,9 @@ export async function callHeldComponent(
 }
 
 /**
- * Asks components to kill, stop or pause themselves (packages/component, self-control.adapter.ts), for
- * clusters that run in Docker and have no supervisor. A held component listens on its hold port for the
- * request to resume.
+ * Returns a ProcessControl that asks components to kill, stop or pause themselves (packages/component,
+ * self-control.adapter.ts), for clusters that run in Docker and have no supervisor. A held component listens
+ * on its hold port for the request to resume.
  */
 export function createSelfControl(
   context: WireContext,

@@ -3,7 +3,10 @@ import { type FaultActivity, type FaultRecord, parseFault } from '@kubelab/chaos
 import { DamagedDocumentError, DiskError, decodeDocument, encodeDocument, type World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 
-/** A fault with its effects. `ending` is true while the fault is being healed. */
+/**
+ * A fault with its effects, each of which applies to one component. `ending` is true while the fault is being
+ * healed.
+ */
 export interface FaultEntry {
   readonly record: FaultRecord;
   readonly effects: readonly Effect[];
@@ -14,8 +17,8 @@ export interface FaultEntry {
    */
   readonly warnings?: readonly string[];
   /**
-   * For traffic faults: the last activity report of each component. `record.hits` already includes the hits
-   * of these reports.
+   * For faults on API requests or pod traffic: each component's last report of how often the fault took
+   * effect (its hits). `record.hits` already includes these counts.
    */
   readonly activities?: Readonly<Record<string, FaultActivity>>;
 }

@@ -23,6 +23,7 @@ export async function healUntrackedFaults(
   healedComponents: Set<string>,
 ): Promise<{ id: string; why: string }[]> {
   const { calls, processes, name: engineName } = dependencies;
+  // The engine can inject a new fault at any time, so `hasFault` is checked again after each read.
   const healComponent = async (name: string) => {
     try {
       const state = await processes.getState(name);

@@ -1,4 +1,5 @@
-// Runs the chaos engine inside the CLI process, for faults that must also work in a cluster without chaos-0.
+// Runs the chaos engine inside the CLI process, for faults that must also work in a cluster without the chaos
+// service (chaos-0).
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { type Addresses, ComponentCalls } from './component-calls.js';
@@ -49,6 +50,7 @@ export async function startTemporaryEngine(
     lookUp: rejectPodFault,
     killPods: rejectPodFault,
   });
+  // `state.owned` lists, by component, the faults that the engine has applied and not yet undone.
   const listRepairCommands = (): string[] =>
     Object.entries(state.owned).map(([name, appliedFaults]) => {
       const isOnlyPaused = appliedFaults.process !== null && appliedFaults.links.length === 0;

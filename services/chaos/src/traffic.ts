@@ -29,12 +29,15 @@ const carriers = [
   { component: 'kubelet', methods: nodeFaultMethods },
 ];
 /**
- * Fills the required `from` and `to` of a `podLink` fault. They are ignored, because `ends` specifies both
- * sides.
+ * Fills the required `from` and `to` of a `podLink` fault. The kube-proxy ignores both fields, because `ends`
+ * specifies the two sides of the connection.
  */
 const placeholderPods = { namespace: 'default' };
 
-/** Returns the faults of these entries that the component should have. Pure. */
+/**
+ * Returns the faults that the named component must apply. An effect's `at` field names its component. A
+ * 'proxyCut' effect becomes a total packet loss, so that the kube-proxy cannot bypass a partition. Pure.
+ */
 export function trafficFaultsFor(name: string, entries: readonly FaultEntry[]): ComponentFault[] {
   return entries.flatMap(({ record: { id, fault }, effects }) =>
     effects

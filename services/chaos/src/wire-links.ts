@@ -6,6 +6,7 @@ import { parseInstanceName } from '@kubelab/topology';
  * fault between them has an effect.
  */
 export function areLinked(from: string, to: string): boolean {
+  // Observers, such as the chaos engine and the dashboard, are exempt so that faults can always be healed.
   if (from === to || isObserver(from) || isObserver(to)) return false;
   return isClientOf(from, to) || isClientOf(to, from);
 }

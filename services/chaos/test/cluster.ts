@@ -28,7 +28,7 @@ import { createFakeSupervisor } from './supervisor.js';
 
 const port = 1;
 export const supervisorAddress: Address = { host: 'supervisor', port };
-/** A kubelet restarts or resumes its pods when it has run for this time. */
+/** A simulated kubelet restarts or resumes its pods this long after its own start. */
 const podsStartDelayMs = 100;
 export const tls: TlsMaterial = {
   caPem: '',
@@ -89,6 +89,7 @@ export class SimulatedCluster {
   engineFaults: WorldFaults = { disk: undefined, skewMs: 0 };
   /** A test hook that runs before the supervisor stops a component. */
   beforeDown: ((name: string) => void) | undefined;
+  /** A test hook that runs before the fake supervisor performs any action on a component. */
   beforeControl: ((name: string) => void) | undefined;
   /** The number of writes after which the engine's disk is full. */
   savesLeft = Number.POSITIVE_INFINITY;

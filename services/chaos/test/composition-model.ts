@@ -10,7 +10,10 @@ export type Facts = Readonly<Record<string, number>>;
 /** A fault, and the facts that it should cause. */
 export interface FaultSample {
   readonly fault: object;
-  /** In a key, `ID` stands for the fault's ID. */
+  /**
+   * A key such as "node-1 has ID" means that the component lists this fault. `ID` is replaced by the fault's
+   * ID.
+   */
   readonly facts: Facts;
 }
 
@@ -53,6 +56,10 @@ export const faultSamples: readonly FaultSample[] = [
   { fault: { kind: 'api', effect: 'fail', code: 500 }, facts: { 'apiserver-0 has ID': 1 } },
 ];
 
+/**
+ * Combines the facts of all active faults. Delays and clock skews add up; for other facts the highest value
+ * wins.
+ */
 export function expectedFacts(faults: ReadonlyMap<string, FaultSample>): Facts {
   const allFacts: Record<string, number> = {};
   for (const [id, { facts }] of faults) {

@@ -1,6 +1,7 @@
 // Model-based test of overlapping faults: injects and heals random faults in a simulated cluster, and
-// compares the effects with composition-model.ts. To try more seeds, or to replay one: FAULT_SEEDS=1-500 npx
-// tap services/chaos/test/composition.test.ts
+// compares the effects with composition-model.ts. That model describes effects as "facts", such as `{ 'node-1
+// skew': 500 }`. To try more seeds, or to replay one: FAULT_SEEDS=1-500 npx tap
+// services/chaos/test/composition.test.ts
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { WireError } from '@kubelab/wire';
@@ -93,7 +94,9 @@ class ModelRun {
     }
   }
 
-  /** Fails if a stopped or paused process, or its pods, run during `work`, or right after it. */
+  /**
+   * Fails if a process or pod that should stay stopped or paused runs during `work` or shortly afterwards.
+   */
   async #assertFaultsPersist<T>(work: Promise<T>): Promise<T> {
     const lifecycleFacts = Object.keys(expectedFacts(this.acceptedFaults)).filter(isLifecycleFact);
     let isDone = false;
@@ -146,6 +149,8 @@ async function takeRandomStep(run: ModelRun, random: Random): Promise<void> {
   const { cluster, acceptedFaults, stepLog } = run;
   const pick = <T>(items: readonly T[]): T =>
     items[random.int(items.length)] ?? assert.fail('nothing to pick');
+  // 'engine' restarts the chaos engine, 'target' restarts a component, and 'expire' injects a fault that ends
+  // after one second.
   const action = pick(['inject', 'inject', 'inject', 'heal', 'heal', 'expire', 'engine', 'target']);
   if (action === 'engine') return run.restartEngine();
   if (action === 'heal' && acceptedFaults.size > 0) return run.heal(pick([...acceptedFaults.keys()]));
@@ -171,7 +176,7 @@ async function takeRandomStep(run: ModelRun, random: Random): Promise<void> {
   cluster.savesLeft = Number.POSITIVE_INFINITY;
 }
 
-t.test('after any sequence of steps, the effect equals that of the accepted faults', async (t) => {
+t.test('after random injections, heals and restarts, exactly the accepted faults are in effect', async (t) => {
   for (let seed = firstSeed; seed <= lastSeed; seed += 1) {
     const violation = await findViolation(seed, async (run) => {
       const { random } = run.cluster.simulation.world('test');

@@ -1,3 +1,6 @@
+// Tests how a fault is resolved to effects. Each effect applies to one component, which its `at` field names.
+// 'down' means stopped, and 'asleep' means paused.
+
 import { type Fault, parseFault } from '@kubelab/chaos';
 import t from 'tap';
 import { desiredFaultsOf, planDebugCalls } from '../src/desired.js';
@@ -146,6 +149,8 @@ t.test('several faults of a component are combined, and do not affect another co
 
 t.test('the planned calls change exactly the faults that differ', async (t) => {
   const fault = { blocked: true, delayMs: 1 };
+  // The engine has set faults on the links to a and b. `world` means that it has also set a disk, clock or
+  // DNS fault.
   const appliedByEngine = { links: ['a', 'b'], world: true, process: null };
   const desiredFaults = { ...desiredFaultsOf('x', []), linkFaults: new Map([['a', [fault]]]) };
   const untrackedLinks = { c: [{ blocked: true }] };

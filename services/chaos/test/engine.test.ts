@@ -1,3 +1,6 @@
+// Tests the chaos engine in a simulated cluster. The process state 'down' means stopped, and 'asleep' means
+// paused. A fault's hits count how often it has affected traffic.
+
 import type { FaultRecord } from '@kubelab/chaos';
 import t from 'tap';
 import { SimulatedCluster } from './cluster.js';
@@ -267,7 +270,7 @@ t.test('a fault that cannot be injected fails, and leaves nothing behind', async
   });
 });
 
-t.test('an expired certificate is renewed when its fault ends, also by a restarted engine', async (t) => {
+t.test('an expired certificate is renewed when its fault ends, even after an engine restart', async (t) => {
   await withCluster(async (cluster) => {
     const fault = { kind: 'certificate', target: 'node-1' };
     const untimedFault = await cluster.engine.inject(fault, fromCommand);
@@ -302,7 +305,7 @@ t.test('a certificate fault ends when the certificate is renewed outside the eng
 const apiConflictFault = { kind: 'api', effect: 'fail', code: 409, user: 'ann' };
 const podPartition = { kind: 'podPartition', from: 'db-0', to: 'app=db' };
 
-t.test('a fault of the API survives restarts, reaches a new apiserver, and adds up its hits', async (t) => {
+t.test('an API fault survives restarts, extends to a new apiserver, and keeps a total hit count', async (t) => {
   await withCluster(async (cluster) => {
     const record = await cluster.engine.inject({ ...apiConflictFault, duration: '1m' }, fromCommand);
     t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });

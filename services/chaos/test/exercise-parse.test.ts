@@ -36,7 +36,7 @@ t.test('an exercise lists its namespaces; conditions default to the exercise nam
   );
 });
 
-t.test('an exercise lists its requirements', async (t) => {
+t.test('an exercise states whether it runs in a browser tab, needs the CLI, or lacks components', async (t) => {
   t.match(parseExercise(makeExerciseYaml({ tab: 'false' })).summary, {
     runsInTab: false,
     needsCommandLine: false,

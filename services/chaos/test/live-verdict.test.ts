@@ -47,7 +47,7 @@ async function startMember(simulation: Simulation): Promise<void> {
 
 /**
  * Runs the live verdict (the continuous consistency check) with one real etcd member, in virtual time,
- * without a working apiserver.
+ * without a working apiserver. `verdict.wroteAfter(0)` becomes true once etcd has acknowledged a test write.
  */
 async function withEtcdMember(
   body: (verdict: LiveVerdict, simulation: Simulation, telemetry: Telemetry) => Promise<void>,
@@ -101,6 +101,7 @@ t.test("if etcd does not recover, the outage is measured until the report's dead
     while (!verdict.wroteAfter(0)) await timers.sleep(100);
     simulation.crash(memberName);
     const report = await verdict.report(makeHealedFault(clock.nowMs(), clock.nowMs() + 100));
+    // The report waits 30 seconds for a recovery.
     const { leaderlessMs, longestSilenceMs } = report;
     t.ok(Math.min(leaderlessMs ?? 0, longestSilenceMs ?? 0) > 25_000, report.text.join('; '));
   });

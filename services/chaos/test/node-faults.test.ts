@@ -8,6 +8,10 @@ const instanceNames = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-
 const powerOffFault = { kind: 'powerOff', target: 'node-1' };
 const fromCommand = { origin: 'command' } as const;
 
+/**
+ * Resolves a fault to its warnings and effects. An effect's `at` field names the affected component. `facts`
+ * overrides what each kubelet reports about its node.
+ */
 function planFault(faultSpec: object, facts: Partial<NodeFacts> = {}) {
   const fault = parseFault(faultSpec);
   const cluster = { instanceNames, activeInstances: new Map(), lookupResults: fakeLookups(facts) };
@@ -41,8 +45,9 @@ t.test('a one-way partition drops what the first group sends, at both ends', asy
 });
 
 t.test(
-  'a fault that the runtime cannot apply is rejected, but only causes a warning with `wholeNode`',
+  'an unsupported pod or node fault is rejected; an unsupported `wholeNode` option only warns',
   async (t) => {
+    // These fields hold the kubelet's error messages if it cannot cut the network or freeze pods.
     const unsupportedRuntime = { cutProblem: 'no means', freezeProblem: 'no means' };
     for (const fault of [
       powerOffFault,
@@ -68,11 +73,12 @@ t.test(
   },
 );
 
-t.test('a power-off disconnects the node before it kills, even if the engine crashes', async (t) => {
+t.test('a power-off disconnects the node before killing processes, even if the engine crashes', async (t) => {
   for (let crashAfterMs = 0; crashAfterMs <= 60; crashAfterMs += 3) {
     const cluster = new SimulatedCluster(crashAfterMs + 1, instanceNames);
     await cluster.run(async () => {
       await cluster.startAll();
+      // The hit counters are keyed by fault ID, so they also show which faults the kubelet has.
       const { hits: nodeFaults } = cluster.component('node-1');
       const kills: string[] = [];
       // Records whether the node was already disconnected ("silent") when each process was killed.

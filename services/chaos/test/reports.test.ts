@@ -30,6 +30,9 @@ const makeMemberView = (name: string, role: string, term: number, leader: string
 });
 
 const stepDefaults = { text: '', causes: [], inferred: false, isMain: true };
+/**
+ * The history service's timeline: the leader a exits 8 ms after the injection, and b is elected 312 ms later.
+ */
 const leaderKillIncident: Incident = {
   id: 4,
   title: 'a ended',
@@ -95,6 +98,8 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   const recorder = new Recorder();
   const recordResponse = (calledAtMs: number, returnedAtMs: number, revision: number, changed: boolean) =>
     recorder.revisions.push({ client: 'c', what: 'x', calledAtMs, returnedAtMs, revision, changed });
+  // The fault begins at 1,000 ms. etcd sends no response from 1,100 to 1,900 ms, and has no leader from 1,050
+  // to 1,400 ms.
   recordResponse(900, 990, 1, true);
   recordResponse(1_000, 1_100, 2, true);
   operations.importFrom(recorder);
@@ -186,6 +191,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     { leaderlessMs: 350 },
     'without a recorded exit, the time comes from the Raft polls',
   );
+  // Without `verifiedUntilMs`, the verdict (the continuous consistency check) was off.
   const offReport = buildFailoverReport(
     faultRecord,
     { ...measurements, leaderHistory: new LeaderHistory() },

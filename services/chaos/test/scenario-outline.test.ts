@@ -1,5 +1,6 @@
-// Tests the outline of a lab, which describes each step in a plain sentence. Checks and sleeps are marked as
-// routine, unless they have an incident role such as `symptom`.
+// Tests the outline of a lab (a guided failure scenario). The outline describes each step in a plain
+// sentence. Checks and sleeps are marked as routine, unless a field such as `symptom` gives them a role in
+// the lab's outage (its incident).
 
 import { readdirSync, readFileSync } from 'node:fs';
 import t from 'tap';

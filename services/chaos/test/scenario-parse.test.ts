@@ -1,3 +1,6 @@
+// Tests the parser of chaos scenarios. A lab is a built-in scenario for learners, and the field `look` lists
+// commands for watching the cluster.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -6,6 +6,7 @@ import { LeaderHistory } from '../src/report/leader-history.js';
 import { parseScenario } from '../src/scenario/parse.js';
 import { ScenarioRun } from '../src/scenario/run.js';
 
+/** A fault that has dropped two API responses (its hits). */
 const faultWithHits: FaultRecord = {
   id: 'f1',
   fault: { kind: 'api', effect: 'loseAnswer' },

@@ -42,6 +42,8 @@ t.test(
   'after the first response of a Service, a request without a Ready node counts as failed',
   async (t) => {
     const { simulation, nodes, failures, verdict } = createVerdict();
+    // In the result, `asked` says whether any request was counted, and `isWell` whether the last request
+    // succeeded.
     const advanceAndGetStatus = async (ms: number) => {
       await simulation.run({ untilMs: simulation.nowMs + ms });
       const { requests, failed, isHealthy } = verdict.status();

@@ -15,6 +15,7 @@ t.test('a state file from the first release is read, and written back with its f
   copyFileSync(firstReleaseFile, `${directory}/faults.json`);
   const stateFile = new StateFile(world, directory);
   const state = await stateFile.read();
+  // The file has two faults, so the next fault gets the number 3.
   t.match(state, { next: 3, entries: [{ record: { state: 'active' } }, { record: { state: 'healed' } }] });
   await stateFile.write(state);
   t.equal(JSON.parse(readFileSync(`${directory}/faults.json`, 'utf8')).format, 1);

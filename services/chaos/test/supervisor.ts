@@ -2,6 +2,7 @@ import { noBytes, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { SimulatedCluster } from './cluster.js';
 
+/** The supervisor restarts a killed process after this delay. */
 const restartDelayMs = 700;
 /** Maps the chaos engine's process states to the states that the supervisor reports. */
 const supervisorStates = {
@@ -25,6 +26,8 @@ export function createFakeSupervisor(cluster: SimulatedCluster): WireService {
         return { head: { components }, payload: noBytes };
       },
       'supervisor.control': async ({ head }) => {
+        // `wholeNode` extends a kubelet's action to its pods and, unless `sparesProxy` is set, to its
+        // kube-proxy.
         const { action, wholeNode, sparesProxy, podsOnly } = propertiesOf(head);
         const name = String(propertiesOf(head).name);
         cluster.beforeControl?.(name);

@@ -9,7 +9,10 @@ const injectOptions = { origin: 'command' } as const;
 const pauseFault = { kind: 'pause', target: 'etcd-raft-0' };
 const partitionFault = { kind: 'partition', groups: [['etcd-raft-1'], ['etcd-raft-2']], oneWay: true };
 
-/** Runs `body` with the chaos engine that the CLI embeds, in a simulated cluster whose chaos-0 is down. */
+/**
+ * Runs `body` with the chaos engine that the CLI embeds, in a simulated cluster whose chaos service (chaos-0)
+ * is down.
+ */
 function withTemporaryEngine(body: (engine: TemporaryEngine, cluster: SimulatedCluster) => Promise<void>) {
   const cluster = new SimulatedCluster(1, members);
   return cluster.run(async () => {
@@ -30,6 +33,8 @@ function withTemporaryEngine(body: (engine: TemporaryEngine, cluster: SimulatedC
 
 t.test('faults are injected and healed without chaos-0', (t) =>
   withTemporaryEngine(async (engine, cluster) => {
+    // Returns the process state of etcd-raft-0 ('asleep' means paused), and the peers to which etcd-raft-1
+    // has a link fault.
     const observeEffects = () => [
       cluster.processStates.get('etcd-raft-0'),
       Object.keys(cluster.component('etcd-raft-1').links.list()),

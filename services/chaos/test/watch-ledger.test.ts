@@ -1,3 +1,6 @@
+// `WatchLedger` compares the events of several watches, and counts missing events (gaps), duplicates and
+// events out of order (backwards).
+
 import t from 'tap';
 import { type SeenEvent, WatchLedger } from '../src/verdict/watch-ledger.js';
 

@@ -1,3 +1,6 @@
+// `WatchVerdict` checks that watches through each apiserver deliver the same events, and records how long a
+// watch was interrupted (a gap).
+
 import { statusErrors } from '@kubelab/api';
 import type { ApiTransport } from '@kubelab/client';
 import { LiveValue } from '@kubelab/wire';
@@ -98,6 +101,7 @@ t.test('watches are opened for an added apiserver and closed for a removed apise
   apiservers.set(addressesOf('b', 'c'));
   await simulation.run({ untilMs: 2_000 });
   t.strictSame([...connectedHosts], ['b', 'c']);
+  // There is one watch that fails over between apiservers, and two watches for each apiserver.
   t.match(verdict.status(), { watches: 5, gaps: 0, backwards: 0 });
   const stopped = verdict.stop();
   await simulation.run({ untilMs: 3_000 });

@@ -2,8 +2,8 @@ import type { ControllerDependencies, ControllerOf, ControllerRun } from '@kubel
 import type { CloudProvider } from './provider.js';
 
 /**
- * What each controller of the cloud-controller-manager receives: the common controller dependencies and the
- * cloud provider.
+ * The context that each controller of the cloud-controller-manager receives: the common controller
+ * dependencies and the cloud provider.
  */
 export interface CloudContext extends ControllerDependencies, ControllerRun {
   readonly cloud: CloudProvider;

@@ -2,8 +2,8 @@ import type { LoadBalancerIngress, Node, NodeAddress, Service } from '@kubelab/a
 import type { ControllerClient } from '@kubelab/wire/csi';
 
 /**
- * The environment-specific part of the controllers, like a provider of k8s.io/cloud-provider. Each part is
- * optional; the controllers of absent parts do not run.
+ * The environment-specific part of the controllers, like a provider of k8s.io/cloud-provider. Load balancers,
+ * instances and disks are each optional, and a controller runs only if the provider has its feature.
  *
  * A provider has no persistent state except its disks. After a restart, it rebuilds its state from the
  * cluster's Services and Nodes.
@@ -47,7 +47,10 @@ export interface LoadBalancers {
    * several ports works as long as one of them is served.
    */
   portUnavailableReason?(port: number): Promise<string | undefined>;
-  /** Releases everything that belongs to the Service. Idempotent, also if it never had a load balancer. */
+  /**
+   * Releases everything that belongs to the Service. The call is idempotent, and succeeds even if the Service
+   * never had a load balancer.
+   */
   ensureDeleted(service: Service): Promise<void>;
 }
 

@@ -53,6 +53,7 @@ export async function startCloudControllerManager(
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
   const queueMetrics = new QueueMetrics(world, telemetry.metrics);
+  // Serves the debug service over the wire protocol, kubelab's internal RPC protocol.
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   let servesIngresses = false;
   // Ingress traffic flows through the leader, so a short Lease lets a standby take over quickly.
@@ -83,11 +84,12 @@ export async function startCloudControllerManager(
     name: 'cloud-controller-manager',
     identity: name,
     isUrgent: needsFastFailover,
-    // Use the node's address: in a container this process shares a node's network, so its name does not
-    // resolve.
+    // Standbys connect to this address to notice when the leader exits. It is the node's address, because in
+    // a container this process shares a node's network and its name does not resolve.
     watchable: createWatchableProcess(context, { name: config.ingressHost, address: server.address, tls }),
     lead: (signal) => {
-      // A new provider for each term: another leader may have changed the load balancers meanwhile.
+      // Each leadership term gets a new provider, because another leader may have changed the load balancers
+      // meanwhile.
       const cloud = createMachineProvider(config);
       const controllerContext = { world, log, tracer, client, events, queueMetrics, cloud };
       return runControllers(

@@ -48,5 +48,6 @@ t.test('the CSI driver creates, attaches, clones and deletes disks, even under a
     [directory, `${directory}/b`, `${directory}/b/file`].map((path) => statSync(path).mode & 0o777),
     [0o700, 0o777, 0o640],
   );
+  // A disk that is created without a size has 1 GiB.
   t.match((await csi.listVolumes({})).entries, [{ volume: { volumeId: 'b', capacityBytes: 2 ** 30 } }]);
 });

@@ -41,6 +41,9 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
       defaultBackend: { service: { name: 'web', port: { number: 80 } } },
     },
   });
+  /**
+   * Returns the NodePorts for the Service's ports 80, 443, 8080 and 8443, with 0 for a port that has none.
+   */
   const readNodePorts = async () => {
     const service = await cluster.find<Service>(serviceKind, serviceName);
     return service?.spec?.ports?.map(({ nodePort = 0 }) => nodePort).join();

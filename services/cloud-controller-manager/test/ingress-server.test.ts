@@ -17,13 +17,14 @@ const reports = new RequestReports(world.timers, telemetry);
 t.teardown(() => reports.flush());
 
 const maxHeaderSize = 100_000;
+/** Responds with the method, the URL, the Upgrade header (`undefined` if there is none) and the body. */
 const echoRequest: RequestListener = async (request, response) => {
   response.end(`${request.method} ${request.url} ${request.headers.upgrade} ${await text(request)};`);
 };
 
 /**
- * Starts an Ingress server with one backend, and returns the HTTP port. For the path `/retry`, the first
- * backend refuses connections.
+ * Starts an Ingress server with one working backend, and returns the HTTP port. The path `/retry` has an
+ * additional backend, which comes first and refuses connections.
  */
 async function startIngress(
   t: { teardown(cleanUp: () => void): void },
@@ -84,6 +85,7 @@ t.test('each request is counted for its Service, and recorded with its attempts'
   const totals = ['succeeded', 'failed', 'denied'].map((field) =>
     counts.reduce((sum, count) => sum + (count[field] ?? 0), 0),
   );
+  // The denied request also counts as failed.
   t.strictSame(totals, [1, 2, 1]);
 });
 
@@ -139,6 +141,7 @@ t.test('the server keeps serving after accept() errors', async (t) => {
   const getListenCalls = t.capture(Server.prototype, 'listen', Server.prototype.listen);
   const port = await startIngress(t);
   const [, ...ingressListenCalls] = getListenCalls(); // The first listener is the backend.
+  // Each server gets two errors, to show that its error listener stays registered.
   for (const { receiver } of [...ingressListenCalls, ...ingressListenCalls])
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
   const client = connect({ host, port });

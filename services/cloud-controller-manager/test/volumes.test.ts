@@ -111,6 +111,7 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   const stuckAttachment = await cluster.get<VolumeAttachment>(volumeAttachmentKind, attachmentKey);
   t.match(stuckAttachment.status, { attached: true, detachError: { message: /cannot be ended/ } });
   disks.isFrozen = false;
+  // The detach and then the clone are each retried after 5 seconds.
   await cluster.advance(11_000);
   t.strictSame(await cluster.list(volumeAttachmentKind), []);
   t.strictSame(disks.records.get(cloneId), { capacityBytes: 2 ** 31, source: id });
@@ -169,6 +170,7 @@ t.test('a disk whose real attachment differs from its VolumeAttachment is reatta
   await attach(id);
   t.equal(disks.attachedNodes.get(id), 'node-1');
   disks.attachedNodes.clear();
+  // Attachments are rechecked every 15 seconds.
   await cluster.advance(16_000);
   t.equal(disks.attachedNodes.get(id), 'node-1');
   await cluster.addNode('node-2');

@@ -33,6 +33,7 @@ export async function startProgram(
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: leaseName });
   const options = { nodeMonitorGraceMs, localVolumeDir, caPem: tls.caPem };
+  // Serves the debug service over the wire protocol, kubelab's internal RPC protocol.
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   const externalProcess = await hostProgram({
     world,

@@ -89,6 +89,7 @@ export async function startControllerManager(
   // With an external cluster (--kubeconfig), do not monitor other components for exits: their loopback
   // addresses may be on another machine.
   const watchesPeers = kubeconfig === undefined && timingsOf(world).detectsProcessExit;
+  // Lets this process and its peers notice each other's exit without waiting for a Lease to expire.
   const watchable = watchesPeers ? createWatchableProcess(context, { name, address, tls }) : undefined;
   const controllerContext = {
     world,

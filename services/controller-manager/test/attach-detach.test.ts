@@ -16,6 +16,9 @@ import { mayDetach } from '../src/controllers/volumes/attach-detach-state.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
+/**
+ * The test volume's name in a Node's `volumesInUse` and `volumesAttached`: driver `disk.example`, handle `x`.
+ */
 const uniqueName = 'kubernetes.io/csi/disk.example^x';
 const outOfServicePatch = {
   spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] },
@@ -114,6 +117,7 @@ t.test(
         spec: { attacher: 'disk.example', nodeName: 'node-1', source: { persistentVolumeName: 'v' } },
       },
     ]);
+    // An attachment times out after two minutes.
     await cluster.advance(120_000);
     await setAttachmentStatus({ attachError: { message: 'no room' } });
     t.equal(await volumesAttached(), undefined);

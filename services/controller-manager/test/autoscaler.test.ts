@@ -213,7 +213,7 @@ const makeAutoscaler = (): HorizontalPodAutoscaler => ({
   },
 });
 
-t.test('scaling up under load and down afterwards, with events and conditions', async (t) => {
+t.test('the HPA scales up under load and down afterwards, and reports both in Events and conditions', async (t) => {
   let millicoresPerPod = 200;
   let cluster: TestCluster | undefined;
   const mockResponse = ({ path }: { path: string }) => {
@@ -385,6 +385,10 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
   const behavior = { scaleDown: { stabilizationWindowSeconds: 0 } };
   const { spec, ...rest } = makeAutoscaler();
   await testCluster.create(autoscalerKind, { ...rest, spec: { ...spec, minReplicas: 0, metrics, behavior } });
+  /**
+   * Waits for the HPA's next sync. Returns the replicas, the status of ScaledToZero, and the
+   * observedGeneration.
+   */
   const advanceAndReadState = async () => {
     await testCluster.advance(20_000);
     const { status } = await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web');

@@ -84,6 +84,7 @@ t.test(
       undefined,
       "a user's request needs manual approval",
     );
+    // An approved request is deleted after one hour.
     await cluster.advance(3_660_000);
     t.equal(await findRequest(cluster, 'node'), undefined);
     const userRequest = await findRequest(cluster, 'person');

@@ -186,6 +186,8 @@ t.test('default DaemonSet tolerations override only matching template toleration
     { ...notReadyToleration, effect: 'NoSchedule' },
     { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' },
   ];
+  // The pod has six default tolerations and the three unrelated ones. hostNetwork adds one for
+  // network-unavailable.
   for (const [hostNetwork, expectedCount] of [
     [false, 9],
     [true, 10],
@@ -204,6 +206,7 @@ t.test('default DaemonSet tolerations override only matching template toleration
 });
 
 t.test('a node with two pods is counted by its older pod, and the name breaks a tie', async (t) => {
+  // The old pods were created at second -100.
   for (const [createdAtSecond, numberReady] of [
     [-99, 2],
     [-100, 1],

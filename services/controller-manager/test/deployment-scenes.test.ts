@@ -141,6 +141,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
       sceneStartMs + seconds * 1000,
     ).conditions?.find(({ type }) => type === 'Progressing');
   };
+  // The default progress deadline is 600 seconds.
   t.strictSame(progressingAfter(600, {}), updatedCondition);
   t.hasStrict(progressingAfter(601, {}), {
     reason: 'ProgressDeadlineExceeded',
@@ -152,6 +153,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     { replicas: 2, updatedReplicas: 0 },
   ])
     t.hasStrict(progressingAfter(601, previousStatus), renewedCondition);
+  // The largest int32 disables the deadline.
   t.equal(progressingAfter(601, {}, { progressDeadlineSeconds: 2 ** 31 - 1 }), undefined);
 });
 
@@ -218,6 +220,7 @@ t.test('the revision-history annotation and the ReplicaSet name are truncated to
     [`${annotationPrefix}revision`]: '32',
     [`${annotationPrefix}revision-history`]: '1,30',
   });
+  // With `,30` appended, this history has exactly the maximum length of 2,000 characters.
   const longHistory = `${'2,'.repeat(998)}2`;
   for (const history of [longHistory, `1,${longHistory}`])
     t.equal(annotationsForHistory(history)[`${annotationPrefix}revision-history`], `${longHistory},30`);

@@ -41,6 +41,10 @@ function makeReplicaSet(name: string, replicas: number, available = replicas): R
   };
 }
 
+/**
+ * Maps each ReplicaSet in a plan to its new replica count. The last argument of `planRollout` says whether
+ * old pods still exist.
+ */
 const sizesByName = (steps: { set: ReplicaSet; replicas: number }[]) =>
   Object.fromEntries(steps.map((step) => [step.set.metadata.name, step.replicas]));
 

@@ -277,6 +277,10 @@ const endpointRange = (from: number, to: number) =>
 t.test('as few slices as possible are written', async (t) => {
   const sliceA = makeSlice('a', endpointRange(0, 3));
   const sliceB = makeSlice('b', endpointRange(3, 5));
+  /**
+   * Plans for at most three endpoints per slice. Returns the sizes of new slices, the names and sizes of
+   * updated slices, and the names of removed slices.
+   */
   const summarizePlan = (desiredEndpoints: Endpoint[]) => {
     const { create, update, remove } = planSlices(
       [sliceA, sliceB],

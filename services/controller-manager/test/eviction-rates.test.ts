@@ -10,7 +10,7 @@ const nodeInZone = (zone: string): Node => ({
   status: { conditions: [{ type: 'Ready', status: 'True' }] },
 });
 
-t.test('a zone is remembered only until its next eviction is allowed', async (t) => {
+t.test('the rate limiter forgets a zone once the 10 s between its node evictions have passed', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
   const rates = new EvictionRateLimiter(world);

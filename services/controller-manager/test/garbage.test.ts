@@ -227,7 +227,7 @@ t.test('owners in another namespace are invalid, also for cluster-scoped objects
   );
 });
 
-t.test('the Lease of a node is deleted with it', async (t) => {
+t.test('deleting a Node also deletes its Lease', async (t) => {
   const cluster = await startCluster(t);
   const node = await cluster.get<Node>(nodeKind, 'node-1');
   for (let renewal = 0; renewal < 2; renewal += 1)

@@ -157,6 +157,7 @@ class FakeKubelet {
   readonly #nodes: Informer<Node>;
   readonly #podBehavior: (pod: Pod) => PodBehavior;
   readonly #scheduledActions = new Set<string>();
+  /** The last part of the most recently assigned pod IP. */
   #lastHostNumber = 1;
 
   constructor(

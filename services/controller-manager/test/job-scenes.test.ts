@@ -156,6 +156,10 @@ t.test('a terminating pod counts as failed, unless the Job awaits its exit or su
 t.test(
   'the backoff starts when a pod exits, doubles up to ten minutes, and is reset by a success',
   async (t) => {
+    /**
+     * Returns the second at which the backoff ends: the time of the last failure plus 10 s, doubled for each
+     * earlier failure.
+     */
     const backoffSecondsAfter = (...finishedPods: Pod[]) => {
       const backoff = new Backoff();
       backoff.recordFinished(finishedPods);
@@ -251,6 +255,7 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
     );
     t.strictSame(await scene.run(), []);
     t.hasStrict(scene.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
+    // The Event about the failure is recorded only once no pod is terminating.
     t.equal(scene.events.length, 1 - terminating);
   }
 });

@@ -139,6 +139,10 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   const oldObject = await create(toyKind, 'old', {});
   await cluster.patch(crdKind, name, { spec: { versions: makeVersions('v2') } });
   const newObject = await create(toyKind, 'fresh', {});
+  /**
+   * Runs a migration, and returns its final condition and the CRD's storedVersions. It waits longer than the
+   * 60 s after which an unknown resource fails.
+   */
   const migrate = async (migration: string, resource = 'toys') => {
     await create(kinds.migrationKind, migration, { resource: { group, resource } });
     await cluster.advance(62_000);
@@ -156,7 +160,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   t.equal((await cluster.get(toyKind, 'fresh')).metadata.resourceVersion, newObject.metadata.resourceVersion);
 });
 
-t.test('a taint of a device evicts its pod when the toleration expires', async (t) => {
+t.test('a device taint evicts the device\'s pod when the toleration expires', async (t) => {
   const { cluster, create, statusAfter } = await startCluster(t, ['device-taint-eviction']);
   const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
   const claim = await create(kinds.resourceClaimKind, 'gpu', { devices: { requests } });

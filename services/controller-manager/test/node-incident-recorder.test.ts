@@ -15,6 +15,8 @@ t.test('the incident timeline explains a delayed eviction, unless the node is al
     keepsJournal: true,
   });
   const recorder = new NodeIncidentRecorder(tracer, { restartGraceMs: 5_000, heartbeatTimeoutMs: 40_000 });
+  // The reason `ended` means that the node's kubelet has exited. The recorder writes each timeline entry to
+  // the journal's `steps` stream.
   for (const node of ['a', 'b', 'c']) recorder.recordLoss(node, 'ended', {});
   const makePodOn = (nodeName: string, tolerationSeconds: number): Pod => ({
     apiVersion: 'v1',

@@ -91,6 +91,8 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
     const nodes = Array.from({ length: nodeCount }, (_, index) =>
       makeNode('n', index < unhealthyCount ? 'False' : 'True'),
     );
+    // A healthy zone keeps evictions enabled. The other nodes have no region or zone label, so their zone key
+    // is `/`.
     const nodeInOtherZone = {
       ...makeNode('e'),
       ...baseObject('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
@@ -146,7 +148,7 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
     { world, watchProcess },
     { limits, checkIntervalMs: 1_000, onKubeletExit: (name) => state.exitedNodes.add(name) },
   );
-  /** Returns why a node with this kubelet port is lost, or undefined. */
+  /** Returns why a node with this kubelet port is lost (`ended` if its kubelet has exited), or undefined. */
   const checkNode = (name: string, Port: number, type = 'InternalIP') =>
     heartbeats.lossReasonOf({
       ...baseObject('Node', name),
@@ -193,7 +195,7 @@ t.test('a heartbeat in flight when its kubelet exited does not delay failure det
   }
 });
 
-t.test('a kubelet is watched as long as one of its nodes has its address', async (t) => {
+t.test('a kubelet\'s process is watched as long as any Node reports that kubelet\'s address', async (t) => {
   const { state, heartbeats, checkNode } = setUpHeartbeats();
   const listWatchedPorts = () => [...state.exitCallbacksByPort.keys()];
   for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) checkNode(name, port);
@@ -206,6 +208,7 @@ t.test('a kubelet is watched as long as one of its nodes has its address', async
   checkNode('b', 3);
   t.strictSame(listWatchedPorts(), [2, 3]);
   for (let port = 10; port < 300; port += 1) checkNode(`n${port}`, port);
+  // At most 256 kubelets are watched.
   t.equal(listWatchedPorts().length, 256);
   heartbeats.stop();
   checkNode('a', 1);

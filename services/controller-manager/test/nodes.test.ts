@@ -333,6 +333,7 @@ t.test('the state of a zone determines its eviction rate', async (t) => {
       0,
     ],
   ];
+  // A zone's key is `REGION/ZONE`, and these nodes have no region.
   for (const [title, nodes, perSecond] of cases) t.equal(evictionsPerSecond('/a', nodes), perSecond, title);
   t.strictSame([...computeZoneStates(makeZoneNodes('a', 2, 3))], [['/a', 'partial']]);
 });

@@ -13,7 +13,7 @@ import { createSimulation } from '@kubelab/world';
 import { type Controller, runControllers } from '../src/controller.js';
 
 export const sceneStartMs = Date.UTC(2026, 0, 1);
-/** Returns the time at the given number of seconds after the start of a scene. */
+/** Returns the time at the given number of seconds after the start of the test. */
 export const atSecond = (seconds: number): string => timestamp(sceneStartMs + seconds * 1000);
 const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === object.kind)?.resource ?? '';
 
@@ -23,7 +23,7 @@ const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === obj
  * that are too short-lived to observe in a TestCluster.
  */
 export class Scene {
-  /** The trace steps that the controller has recorded. */
+  /** The entries of the incident timeline that the controller has recorded. */
   readonly steps: Step[] = [];
   /** Maps a request prefix, such as `POST pods`, to the error with which matching writes fail. */
   readonly writeErrors = new Map<string, ApiError>();
@@ -147,7 +147,7 @@ export function ownedBy(
   return { ownerReferences: [{ apiVersion, kind, name, uid, controller: true, ...overrides }] };
 }
 
-/** A pod on a node. `Ready` stands for a running pod that has been ready since the start of the scene. */
+/** A pod on a node. `Ready` stands for a running pod that has been ready since the start of the test. */
 export function podInState(state: string, name: string, metadata: Metadata = {}, nodeName = 'a'): Pod {
   const isReady = state === 'Ready';
   const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: atSecond(0) }];

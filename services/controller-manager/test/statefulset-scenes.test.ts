@@ -39,6 +39,10 @@ function createScene(spec: Spec, podStates: string): Scene {
   return new Scene(statefulSetController, set, ...makeRevisions(set, 'unused', 'old', 'new'), ...pods);
 }
 
+/**
+ * Each case has a title, a spec (one replica by default), the pods' states, and the ordinals that must be
+ * deleted.
+ */
 const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
   ['scaling down waits until the remaining pods are ready', {}, 'Running Ready', []],
   ['scaling down waits for a terminating pod', {}, 'Ready Ready Terminating', []],

@@ -21,8 +21,8 @@ import { propertiesOf } from '@kubelab/world/helpers';
 const unaryDeadlineMs = 30_000;
 
 /**
- * The wire methods that the dashboard UI may call on components. A trailing * stands for the rest of the
- * name.
+ * The methods of kubelab's RPC protocol (wire) that the dashboard UI may call on components. A trailing *
+ * stands for the rest of the name.
  */
 const allowedUnaryMethods = [
   'debug.status',
@@ -61,7 +61,7 @@ export interface ComponentClients {
   client(name: string): WireClient | undefined;
   /** Reports changes of the connections until the returned function is called. */
   onConnection(listener: (name: string, change: ConnectionChange) => void): () => void;
-  /** Throws a WireError. */
+  /** Calls an allowed method with the parameters in `head`. Rejects with a WireError. */
   call(name: string, method: string, head: unknown): Promise<unknown>;
   /**
    * Calls a read-only method on several components and returns partial results. Uses the standard query
@@ -75,7 +75,7 @@ export interface ComponentClients {
   ): Promise<PartialResult<unknown>>;
   /** Like `call`, but does not wait for a component that cannot be connected to. */
   read(name: string, method: string, head: unknown): Promise<unknown>;
-  /** Calls `history.METHOD` on behalf of the user. history-0 checks the permissions. */
+  /** Calls `history.METHOD` on behalf of the user. The history service checks the permissions. */
   queryHistory(method: string, request: unknown, user: Identity): Promise<unknown>;
   openStream(name: string, method: string, head: unknown, signal: AbortSignal): WireStream;
   close(): Promise<void>;

@@ -42,6 +42,8 @@ export async function handleDashboardRequest(
       isTestCluster: dependencies.isTestCluster,
     };
   if (path === 'token') return { token: dependencies.sessions.mintToken(user) };
+  // Paths below `past/` go to the history service, which checks the user's permissions. Paths below
+  // `history/` also read etcd, and are only for operators.
   if (path.startsWith('past/') && dependencies.isTestCluster === true) throw noHistoryError();
   if (path.startsWith('past/'))
     return dependencies.calls.queryHistory(path.slice('past/'.length), body, user);

@@ -16,7 +16,7 @@ export interface DashboardConfig extends ComponentConfig {
   /** The directory of the dashboard's built static files. */
   readonly site: string;
   readonly secureListen: Address;
-  /** HOST:PORT, or '' for none. */
+  /** The HOST:PORT for plain HTTP, or '' to serve only HTTPS. */
   readonly plainListen: string;
   /** The apiservers' HTTPS addresses. */
   readonly apiservers: MaybeLive<readonly Address[]>;

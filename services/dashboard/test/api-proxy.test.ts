@@ -164,6 +164,8 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
     proxy.close();
     for (const server of [apiserver, proxyServer]) server.close().closeAllConnections();
   });
+  // `expected` is either 'refused', or the Impersonate-User and Impersonate-Group values that the apiserver
+  // receives.
   for (const [commonName, organizations, expected] of [
     ['jane', [], [['jane'], []]],
     ['jane', ['x,system:masters'], [['jane'], ['x,system:masters']]],

@@ -159,7 +159,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
   t.strictSame(describeLinks(cuts), ['cut 0', 'busy 300', 'default/app0-2: partitioned (f1)']);
 });
 
-t.test('a scene with one pod draws it large, with its container', async (t) => {
+t.test('a diagram that shows only one pod draws it large, with its container', async (t) => {
   const { layout, scale, pods } = layOutChart(buildApplication(2, 3), ['pod/app1-0', 'containers']);
   t.strictSame(
     [scale, layout.places.size, layout.bands[0]?.look, ...pods.keys()],
@@ -167,7 +167,7 @@ t.test('a scene with one pod draws it large, with its container', async (t) => {
   );
 });
 
-t.test('on a phone, a scene has three nodes side by side and needs no scrolling', async (t) => {
+t.test('on a phone, a reduced diagram has three nodes side by side and needs no scrolling', async (t) => {
   const { layout, scale } = layOutChart(
     buildApplication(1, 6),
     ['pods', 'services', 'kubelet', 'apiserver'],
@@ -226,6 +226,8 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
       return `${[...new Set(boxesPassed)].join(' ')}${isFailed ? ' failed' : ''}`;
     });
   };
+  // Each route is described by the boxes that it passes through. 'visitors' is the card of the external
+  // clients.
   const expectedEnds = ['default/app0-0 failed', 'default/app0-2'];
   t.strictSame(
     describeRoutes(applicationParts),

@@ -64,7 +64,7 @@ t.test('a name in the text links to its diagram element, if that element is show
   t.equal(findDiagramPart('store', {}), 'etcd-raft');
 });
 
-t.test('a step passes only if its exit code and output match its comment', async (t) => {
+t.test('a chapter\'s command passes only if its exit code and output match the stated expectation', async (t) => {
   t.ok(hasExpectedResult('is "Running"', { code: 0, output: 'web Running' }));
   t.ok(hasExpectedResult('fails: "Forbidden"', { code: 1, output: 'Forbidden' }));
   t.notOk(hasExpectedResult('is "Running"', { code: 0, output: 'web Pending' }));

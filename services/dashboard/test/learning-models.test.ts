@@ -22,6 +22,10 @@ import {
   runsUntilInterrupted,
 } from '../page/src/workbench/model/transcript.js';
 
+/**
+ * The steps of a sample lab. The dashboard collapses a routine step, such as a wait or a check, once that
+ * step has passed.
+ */
 const outline = [
   { sentence: 'Wait.', isRoutine: true },
   { sentence: 'Kill.', isRoutine: false },
@@ -37,6 +41,7 @@ t.test('a routine lab step is collapsed only after it has passed', async (t) => 
       { atMs: 0, step: 2, state: 'passed', text: 'kill' },
       { atMs: 0, step: 3, state, text: 'line 9: expect' },
     ];
+    // Builds the rows for steps 2 and 3 only.
     return buildStepRows(events.reduce(applyLabEvent, initialRun), [2, 3]);
   };
   const killRow = { number: 2, state: 'passed', sentence: 'Kill.' };

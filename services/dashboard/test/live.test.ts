@@ -49,6 +49,7 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   await serverStarted;
   await pauseAndExpect(1_500, 'running');
   t.strictSame(reportedNames, []);
+  // The state 'silent' means that the process exists but does not respond.
   await pauseAndExpect(20_000, 'silent');
   t.strictSame(reportedNames, ['apiserver-0']);
   liveData.stop();

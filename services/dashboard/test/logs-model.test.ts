@@ -78,6 +78,8 @@ t.test("a component's JSON log line is formatted as text; a pod's line is unchan
 t.test('adding lines to a full histogram widens its buckets', async (t) => {
   const histogram = { fromMs: 100, bucketMs: 10, counts: [1, 2, 3] };
   t.strictSame(addToHistogram(histogram, [125, 140]).counts, [1, 2, 4, 0, 1]);
+  // The new line would need 501 buckets of 10 ms, so the bucket width doubles twice, which leaves 126
+  // buckets.
   const widenedHistogram = addToHistogram(histogram, [100 + 5_000]);
   t.strictSame(
     [

@@ -1,3 +1,6 @@
+// Tests the models behind the dashboard's object views: discovery, tables, diffs, owner trees, logs, history
+// and scheduler decisions.
+
 import t from 'tap';
 import { Collection } from '../page/src/objects/model/collection.js';
 import { buildDecisionMatrix } from '../page/src/objects/model/decision-matrix.js';
@@ -366,6 +369,7 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
     'bars are equal periods',
   );
   const mixedChanges = [buildChange(1), buildChange(2, 'db'), buildChange(3), buildChange(4)];
+  // Each row is described as "REVISION xCOUNT", where the count is the number of changes that the row groups.
   const rows = (selected: number, isExpanded: boolean) =>
     buildChangeRows(mixedChanges, selected, () => isExpanded).map(
       ({ change, count }) => `${change.revision} x${count}`,

@@ -31,6 +31,8 @@ const buildPod = (
 
 t.test('the colour of a pod shows its most important problem', async (t) => {
   const readyStatus = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  // Each case is a pod, its STATUS column, and the expected simplified state (tone), which selects the
+  // colour.
   const cases: [Pod, string, string][] = [
     [buildPod({ status: readyStatus }), 'Running', 'ready'],
     [buildPod({ status: { phase: 'Running' } }), 'Running', 'starting'],
@@ -265,6 +267,7 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
     [false, false],
   );
   t.strictSame(load?.node.taints.map(taintText), ['a=b:NoSchedule']);
+  // The arguments are the requested, used and allocatable amounts.
   t.strictSame(usageFractions(3, 1, 2), { requested: 1, used: 0.5, isOvercommitted: true });
   t.strictSame(usageFractions(0, undefined, 0), { requested: 0, used: undefined, isOvercommitted: false });
 });

@@ -53,6 +53,8 @@ t.test('a member that was down before the dashboard opened is shown and counted'
 });
 
 t.test('quorum is reported as lost only with evidence', async (t) => {
+  // Each case lists the three members, the time since their reports, and the expected quorum state. 'held'
+  // means that etcd has a quorum.
   const cases = [
     ['leader follower down', 9_000, 'held'],
     ['leader follower candidate', 9_000, 'held'],
@@ -89,6 +91,7 @@ t.test('short delays of unrelated components become one notice, but outages stay
   t.strictSame(feedAfterTwoOutages(unrelatedComponents, 'silent'), [
     'The machine may be overloaded: 4 components responded up to 9.0 s late',
   ]);
+  // Without merging, each component has four entries: the start and the end of both outages.
   t.equal(feedAfterTwoOutages(unrelatedComponents, 'down').length, 16);
   t.equal(feedAfterTwoOutages(['node-1', 'kube-proxy-1', 'cloud-controller-manager-0'], 'silent').length, 12);
 });

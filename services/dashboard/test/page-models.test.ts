@@ -99,6 +99,7 @@ t.test('the history of Raft is bounded', async (t) => {
   const history = new RaftHistory();
   for (let timeMs = 0; timeMs < 7_000; timeMs += 1)
     history.add(timeMs, 'm', buildMemberStatus('m', { lastIndex: timeMs }));
+  // Only the latest 6,000 of the 7,000 samples remain.
   t.equal(history.timeRange()?.fromMs, 1_000);
 });
 

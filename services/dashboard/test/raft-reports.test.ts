@@ -14,7 +14,7 @@ const memberNames = ['etcd-raft-0', 'etcd-raft-1'];
 
 /**
  * Simulates two etcd members and the dashboard server that polls them. `statusOf` supplies each member's Raft
- * status.
+ * status. The returned `viewers` sends the reports to connected browsers.
  */
 async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => object) {
   const simulation = createSimulation({ seed: 1 });

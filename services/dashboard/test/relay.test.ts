@@ -9,6 +9,7 @@ t.test('a stream runs as the signed-in user, whichever user the request names', 
     throw new WireError('unavailable', 'chaos-0 is down');
   };
   const user = { commonName: 'learner', organizations: ['kubelab:operators'] };
+  // The browser's request tries to run the lab as admin, through the `as` field.
   relay({ openStream }, 'chaos-0', 'scenario.run', user).onMessage({
     lab: 'ndots',
     as: { commonName: 'admin' },

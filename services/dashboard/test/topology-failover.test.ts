@@ -10,6 +10,7 @@ import { PodMoveTracker } from '../page/src/model/pod-moves.js';
 import { diagnosePod } from '../page/src/objects/model/pod-findings.js';
 import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
 
+/** A component's process state. 'silent' means that the process exists but does not respond. */
 type State = 'running' | 'starting' | 'silent' | 'down';
 
 const buildSnapshot = (name: string, state: State, role: string, sinceMs = 0) => {

@@ -30,7 +30,10 @@ const clusters = [
   }),
   componentNamesOf({ apiservers: 10, nodes: 4, numbers: { 'etcd-raft': [3, 5, 8], 'kube-proxy': [] } }),
 ];
-/** The room for the diagram on a screen of 1280 x 720, next to a lab, and on a phone. */
+/**
+ * The space available to the diagram on a 1280 x 720 projector, in half a window next to a lab's text, and on
+ * a phone.
+ */
 const frames = {
   projector: { width: 1_050, height: 568 },
   half: { width: 520, height: 530 },
@@ -95,7 +98,7 @@ t.test('every component has links before its first message', async (t) => {
   t.notOk(links.has('etcd-raft-0|node-1'), 'a kubelet does not call the store');
 });
 
-/** Returns the planned links, and those of chaos-0, which calls everything. */
+/** Returns the links that the components declare, plus a link from the chaos service to every other card. */
 function linksOf({ places }: Layout): (readonly [PlacedCard, PlacedCard])[] {
   const names = [...places.keys()];
   const chaosLinks = names.filter((name) => name !== 'chaos-0').map((name) => `chaos-0|${name}`);

@@ -1,5 +1,6 @@
 // Tests the message counts that the dashboard sends to browsers. A frame's `flow` holds groups of four
-// numbers: edge index, kind index, messages and bytes.
+// numbers: edge index, kind index, messages and bytes. An edge is a pair of sender and receiver, and `first`
+// is the index of the first new name.
 
 import type { MessageRecord } from '@kubelab/telemetry';
 import t from 'tap';
@@ -52,7 +53,7 @@ t.test('namespaces and object names are removed from a message kind', async (t) 
   for (const [kind, expectedKind] of Object.entries(cases)) t.equal(normalizeKind(kind), expectedKind);
 });
 
-t.test('kinds and links beyond the limit are combined or omitted', async (t) => {
+t.test('kinds beyond the limit of 500 are combined, and edges beyond 2,000 are omitted', async (t) => {
   const traffic = new Traffic();
   for (let index = 0; index < 1_000; index += 1) traffic.add(buildMessage({ kind: `kind${index}` }));
   const { kinds, flow } = traffic.takeFrame();

@@ -33,10 +33,12 @@ t.test("URL parameters select the Usage view's scope, filters and period", async
     sinceMs: 1_000.5,
     untilMs: 500_000,
   });
+  // Invalid values fall back to the last 15 minutes before now, which is 1e9 here.
   t.strictSame(periodOf(parseState('sinceMs=x&last=constructor'), 1e9), {
     sinceMs: 1e9 - 900_000,
     untilMs: 1e9,
   });
+  // A start after the end is moved to one minute before the end.
   t.strictSame(periodOf(parseState('sinceMs=900000&untilMs=500000'), 1e9), {
     sinceMs: 440_000,
     untilMs: 500_000,

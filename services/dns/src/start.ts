@@ -36,7 +36,9 @@ export interface DnsConfig extends ComponentConfig {
   readonly upstreams: readonly Address[] | { readonly resolvConf: string };
   /** The Unix socket of an HTTP CONNECT proxy through which upstream queries are sent. */
   readonly egressSocket?: string | undefined;
-  /** Replaces the sockets, in a simulated network. */
+  /**
+   * In a simulation, replaces the code that listens for queries and the code that queries upstream servers.
+   */
   readonly sockets?: { readonly listen: typeof listenForQueries; readonly exchange: Exchange };
 }
 
@@ -81,6 +83,8 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   if (dnsListen.port !== 0 && dnsListen.port !== listener.address.port)
     log.warn({ address: listener.address }, 'the DNS port is in use; another one is used');
   const rpcServer = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
+  // The publisher lists this server in the Service `kube-dns`, and watches the other DNS servers to notice
+  // when one exits.
   const { watch } = createWatchableProcess(context, { name, address: rpcServer.address, tls });
   const { clusterIp, peers, advertiseHost: host = dnsListen.host } = config;
   const publisher = new Publisher({

@@ -28,6 +28,10 @@ function formatRecord(record: ResourceRecord): string {
 
 const abbreviateZone = (name: string) => name.replace('cluster.local', 'ZONE');
 
+/**
+ * `noName` means NXDOMAIN, `noData` means that the name has no records of that type, and `outside` means that
+ * the query is forwarded upstream.
+ */
 const cases: readonly (readonly [what: string, question: string, ...answer: string[]])[] = [
   ['a ClusterIP', 'web.shop.svc.ZONE A', 'A 10.96.0.20'],
   ['a ClusterIP without endpoints', 'plain.shop.svc.ZONE A', 'A 10.96.0.21'],
@@ -47,7 +51,7 @@ const cases: readonly (readonly [what: string, question: string, ...answer: stri
   ['an endpoint by its hostname', 'db-1.db.shop.svc.ZONE A', 'A 10.244.1.3'],
   ['an endpoint by its address', '10-244-1-4.db.shop.svc.ZONE A', 'A 10.244.1.4'],
   ['an endpoint with a hostname, by its address', '10-244-1-3.db.shop.svc.ZONE A', 'noName'],
-  ['a hollow pod', 'db-8.db.shop.svc.ZONE A', 'noName'],
+  ["a simulated pod on a hollow node", 'db-8.db.shop.svc.ZONE A', 'noName'],
   ['an endpoint that is not ready', 'db-9.db.shop.svc.ZONE A', 'noName'],
   ['an endpoint of a Service with a ClusterIP', '10-244-1-5.web.shop.svc.ZONE A', 'A 10.244.1.5'],
   ['an endpoint without ports', '10-244-2-2.portless.shop.svc.ZONE A', 'A 10.244.2.2'],
@@ -89,7 +93,7 @@ const cases: readonly (readonly [what: string, question: string, ...answer: stri
   ],
   ['an ExternalName whose target does not exist', 'lost.shop.svc.ZONE A', 'noData'],
   ['a loop of ExternalNames', 'loop.shop.svc.ZONE A', 'noData'],
-  ['an ExternalName, another type', 'out.shop.svc.ZONE MX', 'noData'],
+  ["an MX query for an ExternalName", 'out.shop.svc.ZONE MX', 'noData'],
   ['the port of an ExternalName', 'in.shop.svc.ZONE SRV', 'SRV 0 100 0 web.shop.svc.ZONE', '+ A 10.96.0.20'],
   ['a slice of names', 'named.shop.svc.ZONE A', 'CNAME db.example.com', '+ -> db.example.com'],
   ['a slice of names', '_http._tcp.named.shop.svc.ZONE SRV', 'SRV 0 100 8080 db.example.com'],

@@ -20,7 +20,8 @@ function buildQuery(name: string): Query {
 
 t.test('with an egress socket, upstream queries go through that socket', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
-  // Not in testdir(), whose path may be too long for a socket.
+  // The socket is created in the system's temporary directory, because tap's test directory may exceed the
+  // length limit of a socket path.
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-egress-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const socketPath = join(folder, 'egress');

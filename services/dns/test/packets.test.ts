@@ -130,6 +130,8 @@ t.test('repeated names decode correctly after name compression', async (t) => {
 
 t.test('non-requests are ignored, and malformed or unsupported requests get an error code', async (t) => {
   const validQuery = encodeQuery('a.b');
+  // In a DNS message, offset 2 holds the flags, offsets 4 to 10 hold the record counts, and the question
+  // begins at offset 12.
   const withUint16 = (index: number, value: number) => {
     const copy = Buffer.from(validQuery);
     copy.writeUInt16BE(value, index);
@@ -155,6 +157,7 @@ t.test('non-requests are ignored, and malformed or unsupported requests get an e
 
 t.test('a DNS label that contains a dot stays one label', async (t) => {
   const message = encodeQuery('web-shop.svc.cluster.local');
+  // Replaces the dash, which follows the 12-byte header, a length byte and "web".
   message[12 + 4] = '.'.charCodeAt(0);
   t.strictSame(parseQuery(message).question.labels, ['web.shop', 'svc', 'cluster', 'local']);
 });

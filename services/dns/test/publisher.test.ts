@@ -73,8 +73,8 @@ const simulation = createSimulation({ seed: 1 });
 const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
 /**
- * Starts two servers. `exitCallbacks` maps the name of a server to a function that reports its exit to its
- * peer.
+ * Starts the `Publisher` of two DNS servers, which lists its server as an endpoint of the kube-dns Service.
+ * `exitCallbacks` maps the name of a server to a function that reports its exit to its peer.
  */
 async function startTwoServers(api = new FakeApi()) {
   const exitCallbacks = new Map<string, () => void>();

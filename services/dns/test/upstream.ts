@@ -37,6 +37,7 @@ export async function startUpstream(
     const { id = 0, questions = [] } = decode(message);
     const name = questions[0]?.name ?? '';
     const data = forgery.address ?? addressesByName[name.toLowerCase()];
+    // An unknown name gets rcode 3 (NXDOMAIN). A forged response adds `forgery.id` to the query's id.
     const bytes = encode({
       type: 'response',
       id: (id + (forgery.id ?? 0)) % 65_536,

@@ -47,7 +47,7 @@ export interface StateMachine {
 }
 
 /**
- * The voters and the learners. `votersOutgoing` is non-empty only during a joint configuration (paper,
+ * The voters and the learners. `votersOutgoing` is non-empty only during a joint configuration (Raft paper,
  * section 6), when each decision needs a majority of both sets. Ids are sorted.
  */
 export interface Configuration {
@@ -56,7 +56,9 @@ export interface Configuration {
   readonly learners: readonly MemberId[];
 }
 
-/** One change. Several changes at once go through one joint configuration. */
+/**
+ * A change to the set of members. Several changes that are requested together share one joint configuration.
+ */
 export type MembershipChange =
   | { readonly type: 'addVoter'; readonly id: MemberId }
   | { readonly type: 'addLearner'; readonly id: MemberId }
@@ -118,9 +120,9 @@ export interface RaftNode {
    */
   enqueue(data: Uint8Array): Promise<unknown>;
   /**
-   * A linearizable read barrier (ReadIndex, dissertation 6.4). Resolves once this member has applied
-   * everything that was committed at the time of the call. Followers request the read index from their
-   * leader.
+   * A linearizable read barrier (ReadIndex, section 6.4 of the Raft dissertation). Resolves once this member
+   * has applied everything that was committed at the time of the call. Followers request the read index from
+   * their leader.
    */
   readIndex(): Promise<void>;
   /**

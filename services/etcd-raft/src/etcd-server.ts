@@ -30,9 +30,9 @@ export interface Caller {
 }
 
 /**
- * One member's interface to its clients, with the semantics of etcd v3. Two protocols use it: packages/wire
- * (src/server/wire) and gRPC (src/gateway). All errors are StoreErrors with etcd's texts. Like
- * etcd, a member forwards writes and leases to the leader, so any member can serve any client.
+ * One member's interface to its clients, with the semantics of etcd v3. Two protocols use it: kubelab's own
+ * RPC (src/server/wire) and gRPC (src/gateway). All errors are StoreErrors with the same messages as in etcd.
+ * Like etcd, a member forwards writes and leases to the leader, so any member can serve any client.
  */
 export interface EtcdServer {
   range(request: RangeRequest, caller: Caller): Promise<RangeResponse>;

@@ -62,6 +62,7 @@ else
       bumpRevision: options['bump-revision'],
       log: telemetry.log,
     });
+    // These users have password hashes from upstream etcd, which kubelab cannot verify.
     if (foreignPasswords.length > 0)
       process.stderr.write(
         `passwords of these users were hashed by etcd and do not work here; give them new ones: ${foreignPasswords.join(', ')}\n`,

@@ -200,6 +200,7 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
   const remainingBytes = await concatChunks(chunks);
   t.ok(Buffer.concat([firstChunk, remainingBytes]).equals(fullSnapshot));
   await compaction;
+  // One version remains for each of the 500 keys, and one for the key `later`.
   t.equal(state.store.counts.versions, 501);
 });
 
@@ -248,7 +249,7 @@ t.test('incomplete or corrupted snapshot data is rejected', async (t) => {
   await t.rejects(loadState(readOnlyFile(Buffer.alloc(0)), loadOptions), /no hash at its end/);
 });
 
-t.test('a restore invalidates earlier tokens, and reports passwords that etcd hashed', async (t) => {
+t.test('a restore invalidates earlier tokens, and reports users with upstream etcd\'s bcrypt hashes', async (t) => {
   const state = newState();
   state.auth.apply({ type: 'userAdd', user: 'root', passwordHash: '$2a$10$abcdefghijklmnopqrstuv' });
   state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });

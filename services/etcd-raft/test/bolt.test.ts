@@ -75,6 +75,7 @@ t.test('a tree with several levels, and with small and large keys, survives a ro
 });
 
 t.test('empty, page-sized and multi-page values survive a round trip', async (t) => {
+  // The sizes near 4,096 bytes test the point at which an entry and its headers no longer fit in one page.
   const sizes = [0, 1, 4_040, 4_060, 4_063, 4_064, 4_065, 4_096, 8_000, 8_192, 100_000, 1_500_000];
   const content = {
     key: sizes.map((size, index) => [String.fromCharCode(97 + index), 'x'.repeat(size)] as const),
@@ -172,6 +173,8 @@ t.test('truncated and corrupted files are rejected; one valid meta page is enoug
     readCorrupted((bytes) => bytes.fill(0, 0, 2 * pageBytes)),
     /no bbolt database/,
   );
+  // Page 3 is the first leaf. Its header has the page id at byte 0, the kind at 8, the element count at 10
+  // and the overflow count at 12. Elements start at 16.
   await t.rejects(
     readCorrupted((bytes) => bytes.writeUInt32LE(5_000, 3 * pageBytes + 16 + 4)),
     /goes beyond page/,

@@ -29,6 +29,7 @@ async function measureFailoverMs(cluster: EtcdCluster, leader: string): Promise<
   return cluster.simulation.nowMs - killedAtMs;
 }
 
+/** Returns a function that reads a member's Raft status through its debug RPC. */
 function createStatusReader(cluster: EtcdCluster, name: string): () => Promise<RaftMemberStatus> {
   const world = cluster.simulation.world('reader');
   const identity = { commonName: 'reader', organizations: [operatorsGroup] };
@@ -51,7 +52,7 @@ t.test('by default, a killed leader is replaced before an election timeout is ov
   }
 });
 
-t.test('without elections on disconnect, a killed leader is noticed after the timeout', async (t) => {
+t.test('with electOnDisconnect off, a killed leader is noticed after the timeout', async (t) => {
   for (const seed of [1, 2, 3]) {
     const durationMs = await withCluster({ seed, electOnDisconnect: false }, measureFailoverMs);
     // The election timers started at the last heartbeat, up to one heartbeat interval before the crash.
@@ -89,10 +90,12 @@ t.test(
         .filter((name) => name !== leader)
         .map((name) => createStatusReader(cluster, name));
       const readAll = () => Promise.all(readers.map((readStatus) => readStatus()));
+      // This first read opens the connections.
       await readAll();
       cluster.crash(leader);
       await cluster.wait(100);
       const initialStatuses = await readAll();
+      // The test checks the followers 30 ms before the first timer expires, and 30 ms after.
       await cluster.wait(
         Math.min(...initialStatuses.map(({ electionTimer }) => electionTimer?.leftMs ?? 0)) - 30,
       );

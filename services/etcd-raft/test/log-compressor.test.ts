@@ -24,6 +24,7 @@ function createLogFixture(recoveredEntries: readonly Entry[]) {
     log.append(makeKibEntries(log.lastIndex + 1, addedKib));
     log.commit = log.lastIndex;
     log.applied = log.lastIndex;
+    // The compressor runs at most every 250 ms.
     nowMs += 250;
     compressor.maybeCompress();
     return log.compressedIndex;
@@ -42,7 +43,9 @@ t.test('recovered entries are compressed block by block, until none refers to th
 
 t.test('new entries are compressed once they fill a block, but not under load', async (t) => {
   const { appendAndCompress } = createLogFixture([]);
+  // Each run considers only the entries that were already applied at the previous run.
   t.strictSame([100, 0, 100, 10].map(appendAndCompress), [0, 0, 0, 200]);
+  // More than 256 new entries between two runs count as load.
   t.strictSame([300, 300, 0].map(appendAndCompress), [200, 200, 712]);
 });
 
@@ -54,6 +57,7 @@ t.test('a compressed log returns the same results as an uncompressed log', async
   for (let term = 1; term <= 200; term += 1) {
     const data = Array.from({ length: 4 }, () => new Uint8Array(random.int(20)).fill(random.int(256)));
     const firstIndex = randomBetween(plainLog.commit, plainLog.lastIndex) + 1;
+    // A header length of 0 marks an entry as not yet encoded.
     const entries = makeEntries(firstIndex, term, data).map((entry) =>
       random.int(4) === 0 ? { ...entry, headBytes: 0 } : entry,
     );

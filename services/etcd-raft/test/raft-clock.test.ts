@@ -9,7 +9,10 @@ const electionTimeoutMs = 1_000;
 const tickMs = 100;
 const heartbeat = { type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 1, round: 1 } as const;
 
-/** Drives a Raft member with a RaftClock in simulated time. The clock's timers fire late by `lateMs`. */
+/**
+ * Runs a RaftClock, which delivers ticks to a Raft member and sleeps in between, in simulated time. The
+ * clock's timers fire late by `lateMs`.
+ */
 function startClock(raft: Raft, lateMs = 0) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('host');

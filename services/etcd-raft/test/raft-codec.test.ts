@@ -6,6 +6,7 @@ import { bytes } from './raft-group.js';
 
 const appendFields = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } as const;
 const lastLogEntry = { lastIndex: 300, lastTerm: 2 };
+/** Creates the entries 17 to 19 of term 3, which share one buffer. */
 const makeBatch = () => makeEntries(17, 3, ['x', 'yy', ''].map(bytes));
 
 t.test('each Raft message survives encoding and decoding, and has a label for traces', async (t) => {
@@ -45,7 +46,7 @@ t.test('adjacent entries are sent as one view of their buffer', async (t) => {
     encodeMessage({ from: 'a', to: 'b', term: 3, entries, ...appendFields }).entries.buffer,
     entries[0]?.data.buffer,
   );
-  // Leaving out entry 18 splits the buffer into two runs. The bytes of each entry are its type, index, term,
+  // Leaving out entry 18 splits the buffer into two views. The bytes of each entry are its type, index, term,
   // data length and data.
   const runs = toEncodedRuns(entries.filter(({ index }) => index !== 18));
   t.strictSame(
@@ -55,11 +56,12 @@ t.test('adjacent entries are sent as one view of their buffer', async (t) => {
   t.equal(
     toEncodedRuns([...entries.slice(0, 1), ...makeBatch().slice(1)]).length,
     2,
-    'entries from two buffers are sent as two runs',
+    'entries from two buffers are sent as two views',
   );
 });
 
 t.test('damaged messages and entries are refused', async (t) => {
+  // The first byte is the message type, and no type has the number 99.
   const fields = Uint8Array.of(99, 1, 0, 0);
   t.throws(() => decodeMessage({ fields, entries: bytes('') }), /no such raft message/);
   t.throws(() => describeMessage(fields), /no such raft message/);

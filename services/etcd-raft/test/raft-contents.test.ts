@@ -40,6 +40,7 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
   const createContext = (name: string) => {
     const world = simulation.world(name);
     const telemetry = silentTelemetry(world, 'etcd-raft', name);
+    // This listener collects each message's content as a user would see it.
     telemetry.messages.follow((_record, readContent) => contents.push(readContent?.()), {
       wantsContents: true,
     });

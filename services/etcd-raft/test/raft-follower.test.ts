@@ -1,5 +1,6 @@
 // Tests how one Raft follower or candidate responds to individual messages. Numbers in parentheses refer to
-// the Raft paper.
+// the Raft paper. `receive` and `tick` return the messages that the member sends, as text. The boolean
+// argument of `takeReady` says whether the disk is idle.
 import t from 'tap';
 import type { MessageBody } from '../src/raft/core.js';
 import type { Raft } from '../src/raft/raft.js';
@@ -196,6 +197,8 @@ t.test('a member grants no vote for one election timeout after possible contact 
 });
 
 t.test('elections are repeated early, unless leases or the configuration forbid it', async (t) => {
+  // Returns the next two election timeouts in ticks. At each timeout, the member must send a pre-vote request
+  // to both peers.
   const measureTwoTimeouts = (raft: Raft) =>
     [1, 2].map(() => {
       const ticks = raft.ticksUntilDue;

@@ -56,7 +56,10 @@ export function createMember(id: string, options: MemberOptions = {}): Raft {
   );
 }
 
-/** Persists and applies everything immediately. Returns the rest of each Ready. */
+/**
+ * Handles all of a member's Readys (batches of pending work): persists and applies their entries, and returns
+ * their messages, confirmed reads and snapshot requests.
+ */
 export function processReady(raft: Raft) {
   const messages: RaftMessage[] = [];
   const readStates: ReadState[] = [];
@@ -119,6 +122,7 @@ export const memberById = (rafts: readonly Raft[], id: string): Raft => {
   return match;
 };
 
+/** Proposes a membership change with an arbitrary context, which Raft does not interpret. */
 export const proposeChange = (raft: Raft, ...changes: MembershipChange[]) =>
   raft.proposeChange(changes, bytes('why'));
 

@@ -20,7 +20,7 @@ const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
   receive(raft, from, { type: 'appendReply', ok: true, matchIndex });
 
 /**
- * The leader of term 1, with the voters b and c and the learner d. The members in `responding` have
+ * The leader of term 1, with the voters b and c and the learner d. The members in `responsiveIds` have
  * acknowledged the leader's first entry.
  */
 function createLeader(responsiveIds = 'bcd', config: Partial<RaftConfig> = {}): Raft {
@@ -38,6 +38,7 @@ function propose(raft: Raft, count = 1): string[] {
 
 t.test('proposals are refused while too much data is uncommitted', async (t) => {
   const raft = createLeader();
+  // An accepted proposal returns the index (`first`) and term of its first entry.
   t.strictSame(raft.append([new Uint8Array(raftLimits.uncommittedBytesMax - 1)]), { first: 2, term: 1 });
   t.equal(raft.append([bytes('x'), bytes('y')]), 'tooMuch');
   t.strictSame(raft.append([bytes('x')]), { first: 3, term: 1 });
@@ -111,6 +112,7 @@ t.test('a leader wakes up for heartbeats, the quorum check and the end of a tran
   tick(raft, 1);
   raft.transferLeadership('c');
   takeSentMessages(raft);
+  // Each string has the ticks until the next wake-up, the number of heartbeats sent then, and the transferee.
   for (const expected of ['3 3 c', '4 3 c', '2 0 c', '1 0 none', '1 3 none', '4 3 none']) {
     const ticks = raft.ticksUntilDue;
     t.equal(
@@ -191,6 +193,8 @@ t.test('the number of waiting reads is limited', async (t) => {
 });
 
 t.test('a lease starts when the confirmed heartbeat was sent, and a transfer invalidates it', async (t) => {
+  // Heartbeat round N is sent at N × 100 ms, and the lease lasts 900 ms. A transfer to a, the leader itself,
+  // does nothing. An empty result means that the read must wait.
   for (const [round, readAtMs, transferee, indexes] of [
     [0, 300, 'a', []],
     [2, 1_099, 'a', [1]],

@@ -1,5 +1,5 @@
-// Tests the in-memory Raft log. `RaftLog` takes its base, entries, commit index and applied index. Generated
-// entries start at index 1 and have two bytes of data each.
+// Tests the in-memory Raft log. `RaftLog` takes its base (the last compacted entry), entries, commit index
+// and applied index. Generated entries start at index 1 and have two bytes of data each.
 
 import t from 'tap';
 import { RaftLog } from '../src/raft/log.js';
@@ -7,7 +7,8 @@ import { entriesWithTerms, makeEntry } from './raft-group.js';
 
 const emptyBase = { index: 0, term: 0 };
 
-t.test('a conflict removes the rest of the log, and a late message removes nothing (figure 2)', async (t) => {
+t.test('a conflict removes the rest of the log, and a late message removes nothing (Raft, figure 2)', async (t) => {
+  // `firstNew` is the index of the first new entry, and `stable` is the last index that is on disk.
   for (const [receivedTerms, expected] of [
     [[1, 1], { terms: '1,1,2', firstNew: 4, stable: 3, bytes: 6 }],
     [[1, 1, 2, 2], { terms: '1,1,2,2', firstNew: 4, stable: 3, bytes: 8 }],
@@ -52,6 +53,7 @@ t.test('a slice respects the byte and entry limits, but has at least one entry',
 
 t.test('compaction and a snapshot reset update the last term and the byte counts', async (t) => {
   const log = new RaftLog(emptyBase, entriesWithTerms(1, 2, 3, 3), 4, 4);
+  // Each result is the index up to which the log must be compacted to retain at most that many bytes.
   t.strictSame(
     [0, 3, 4, 7, 8].map((bytes) => log.compactionIndexFor(bytes)),
     [4, 3, 2, 1, 0],

@@ -63,6 +63,7 @@ t.test('in a joint configuration, decisions need both majorities', async (t) => 
     (grantingIds: string, refusingIds = '') =>
     (id: string) =>
       grantingIds.includes(id) ? true : refusingIds.includes(id) ? false : undefined;
+  // The outcome 'open' means undecided.
   t.equal(quorum.voteOutcome(votes('abc')), 'open');
   t.equal(quorum.voteOutcome(votes('ade')), 'open');
   t.equal(quorum.voteOutcome(votes('abd')), 'won');

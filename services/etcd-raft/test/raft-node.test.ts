@@ -211,6 +211,7 @@ t.test('a new member gets a snapshot, catches up, is promoted, and replaces anot
     await propose(group, 3);
     await group.start('d', []);
     const { node } = group.leader();
+    // The test's state machine returns a change's context, the second argument, as its result.
     t.equal(await node.changeMembership([{ type: 'addLearner', id: 'd' }], Buffer.from('learn')), 'learn');
     await group.waitUntil(() => group.getMember('d').journal.lines.length === 3);
     t.equal(group.getMember('d').node.status().role, 'learner');

@@ -29,6 +29,7 @@ t.test('a full in-flight window pauses replication until the follower replies', 
     progress.recordHeartbeatAck();
     t.strictSame([progress.isPaused, progress.inflight], [false, messageCount - 1], 'room for one message');
     progress.sent(progress.next, 1, bytes);
+    // The follower rejects the entries after index 9, and suggests a retry after index 6.
     progress.recordRejection(9, 6);
     progress.recordAck(6);
     t.equal(formatState(progress), 'replicate match=6 next=7 inflight=0', 'a rejection empties the window');
@@ -70,7 +71,7 @@ t.test('during a snapshot, only a new acknowledgement resumes replication', asyn
   t.equal(formatState(progress), 'replicate match=20 next=21 inflight=0');
 });
 
-t.test('a follower is active from its first acknowledgement until it misses a quorum check', async (t) => {
+t.test('a follower is responsive from its first acknowledgement until it misses a quorum check', async (t) => {
   t.notOk(new Progress(1, true).isResponsive);
   const progress = createProgress(0);
   for (const expected of [true, true, false]) {

@@ -19,6 +19,8 @@ const timeoutTicksMax = 20;
 /** raft-scripts/README.md describes each command. */
 const commands: Readonly<Record<string, Command>> = {
   start(group, ids, { voters, term = '0', log, large }) {
+    // `log` lists the term of each initial entry. `large` is the index of an entry that is too large to share
+    // an AppendEntries message.
     const entries = (log?.split(',') ?? []).map((entryTerm, offset) => {
       const size = offset + 1 === Number(large) ? raftLimits.appendBytesMax + 1 : 1;
       return makeEntry(offset + 1, Number(entryTerm), 'x'.repeat(size));

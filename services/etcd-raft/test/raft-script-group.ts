@@ -30,7 +30,10 @@ export class ScriptGroup {
     return this.#output.splice(0);
   }
 
-  /** Gives a member an input, processes its Ready, and prints how its state changed. */
+  /**
+   * Gives a member an input, persists and applies the resulting entries, queues its messages, and prints how
+   * its state changed.
+   */
   applyInput(id: string, input: (raft: Raft) => void): void {
     const raft = memberById(this.rafts, id);
     const previousState = describeState(raft);

@@ -1,3 +1,6 @@
+// The Raft transport reports a peer as crashed (`onRefused`) when the peer refuses connections, so that
+// followers can elect a new leader without waiting for a timeout.
+
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';

@@ -1,5 +1,7 @@
 // Tests the Raft algorithm with three in-memory members a, b and c; in an elected group, a is the leader.
-// Numbers in parentheses are sections of the Raft paper or dissertation.
+// Numbers in parentheses are sections of the Raft paper or dissertation. The election timeout is 10 ticks,
+// and the leader's no-op entry has index 1. `takeReady` returns a member's pending work; its argument says
+// whether the disk is idle.
 
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';

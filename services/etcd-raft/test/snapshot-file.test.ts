@@ -64,6 +64,7 @@ t.test('a snapshot in a newer format causes an error instead of being skipped as
       await store.write({ index, term: 1, configuration }, [Buffer.from('state')]);
     const path = store.latest?.path ?? '';
     const bytes = Buffer.from(await world.disk.readFile(path));
+    // The first frame holds the metadata, after four bytes of length and four bytes of CRC.
     const header = bytes.subarray(8, 8 + bytes.readUInt32LE(0));
     // The version follows the magic number, which takes five bytes.
     t.equal(header[5], 2);

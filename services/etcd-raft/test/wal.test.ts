@@ -130,7 +130,7 @@ t.test('a damaged record before an intact one is refused, with file, offset and 
   await t.rejects(openAttempt, /0000000000000001\.wal is damaged at byte \d+.*kubelab replace/);
 });
 
-t.test('after a crash during an unsynced write, all acknowledged data are found', async (t) => {
+t.test('after a crash during an unsynced write, all acknowledged entries are recovered', async (t) => {
   for (let seed = 1; seed <= 60; seed += 1) {
     const simulation = createSimulation({ seed });
     let acknowledgedCount = 0;
@@ -184,13 +184,14 @@ t.test('a vote survives the removal of old segments, even after a crash during r
   t.strictSame(result.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
 });
 
-t.test('a log of another format is refused with instructions', async (t) => {
+t.test('a log in the old format 1 is refused with instructions', async (t) => {
   const openAttempt = runSimulated(1, async (world) => {
     const { wal } = await openWal(world);
     await wal.append({ entries: [entry(1)] });
     await wal.close();
     const bytes = await world.disk.readFile(firstSegmentPath);
-    // Keep only the first frame and clear its segment-head flag, so that the segment looks like format 1.
+    // Keep only the first frame and clear the flag that marks it as the segment's first record, so that the
+    // segment looks like format 1.
     const firstFrameBytes = 24 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(4, true);
     const file = await world.disk.open(firstSegmentPath);
     await file.truncate(firstFrameBytes);

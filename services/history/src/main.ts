@@ -1,4 +1,5 @@
-// The entry point of the history service.
+// The entry point of the history service. The lists of components and apiservers can change while the service
+// runs.
 
 import { readFileSync } from 'node:fs';
 import { FlagError, runComponent } from '@kubelab/component';

@@ -5,7 +5,7 @@ import { WireError } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 
 const reviewDeadlineMs = 3_000;
-/** The only user that may impersonate others, as at the apiservers. */
+/** The only user that may impersonate others. The apiservers apply the same rule. */
 const impersonator = 'dashboard-0';
 
 /** `resourceAttributes` of a SubjectAccessReview. Without a namespace it means all namespaces. */

@@ -12,7 +12,7 @@ import type { BlockHead, Cursor } from './storage/block.js';
 import type { DataFolder } from './storage/data-folder.js';
 import type { Gaps } from './storage/gaps.js';
 
-/** Lines of one lane of one component's journal, as they arrived. */
+/** Records of one type that a component sent together. */
 export interface Batch {
   readonly head: BlockHead & { readonly cursor: Cursor };
   /** A JSON object in each line. */
@@ -56,6 +56,7 @@ export interface RecorderContext {
   readonly world: World;
   readonly telemetry: Telemetry;
   readonly folder: DataFolder;
+  /** Stores when and how many records the components dropped. */
   readonly gaps: Gaps;
   readonly sources: Sources;
   readonly progress: CollectionProgress;
@@ -65,8 +66,8 @@ export interface RecorderContext {
   /** The kernel forwards connections to cluster IPs, so they are not counted. */
   readonly isProxyInKernel?: boolean | undefined;
   /**
-   * Whether nodes have separate networks outside Docker Compose. If so, pods depend on their own node's
-   * kube-proxy.
+   * Whether each node has its own network although the cluster does not run in Docker Compose. If so, pods
+   * depend on their own node's kube-proxy.
    */
   readonly hasNodeNetworks?: boolean | undefined;
   /** Set in docker compose, with the id of history-0's container if that is known. */
@@ -78,6 +79,7 @@ export interface RecorderContext {
 export interface Query {
   /** The request's parameters. They are untrusted, and must be validated (request-fields.ts). */
   readonly fields: Readonly<Record<string, unknown>>;
+  /** The user who sent the query. */
   readonly reader: Reader;
   /** Aborts when the client cancels the request or disconnects. */
   readonly signal: AbortSignal;

@@ -31,8 +31,9 @@ import { recordUsage } from './usage/recorder.js';
 const maintenanceEveryMs = 60_000;
 
 /**
- * The recorders that need only the shared context. Each recorder claims a fraction of the disk budget, and
- * all fractions must add up to less than 1 (docs/tasks/logs.md).
+ * A recorder stores one type of data and serves queries for it. These recorders need only the shared context.
+ * Each recorder claims a fraction of the disk budget, and all fractions must add up to less than 1
+ * (docs/tasks/logs.md).
  */
 const recorderFactories = [recordLogs, recordDecisions, recordUsage, recordSockets, recordMessages];
 
@@ -89,6 +90,8 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   activeRecorders.push(recordLastKnown(context, api, changeRecorder.changes));
   const services = [config.debug, createHistoryService(api, activeRecorders)];
   const server = await serveWire(wire, { address: config.listen, tls, services });
+  // Each component streams a journal of telemetry records, with one lane per record type. A sink stores one
+  // lane.
   const sinks = Object.assign({}, ...activeRecorders.map(({ lanes }) => lanes));
   const collectionTask = sources.runForEach((source) => collectJournal({ ...context, sinks }, source));
   const maintenanceTimer = world.timers.setInterval(() => void folder.runMaintenance(), maintenanceEveryMs);
@@ -117,6 +120,7 @@ function createHistoryService(api: ApiTransport, activeRecorders: readonly Recor
   for (const [name, method] of activeRecorders.flatMap(({ methods }) => Object.entries(methods)))
     unary[`history.${name}`] = async ({ head }, { peer, signal }) => {
       const fields = isObject(head) ? head : {};
+      // `fields.as` names the user that the caller impersonates, if any.
       const response = await method({ fields, reader: createReader(api, peer, fields.as), signal });
       return { head: {}, payload: Buffer.from(JSON.stringify(response)) };
     };

@@ -1,5 +1,5 @@
-// Tests how incident reports describe the availability of the API and Services. Times are in seconds, and
-// `noticed` is the report's text about the impact on clients.
+// Tests how incident reports describe the availability of the API and Services. A step is an event that a
+// component recorded. Times are in seconds, and `noticed` is the report's text about the impact on clients.
 
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import { outcomeText } from '@kubelab/history/incident-text';
@@ -27,7 +27,10 @@ const faultSteps = (overrides: Partial<StepRecord>) => [
 ];
 const apiOutage = [...pauseSteps('etcd-raft-0'), ...apiStall(0, 8)];
 
-/** Returns the first incident, with its timelines as `STATE SECONDS`. */
+/**
+ * Returns the first incident, with `statesOf`, which lists a target's state changes. 'down 2' means down from
+ * second 2.
+ */
 function firstReport(...input: Parameters<typeof incidentReports>) {
   const [incident] = incidentReports(...input);
   if (incident?.effect === undefined) throw new Error('there is no incident');
@@ -285,6 +288,7 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
     createStep(0.1, 'history-0', 'app.failing', { subject }),
     createStep(19.1, 'history-0', 'app.recovered', { subject }),
   ];
+  // The Service has one ready endpoint, except from second 0.1 to 19.1.
   const service = dbService({
     endpoints: [-100, 0.1, 19.1].map((second, index) => ({
       timeMs: atSecond(second),
@@ -321,6 +325,7 @@ t.test('a Service that waits for a missing scheduler belongs to the incident of 
     createStep(6, 'history-0', 'app.failing', { subject, waitsFor: 'scheduler' }),
     createStep(21, 'history-0', 'app.recovered', { subject }),
   ];
+  // The Service has one ready endpoint, except from second 6 to 21.
   const endpoints = [-100, 6, 21].map((second, index) => ({
     timeMs: atSecond(second),
     ready: (index + 1) % 2,

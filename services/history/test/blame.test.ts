@@ -1,3 +1,5 @@
+// Tests `blame`, which finds the edits of an object that probably caused its current failure.
+
 import type { ChangeRecord } from '@kubelab/history/changes';
 import t from 'tap';
 import { blame } from '../src/diagnosis/blame.js';

@@ -110,7 +110,7 @@ historyTest('an object keeps its history after deletion, recreation and a restar
   await t.rejects(queryHistory('object', webPod), { code: 'invalidArgument' });
 });
 
-historyTest('a search finds its changes in blocks of their own, and in shared ones', async (fixture) => {
+historyTest("a search finds a change whether it was stored alone or in a batch with other changes", async (fixture) => {
   const { t, apiserverA, recordChange, waitForCollection, queryHistory } = fixture;
   const writes = [{ user: 'system:scheduler' }, { user: 'alice', namespace: 'shop' }];
   for (const [index, write] of writes.entries()) recordChange(apiserverA, index + 1, write);
@@ -185,7 +185,7 @@ historyTest('changes are filtered, paged by time and followed, also if they arri
 });
 
 historyTest(
-  'an answer with large objects is cut',
+  "a response with large objects is truncated to the newest revisions",
   async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
     for (let revision = 1; revision <= 6; revision += 1) {
       recordChange(apiserverA, revision, { object: { text: 'x'.repeat(2 ** 20) } });
@@ -221,7 +221,7 @@ historyTest(
 );
 
 historyTest(
-  'routine traces do not push out the others',
+  "routine traces, such as Lease renewals, do not evict other traces",
   async ({ t, apiserverA, apiserverB, waitForCollection, queryHistory, restart }) => {
     const traceRequest = (path: string, trace: string) => {
       const span = apiserverA.tracer.adopt(`PUT ${path}`, 'server', trace, undefined);
@@ -240,6 +240,7 @@ historyTest(
       await waitForCollection();
     }
     await restart();
+    // Extract the trace ID from the W3C traceparent.
     const traceId = trace.slice(3, 35);
     const { traces } = await queryHistory<TraceList>('traces');
     t.equal(traces.length, 1);
@@ -280,7 +281,7 @@ historyTest(
   },
 );
 
-t.test('a reader sees the collections that it may list, and named objects that it may get', async (t) => {
+t.test('a user sees the collections that they may list, and named objects that they may get', async (t) => {
   const isAllowed = async ({ verb, resource, namespace, name }: Permission) =>
     ['list pods default ', 'get secrets default web'].includes(
       `${verb} ${resource} ${namespace} ${name ?? ''}`,

@@ -1,3 +1,6 @@
+// Tests how the history service (history-0) collects records from each component's journal, a bounded buffer.
+// Steps are the recorded events from which incidents are built.
+
 import { operatorsGroup } from '@kubelab/component';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import type { LogResponse } from '@kubelab/history/logs';
@@ -138,7 +141,7 @@ await t.test('an incident stays readable under the same ID after its steps have 
   const stepsPart = (await queryHistory<HistoryStatus>('status')).parts.find(({ name }) => name === 'steps');
   t.ok((stepsPart?.oldestMs ?? 0) > incidentBefore.startMs, 'its steps are gone');
   const incidentAfter = await queryHistory<Incident>('incident', { id: 1 });
-  // The duration of its outage kept growing until the steps expired.
+  // The duration of the incident's outage kept growing until the steps expired.
   t.strictSame(incidentAfter, {
     ...incidentBefore,
     state: 'unknown',

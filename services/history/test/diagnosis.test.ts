@@ -28,7 +28,10 @@ const backendObjects = [
   createObject('EndpointSlice', { ports: [{ port: 80 }], endpoints: [{ addresses: ['10.0.0.1'] }] }),
 ];
 
-/** Returns the state and the root cause of each finding. */
+/**
+ * Diagnoses the object `web`, and returns one line per finding as "STATE: ROOT CAUSE". The state `off` means
+ * intentionally not running.
+ */
 async function findRootCauses(
   kind: Target['kind'],
   objects: readonly KubeObject[],

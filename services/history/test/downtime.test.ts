@@ -11,6 +11,7 @@ import { createRunner, createSimulatedHistory } from './simulated.js';
 const componentNames = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
 
 async function setUp() {
+  // `container` is the ID of the Docker Compose container in which history-0 runs.
   const compose = { container: 'first' };
   const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(componentNames, {
     compose,
@@ -102,6 +103,7 @@ for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
       );
     }
     const { api } = await run(queryHistory<Availability>('availability'));
+    // Compare the durations of the write outages in seconds, rounded to a multiple of 2.
     t.strictSame(
       api.noWrites.map(({ fromMs, toMs = 0 }) => Math.round((toMs - fromMs) / 2_000) * 2),
       stopCause === 'down' ? [] : [30],

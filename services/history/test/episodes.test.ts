@@ -1,5 +1,5 @@
-// Tests how events are grouped into incidents. An overload episode is an incident caused by a CPU shortage.
-// Times are in seconds.
+// Tests how events are grouped into incidents. An overload episode is an incident caused by a CPU shortage. A
+// step is an event that a component recorded. Times are in seconds.
 
 import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
@@ -15,6 +15,7 @@ function overloadSteps(second: number, cpuLimit?: number): StepRecord[] {
   ];
 }
 
+/** Returns the type of cause of each resulting incident: 'failure', 'overload' or 'unknown'. */
 const originsOf = (records: readonly StepRecord[]) => incidentReports(records).map(({ origin }) => origin);
 
 t.test('repeated or continuous CPU shortages are split into several incidents', async (t) => {
@@ -65,7 +66,7 @@ t.test('a failure during a CPU overload becomes a separate incident', async (t) 
   }
 });
 
-t.test('lastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
+t.test('resolveLastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
   const fault = [
     createStep(0, 'apiserver-0', 'component.ended'),
     createStep(5, 'apiserver-0', 'component.ready'),

@@ -1,5 +1,5 @@
-// Builds synthetic trace steps for incident tests, and analyzes them. All times are in seconds after an
-// arbitrary start.
+// Builds synthetic steps (the events that components record) for incident tests, and analyzes them. All times
+// are in seconds after an arbitrary start.
 
 import { deepStrictEqual } from 'node:assert';
 import type { ServiceAvailability } from '@kubelab/history/availability';
@@ -23,7 +23,9 @@ export const components = [
 ];
 export const atSecond = (seconds: number) => 1e12 + seconds * 1_000;
 
-/** Returns a record as it is read from disk, so its fields are not checked against its kind. */
+/**
+ * Creates a step. As with records that are read from disk, its fields are not type-checked against `kind`.
+ */
 export function createStep(
   seconds: number,
   instance: string,

@@ -1,5 +1,5 @@
 // Tests how a diagnosis distinguishes problems from expected states, such as a workload that is scaled to
-// zero or still starting.
+// zero or still starting. The state 'off' means that the spec asks for the object not to run.
 
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
@@ -90,7 +90,7 @@ t.test('a starting workload is not a problem until a pod restarts or stays unrea
     ['a failing readiness probe later', [createUnreadyPod('a', 50), readiness], true],
     ['a long startup probe', [createUnreadyPod('a', 200, { container }), startup], false],
     ['a restart', [createUnreadyPod('a', 5, { container, status: { restartCount: 1 } }), startup], true],
-    ['one new pod, and one that is late', [createUnreadyPod('a', 5), createUnreadyPod('b', 100)], true],
+    ["one new pod, and one that has been unready for too long", [createUnreadyPod('a', 5), createUnreadyPod('b', 100)], true],
     ['no pod for a long time', [], true],
   ] as const) {
     t.equal(isProblem(await findingOf('StatefulSet', [statefulSet, ...objects])), expected, title);
@@ -131,7 +131,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
   });
   const failingTraffic = (lostMs: number) => ({ ...steadyTraffic(lostMs), ...refusedTraffic(lostMs) });
   t.ok(isReported(stuckFinding, 3, failingTraffic));
-  t.notOk(isReported(startingFinding, 8, failingTraffic), 'a normal replacement');
+  t.notOk(isReported(startingFinding, 8, failingTraffic), 'a normal pod replacement may take up to 10 s');
   t.ok(isReported(startingFinding, 11, failingTraffic));
   t.ok(
     isReported(startingFinding, 11, steadyTraffic),
@@ -153,6 +153,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     isReported(stuckFinding, 30, () => ({})),
     'no clients',
   );
+  // Without clients, an outage is reported after 60 s.
   t.ok(isReported(stuckFinding, 61, () => ({})));
 });
 

@@ -69,7 +69,7 @@ export interface Schedule {
   readonly startSeconds: readonly number[];
   /** Sorted by `arrivalMs`. */
   readonly arrivals: readonly { readonly arrivalMs: number; readonly record: StepRecord }[];
-  /** Returns the evidence other than steps for a period. */
+  /** Returns the components, and the Service measurements of a period. */
   clusterEvidence(period: { sinceMs: number; untilMs: number }): Omit<Evidence, 'records' | 'nowMs'>;
 }
 
@@ -93,6 +93,7 @@ export function randomSchedule(
       .filter(({ subject }) => subject === serviceSubject)
       .map(({ kind, timeMs }) => ({ timeMs, ready: kind === 'app.failing' ? 0 : 1 })),
   ];
+  // One connection is made every 2 s, from before the first failure until well after the last.
   const connections = Array.from({ length: count * 10 + 200 }, (_, index): ConnectionCount => {
     const fromMs = atSecond(index * 2 - 9.5);
     const succeeded = endpoints.findLast(({ timeMs }) => timeMs <= fromMs)?.ready ?? 0;
@@ -112,6 +113,7 @@ export function randomSchedule(
   };
 }
 
+/** Creates a schedule that delivers existing records in their original order. */
 export function recordedSchedule(evidence: Evidence): Schedule {
   let arrivalMs = 0;
   const arrivals = evidence.records.map((record) => {

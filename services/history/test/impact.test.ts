@@ -1,4 +1,5 @@
-// Tests the impact section of incident reports. Times are in seconds.
+// Tests the impact section of incident reports. A step is an event that a component recorded. Times are in
+// seconds.
 
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { renderIncidentHtml } from '@kubelab/history/incident-file';
@@ -47,6 +48,7 @@ const failingTraffic = (from: number, to: number) => ({
 const wholeNode1 = { targets: ['node-1'], includesPods: true };
 
 t.test('the impact has one line for each Service, worst first, and the caveats come last', async (t) => {
+  // The number of ready endpoints drops from 2 to 1 at second 5.
   const endpoints = [2, 1].map((ready, index) => ({ timeMs: atSecond(10 * index - 5), ready }));
   const incident = firstReport(faultSteps({}), [
     createService('fine', [1], { connections: createTraffic(-5, 40) }),
@@ -99,7 +101,7 @@ t.test('inference rules are shown only in the report with all steps', async (t) 
   t.notMatch(renderIncidentHtml(incident, { all: false }), 'closes-condition');
 });
 
-t.test('a lossy link is named, and its impact is unknown', async (t) => {
+t.test('a fault in a pod\'s network is mentioned, and its impact is unknown', async (t) => {
   const services = [createService('db', [1], { connections: createTraffic(-5, 40) })];
   t.match(firstReport(faultSteps({ pods: ['default/db-1'] }), services).impact, [
     'but the fault disrupted the network of the pod; the impact on clients is unknown.',
@@ -224,7 +226,7 @@ t.test('a component that returns long after the recovery is mentioned', async (t
   });
 });
 
-t.test('a pending operation is not counted as failed', async (t) => {
+t.test('a stalled client operation is not counted as failed', async (t) => {
   const observations = createTraffic(0, 5, { method: 'client', failed: 1, stalled: 1 });
   t.match(firstReport(faultSteps({}), [createService('db', [1], { observations })]).impact, [
     '5.0 s: the client stalled.',

@@ -1,3 +1,6 @@
+// Tests that the history service (history-0) returns stable incident IDs, and warns if its data is stale or
+// incomplete.
+
 import { freshnessWarnings } from '@kubelab/history/freshness';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import t from 'tap';
@@ -154,6 +157,7 @@ await t.test('an evicted incident does not return under a new ID', async (t) => 
   const { advanceSeconds, tracer, listIncidents, crashAndRestart } = await setUp(3_600_000, 2 ** 20);
   tracer.recordStep(crashStep);
   for (let id = 2; id <= 40; id += 1) {
+    // Each incident's title is its expected ID, so a renumbered incident shows up as a mismatch.
     const fault = { subject: `fault/${id}`, text: `${id}` } as const;
     await advanceSeconds(1);
     tracer.recordStep({ kind: 'fault.injected', ...fault });

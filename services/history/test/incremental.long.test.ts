@@ -20,6 +20,7 @@ const jsonOf = (incidents: readonly ExplainedIncident[]): string[] =>
 function createReplay({ arrivals, clusterEvidence }: Schedule) {
   const records: StepRecord[] = [];
   let incidents: ExplainedIncident[] = [];
+  // No incident is in progress at this time, so the analysis can start here.
   const quietAtMs = Math.min(...arrivals.map(({ record }) => record.timeMs)) - 10_000;
   let nowMs = 0;
   let pauseCount = 0;
@@ -145,6 +146,7 @@ for (const becomesReady of [false, true]) {
   );
 }
 
+/** An exit at an unknown time between second 0 and 3,999, which history-0 infers after its own restart. */
 const unseenExit = (name: string) =>
   createStep(3_999, name, 'component.ended', { earliestMs: atSecond(0), inferred: true });
 const downtimes = {

@@ -1,3 +1,6 @@
+// Tests diagnoses in which the cause lies outside the failing Service or pod, such as in a NetworkPolicy or
+// ConfigMap.
+
 import type { ConfigMap, EndpointSlice, NetworkPolicy, Pod, Service } from '@kubelab/api';
 import t from 'tap';
 import type { Evidence, Finding } from '../src/diagnosis/contract.js';
@@ -52,7 +55,10 @@ function createSlice(
   };
 }
 
-/** A policy denies all egress at `changedAtMs`, and the pod's last DNS query is denied at `queryMs`. */
+/**
+ * A policy denies all egress at `changedAtMs`, and the pod's last DNS query is denied at `queryMs`.
+ * `succeededMs` is the time of the Service's last successful connection.
+ */
 function deniedDnsEvidence(options: { createdMs: number; queryMs: number; succeededMs?: number }): Evidence {
   const dns = { ...service, metadata: { namespace: 'kube-system', name: 'kube-dns' } };
   const policy: NetworkPolicy = {
@@ -184,7 +190,7 @@ t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is 
   t.strictSame(changedFieldsOf(finding), ['ports[http].port: 8080 -> 8008']);
 });
 
-t.test('a running init container is named, even if it is reported as ready', async (t) => {
+t.test('the diagnosis names a running init container, even if it is reported as ready', async (t) => {
   const state = { running: { startedAt: toTimestamp(changedAtMs) } };
   const pod: Pod = {
     apiVersion: 'v1',

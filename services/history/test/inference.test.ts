@@ -1,5 +1,5 @@
-// Tests how trace steps are linked and grouped into incidents. Times are in seconds, and members are etcd
-// members.
+// Tests how steps (the events that components record) are linked and grouped into incidents. Times are in
+// seconds, and members are etcd members. `noticed` is a report's text about the impact on clients.
 
 import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
@@ -139,7 +139,7 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
   );
 });
 
-t.test('the API is down without its endpoint, but not without one of its apiservers', async (t) => {
+t.test('the API is down if its endpoint fails, but stays up if one apiserver fails', async (t) => {
   const impactText = (...records: StepRecord[]) => incidentReports(records)[0]?.effect?.noticed;
   t.match(
     impactText(

@@ -1,3 +1,6 @@
+// Tests the `history.objects` RPC, which serves the last known state of objects even while no apiserver is
+// running.
+
 import type { KubeObject } from '@kubelab/api';
 import type { LastKnownObjects } from '@kubelab/history/last-known';
 import type { WireService } from '@kubelab/wire';

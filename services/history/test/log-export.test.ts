@@ -94,6 +94,7 @@ t.test("the protobuf encoding equals that of protobuf.js with OpenTelemetry's de
     '180a0c6c6f672e696f73747265616d12080a067374646f75744a104bf92f3577b34da6a3ce929d0e0e4736',
   ];
   t.equal(Buffer.from(request).toString('hex'), expected.join(''));
+  // The bytes encode `{ partialSuccess: { rejectedLogRecords: 7 } }`.
   t.equal(encodings['http/protobuf'].readRejectedCount(Uint8Array.of(0x0a, 2, 0x08, 7)), 7);
   t.equal(encodings['http/protobuf'].readRejectedCount(Buffer.from('OK')), 0);
   t.end();
@@ -141,7 +142,7 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
   t.strictSame(receivedLines, ['a', 'b', 'c']);
 });
 
-t.test('the client sends its headers, and knows which failures to retry', async (t) => {
+t.test('the client sends its headers, and marks HTTP 503 and connection errors as retryable', async (t) => {
   const statusCodes = [503, 400, 200];
   const server = createServer(async (request, response) => {
     const echo = `${request.headers['content-type']} ${request.headers.key} ${await buffer(request)}`;

@@ -12,6 +12,7 @@ const pick = <T>(items: readonly T[]) => items[random.int(items.length)];
 const randomText = (length: number, pieces: readonly string[]) =>
   Array.from({ length }, () => pick(pieces)).join('');
 
+/** Encodes lines in the stored format, with a timestamp and 'o' (stdout) before each line. */
 function encodeLines(lines: readonly (string | Uint8Array)[]): Buffer {
   const parts = lines.flatMap((line) => [linePrefix(1_234_567_890_123, 'o'), line, '\n']);
   return Buffer.concat(parts.map((part) => Buffer.from(part)));

@@ -1,3 +1,6 @@
+// Tests log queries of the history service. The number passed to `writeLines` is the lines' timestamp, in ms
+// after `startMs`.
+
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
 import type { LogGap } from '../src/logs/search.js';
@@ -108,7 +111,7 @@ t.test('paging backward returns all lines in time order, including lines that ar
   const padding = 'x'.repeat(300);
   const batches = numberedLines(40, 'batch').map((batch) => numberedLines(30, `${padding} ${batch}`));
   // Every two batches share a timestamp, and the pod exceeds each rate limit in turn, so its lines spread
-  // over all parts of the store.
+  // over all parts of the store (one for each rate limit).
   for (const [index, texts] of batches.entries())
     await writeLines(createPodOrigin('loud'), 10 + (index >> 1), texts);
   await writeLines(createPodOrigin('partitioned'), 5, ['late']);
@@ -170,7 +173,7 @@ t.test('the histogram counts all matching lines, whatever the limit is', async (
   t.strictSame(response.histogram, { fromMs: startMs + 100, bucketMs: 100, counts: [4, 2, 2] });
 });
 
-t.test('lines, histogram and gaps have only the pods whose logs the reader may get', async (t) => {
+t.test('lines, histogram and dropped-line reports include only pods whose logs the user may read', async (t) => {
   const { writeLines, queryHistory, gaps, run, startMs } = await createSimulatedStore();
   const { position } = await queryHistory();
   const origins = [
@@ -230,6 +233,7 @@ t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier l
     `the flood fills only the space reserved for floods: ${retainedCount} lines`,
   );
   await writeLines(createPodOrigin('flood'), 120_000, ['calm again']);
+  // The fixture numbers its writes, and this test has made 403.
   t.strictSame(
     store.cursor('uid-flood'),
     { position: 'at 403', number: 403 },

@@ -22,6 +22,7 @@ export async function runUntilDone<T>(simulation: Simulation, work: Promise<T>):
   return work;
 }
 
+/** Returns a fake querying user, whose permissions `allows` decides. */
 export function fakeReader(allows: (permission: Permission) => boolean, isOperator = false): Reader {
   const refuse = () => {
     throw new WireError('permissionDenied', 'refused');
@@ -34,6 +35,7 @@ export function fakeReader(allows: (permission: Permission) => boolean, isOperat
   };
 }
 
+/** Returns the metadata that identifies the container that wrote a log line. */
 export function createPodOrigin(pod: string, overrides: Partial<ContainerOrigin> = {}): ContainerOrigin {
   const uid = `uid-${pod}`;
   return {

@@ -1,3 +1,5 @@
+// Checks that the history service's in-memory structures stay bounded.
+
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createRealWorld } from '@kubelab/world';
@@ -14,7 +16,10 @@ function liveHeapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-/** A GET request is routine, and a POST request makes its trace notable. */
+/**
+ * Returns a span as JSON. Spans of reads (GET) are stored in the "routine" log, and spans of writes (POST) in
+ * the "notable" log.
+ */
 function spanLine(traceId: string, method: 'GET' | 'POST', paddingBytes = 0): string {
   const attributes = { 'http.request.method': method, padding: 'x'.repeat(paddingBytes) };
   return JSON.stringify({
@@ -54,6 +59,7 @@ t.test('a buffered routine span does not keep the rest of its batch in memory', 
 t.test('log budgets are tracked for the 4,096 pods that logged most recently', async (t) => {
   const budgets = new LogBudgets([{ bytesPerSecond: 1, burstBytes: 10 }]);
   const exceedsBudget = (pod: number, bytes: number) => budgets.charge(`pod-${pod}`, bytes, 0) > 0;
+  // Use up the budgets of 4,097 pods, which evicts pod 0.
   for (let pod = 0; pod <= 4_096; pod += 1) exceedsBudget(pod, 10);
   t.equal(exceedsBudget(1, 1), true);
   t.equal(exceedsBudget(0, 1), false, 'the evicted pod starts with a full budget');

@@ -1,3 +1,5 @@
+// Tests `OutageWatch`, which periodically examines Services that are suspected of failing.
+
 import type { Pod, Service } from '@kubelab/api';
 import type { ChangeRecord } from '@kubelab/history/changes';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -46,6 +48,7 @@ async function measureCheckIntervals(delaysMs: number[]): Promise<number[]> {
 }
 
 t.test('the watch backs off if the API stays slow, but not after one failover', async (t) => {
+  // The normal interval is 500 ms. After two slow rounds, it is three times the response time.
   t.equal((await measureCheckIntervals([6_000]))[0], 500);
   t.equal((await measureCheckIntervals([2_000, 2_000]))[1], 6_000);
 });
@@ -61,7 +64,7 @@ function serviceWithTargetPort(targetPort: number): Service {
 
 /**
  * Returns the blamed edits after the Service's targetPort changes from `oldPort` to 81. The pod declares port
- * 8080. Connections begin to fail `delayMs` after that.
+ * 8080. Connections begin to fail `delayMs` after the edit.
  */
 async function findBlamedEdits(oldPort: number, delayMs: number) {
   const pod: Pod = {
@@ -111,7 +114,10 @@ t.test('a wrong targetPort edit is blamed even if kube-proxy applies it late', a
   t.strictSame(await findBlamedEdits(82, 5_000), [], 'the old port was not declared either');
 });
 
-/** Returns the number of outages that the first examination reports. It takes place `lateMs` too late. */
+/**
+ * Returns the number of outages that the first examination reports. The examination is overdue by `lateMs`,
+ * and the Service has had no endpoints for `lostForMs`.
+ */
 async function countImmediateReports({
   lateMs,
   lostForMs,

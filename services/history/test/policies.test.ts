@@ -1,3 +1,5 @@
+// Tests the diagnosis of Services whose clients a NetworkPolicy blocks.
+
 import type { Namespace, NetworkPolicy, Pod, Service } from '@kubelab/api';
 import type { ChangeRecord } from '@kubelab/history/changes';
 import t from 'tap';
@@ -44,7 +46,10 @@ const policy: NetworkPolicy = {
   },
 };
 
-/** The namespace's labels change at 120 s, and the client is denied from then on. */
+/**
+ * The namespace's labels change at 120 s, and the client is denied from then on. `succeededMs` is the time of
+ * the Service's last successful connection.
+ */
 function diagnoseRelabeling(
   labelVersions: [Labels, Labels],
   succeededMs: number,

@@ -26,6 +26,7 @@ const endpointRecords = readLogRecords<EndpointRecord | BackendRecord>('endpoint
 const endpoints = endpointRecords.filter((point) => 'ready' in point);
 const backends = endpointRecords.filter((point) => 'pods' in point);
 const isForService = (name: string) => (record: { readonly service: string }) => record.service === name;
+// Samples without a `method` are connection counts from proxies. The others come from sockets or clients.
 const evidence: Evidence = {
   records,
   services: [...new Set(endpoints.map(({ service }) => service))].map((service) => ({

@@ -141,6 +141,8 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
       ['Pod', pod],
       ['Event', event],
     ] as const) {
+      // `why` stands for `kubelab why`, which may read Secrets to mask their values. Incident reports may
+      // not.
       const outputs = {
         history: withoutCredentials(resourceOf(input), JSON.stringify(input), pod),
         why: await createEvidence([pod, event, secret], true).list(kind),

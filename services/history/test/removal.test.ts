@@ -1,3 +1,6 @@
+// Tests how adding and removing components affects the incidents that the history service (history-0)
+// reports.
+
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryStatus } from '@kubelab/history/status';

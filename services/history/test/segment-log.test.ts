@@ -1,3 +1,6 @@
+// Tests `SegmentLog`, the history service's append-only log on disk. A cursor records the last entry stored
+// from one source.
+
 import { faultyWorld } from '@kubelab/component';
 import { createSimulation, DiskError } from '@kubelab/world';
 import t from 'tap';

@@ -6,6 +6,7 @@ import { type HistoryConfig, startHistory } from '../src/index.js';
 
 const port = 6_500;
 
+/** Returns fake TLS credentials that carry only an identity, for the simulated network. */
 export function tlsOf(commonName: string, ...organizations: string[]): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations } };
 }
@@ -27,8 +28,8 @@ export function createRunner(simulation: Simulation) {
 }
 
 /**
- * A fixture that runs the history service (history-0) in a simulation. `sourceNames` are its sources: stub
- * components that only serve a telemetry journal.
+ * A fixture that runs the history service (history-0) in a simulation. `sourceNames` lists the stub
+ * components from which it collects logs and other telemetry.
  */
 export function createSimulatedHistory(sourceNames: readonly string[], options: Partial<HistoryConfig> = {}) {
   const simulation = createSimulation({ seed: 1 });

@@ -29,6 +29,10 @@ function setEndpoints(directory: ServiceDirectory, addresses: string[], timeMs: 
   return directory;
 }
 
+/**
+ * Returns a kubelet's socket sample with one client pod and one flow (its connections to one address and
+ * port).
+ */
 function createSample(flow: Partial<SocketFlow>, timeMs = 10_000) {
   const idleCounters = { connections: 1, stalled: 0, sentBytes: 0, receivedBytes: 0, retransmits: 0 };
   const flows: SocketFlow[] = [
@@ -44,6 +48,7 @@ function createSample(flow: Partial<SocketFlow>, timeMs = 10_000) {
 
 t.test('received data counts as a Service success, and a stalled connection as a failure', async (t) => {
   const directory = setEndpoints(new ServiceDirectory(), [primaryPodIp], 1_000);
+  // Each result is formatted as "SERVICE:PORT +SUCCESSES -FAILURES".
   const observe = (flow: Partial<SocketFlow>) =>
     observationsOf(createSample(flow), directory).map(
       ({ service, port, succeeded, failed }) => `${service}:${port} +${succeeded} -${failed}`,

@@ -62,7 +62,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
     startMs,
     checkedPermissions,
     partStatuses: () => openStore.folder.status(),
-    /** Adds a sample of the time `atMs` after the start. */
+    /** Adds a sample that was taken `atMs` after `startMs`. */
     addSample: async (atMs: number, pods: readonly Measurement[], node = 'node-1') => {
       const timeMs = startMs + atMs;
       nowMs = Math.max(nowMs, timeMs);
@@ -144,6 +144,7 @@ t.test('downsampling counts each sample once, even with late samples and a resta
       nonNullValues(restarts).reduce((sum, count) => sum + count),
       210,
     );
+    // A response has at most 720 points per curve.
     t.ok(response.points <= 720);
     return nonNullValues(cpu);
   };
@@ -215,9 +216,10 @@ t.test('queries need the permissions of metrics.k8s.io, and invalid ones are ref
     await t.rejects(queryHistory(invalidQuery), { code: 'invalidArgument' }, JSON.stringify(invalidQuery));
 });
 
-t.test('samples that a source took while history-0 was down arrive later', async (t) => {
+t.test('samples that a component took while history-0 was down arrive later', async (t) => {
   const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(['etcd-raft-0']);
   const { journal } = await runUntilDone(simulation, startSource('etcd-raft-0'));
+  // `journal.run` is the component's start time. Samples are aligned to 10 s.
   const sinceMs = Math.floor(journal.run / 10_000) * 10_000 - 20_000;
   for (const at of [0, 1, 2]) {
     const sample = buildSample({ scope: 'components', timeMs: sinceMs + at * 10_000 }, [

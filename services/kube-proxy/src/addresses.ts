@@ -25,8 +25,9 @@ export class LocalAddresses {
   }
 
   /**
-   * Returns the desired addresses that the interface does not have, because it was not found or `ip` failed.
-   * `addressesInUse` are not removed, so that open connections survive the deletion of their Service.
+   * Updates the interface's addresses. Returns those that could not be assigned, because the interface was
+   * not found or `ip` failed. `addressesInUse` are not removed, so that open connections survive the deletion
+   * of their Service.
    */
   async sync(
     desiredAddresses: ReadonlySet<string>,

@@ -37,8 +37,8 @@ export function indexByAddress(pods: Informer<Pod>): (address: string) => string
 export class ClientNames {
   readonly #options: ClientNamesOptions;
   /**
-   * Separate from the instance that NetworkPolicies use, so that these lookups do not use up its search
-   * limit.
+   * Finds the pod that owns a socket. NetworkPolicy checks have a separate instance, so that these lookups do
+   * not use up their search limit.
    */
   readonly #socketOwners: SocketOwners;
   #nextSearchAtMs = 0;
@@ -52,6 +52,10 @@ export class ClientNames {
     this.#socketOwners = new SocketOwners(options.world.clock);
   }
 
+  /**
+   * Finds the client of a hop (one proxied connection). The slow socket search runs only if `isWatched`, and
+   * is passed to `onSearch`.
+   */
   readonly identify = (
     hopStart: HopStart,
     isWatched: boolean,

@@ -22,7 +22,7 @@ export class ClusterNodes {
     this.#onChange = onChange;
   }
 
-  /** Returns undefined until the informer has synced. The change callback runs when it has. */
+  /** Returns undefined until the informer has synced. `onChange` is called once the sync completes. */
   list(): readonly Node[] | undefined {
     this.#start();
     return this.#nodes.synced ? this.#nodes.list() : undefined;

@@ -1,4 +1,5 @@
-// The entry point of the API endpoint, the TCP load balancer in front of the apiservers.
+// The entry point of the API endpoint, the TCP load balancer in front of the apiservers. The values of both
+// flags can change while it runs.
 
 import { runComponent } from '@kubelab/component';
 import { mapLiveValue } from '@kubelab/wire';

@@ -39,8 +39,10 @@ function parseAddress(text: string): Address {
  */
 export async function startEndpoint(world: World, config: EndpointConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, names = {} } = config;
+  // A hop is the record of one proxied connection.
   const hopRecorder = new HopRecorder({ timers: world.timers, telemetry, role: 'endpoint' });
   const counter = new ConnectionCounter(world.timers, telemetry.journal);
+  // The meter reports apiservers that are slow to respond to a new connection.
   const handshakeMeter = new HandshakeMeter(telemetry.tracer);
   const proxy = new TcpProxy({
     world,

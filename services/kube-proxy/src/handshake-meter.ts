@@ -4,8 +4,8 @@ import type { Tracer } from '@kubelab/telemetry';
 const slowThresholdMs = 1_000;
 
 /**
- * Records the periods in which new connections wait for an apiserver, and none gets a response. The kernel
- * queues connections for a paused apiserver, which has to work through them before it serves a new client.
+ * Records the periods in which an apiserver responds to none of its new connections. The kernel queues
+ * connections for a paused apiserver, which has to work through them before it serves a new client.
  */
 export class HandshakeMeter {
   readonly #tracer: Pick<Tracer, 'nowMs' | 'recordStep'>;

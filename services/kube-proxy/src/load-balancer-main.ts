@@ -1,5 +1,5 @@
 // The entry point of the load balancer, which forwards published NodePorts from the user's machine to healthy
-// nodes.
+// nodes. The lists of apiservers and nodes can change while it runs. Wire is kubelab's internal RPC protocol.
 
 import { runComponent } from '@kubelab/component';
 import { parsePublishedPorts } from './load-balancer/published-ports.js';

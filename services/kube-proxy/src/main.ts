@@ -1,4 +1,5 @@
-// The entry point of kube-proxy.
+// The entry point of kube-proxy. Wire is kubelab's internal RPC protocol. Through `--meeting-address`, the
+// kube-proxies of one machine notify each other when a shared Service address becomes free.
 
 import { FlagError, runComponent } from '@kubelab/component';
 import { requireKernelSupport } from './nftables/sample-rules.js';

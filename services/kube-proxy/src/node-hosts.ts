@@ -1,6 +1,7 @@
 import { type Cidr, parseCidr, type Service } from '@kubelab/api';
 
 export interface NodeAddresses {
+  /** With `loopback`, all nodes share one machine's network. With `interface`, each node has its own. */
   readonly network: 'loopback' | 'interface';
   /** The node's InternalIP. */
   readonly nodeIp: string;

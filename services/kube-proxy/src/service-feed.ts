@@ -71,7 +71,10 @@ export class ServiceFeed {
     }
   }
 
-  /** Call it only when the feed is synced. The first result is never delayed. */
+  /**
+   * Returns the Services and EndpointSlices that are in effect. Call this only after the informers have
+   * synced. The first result is never delayed.
+   */
   current(): Snapshot {
     if (this.#pacer === undefined) return this.#takeSnapshot();
     this.#snapshot ??= this.#takeSnapshot();

@@ -226,7 +226,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
   return dataPlane;
 }
 
-/** Calls `changed` when the node's zone or pod CIDRs differ from before, but not for each heartbeat. */
+/** Calls `onChange` when the node's zone or pod CIDRs differ from before, but not for each heartbeat. */
 function onTopologyChange(nodes: Informer<Node>, onChange: () => void): void {
   const topologyKey = (node: Node | undefined) =>
     JSON.stringify(

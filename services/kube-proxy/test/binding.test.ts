@@ -9,6 +9,7 @@ t.test('addresses held by another kube-proxy are retried every 10 s, and bound o
   const world = simulation.world('kube-proxy');
   const { log } = silentTelemetry(world, 'kube-proxy', 'test');
   const watchers = new Set<() => void>();
+  // This fake stands for the machine's other kube-proxies, which announce when they free an address.
   const neighbours = {
     watch: (onAddressFreed: () => void) => {
       watchers.add(onAddressFreed);

@@ -1,3 +1,6 @@
+// Tests how proxied connections are counted and traced. A hop is one proxy's record of a connection, and a
+// link applies injected network faults.
+
 import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';

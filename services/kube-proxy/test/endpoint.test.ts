@@ -91,6 +91,7 @@ t.test(
       await simulation.run({ untilMs: simulation.nowMs + afterMs });
       await text(client);
     }
+    // The response at 2 s goes to a client that has left, so the stall lasts until the next response at 3 s.
     t.strictSame(recordedStalls, [['api/apiserver-0/handshakes', 3_000]]);
   },
 );

@@ -1,3 +1,5 @@
+// Tests how several injected network faults combine on a link, the path of one connection between two pods.
+
 import assert from 'node:assert/strict';
 import type { Pod } from '@kubelab/api';
 import type { DesiredFault, PodLinkFault, PodNetworkFault } from '@kubelab/chaos';

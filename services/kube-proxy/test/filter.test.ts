@@ -1,4 +1,5 @@
-// Tests the translation of NetworkPolicies to nftables commands.
+// Tests the translation of NetworkPolicies to nftables commands. Generated names are a hash with the prefix c
+// (chain), p (peer set) or n (port set).
 
 import type { EndpointSlice, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
 import { PolicyIndex } from '@kubelab/network-policy';

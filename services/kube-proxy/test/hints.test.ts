@@ -1,3 +1,5 @@
+// Tests how kube-proxy selects endpoints by the topology hints in EndpointSlices.
+
 import type { Endpoint, EndpointSlice, Service } from '@kubelab/api';
 import t from 'tap';
 import { desiredListeners } from '../src/rules/rules.js';

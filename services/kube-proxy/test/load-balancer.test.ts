@@ -1,3 +1,6 @@
+// Tests the load balancer, which publishes NodePorts on the user's machine and forwards them to healthy
+// nodes.
+
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -148,6 +151,7 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   };
   t.equal(checkCount, 0, 'without connections there are no checks');
   t.equal(await reachedNodes(), 'node-1 node-2');
+  // Without sharing, each of the 4 connections would check 3 kubelets and 3 kube-proxies.
   t.ok(checkCount < 4 * 6, 'connections share a round of checks');
   failureStates.set('node-2', 'dead');
   t.equal(await reachedNodes(), 'node-1', 'a node whose kubelet is dead is avoided');

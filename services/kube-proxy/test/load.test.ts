@@ -164,6 +164,7 @@ t.test('large, random, half-open and slow connections do not affect others', asy
   for (const socket of [...idleClients, ...slowClients]) socket.on('error', () => undefined);
   await world.timers.sleep(200);
   const { arrayBuffers } = process.memoryUsage();
+  // The proxy must apply backpressure instead of buffering the 20 unread responses.
   t.ok(arrayBuffers < largeResponse.length + 30_000_000, `${arrayBuffers} bytes in memory`);
   t.equal(await sendRequest(port, 'quick'), 'quick');
   t.equal((await sendRequest(port, 'large')).length, largeResponse.length);

@@ -1,3 +1,6 @@
+// Tests neighbours (kube-proxies that share one machine and its Service addresses), and the
+// healthCheckNodePort server.
+
 import { request } from 'node:http';
 import { createServer } from 'node:net';
 import { silentTelemetry } from '@kubelab/telemetry';

@@ -69,7 +69,7 @@ function createFilter(policies: NetworkPolicy[], localNode: Node, exitCodes: num
         policies.length === 0 ? undefined : new PolicyIndex({ policies, pods: [pod], namespaces: [] }),
     },
   });
-  /** Applies the policies, and returns the commands since the last call. */
+  /** Syncs the policies, waits for `expectedCount` commands, and returns the commands since the last call. */
   const apply = async (expectedCount: number) => {
     filter.scheduleSync();
     for (let turn = 0; turn < 1_000 && commands.length < expectedCount; turn += 1)

@@ -91,5 +91,6 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
   const lines = telemetry.journal.read('connections', 0, 10_000)?.lines ?? [];
   const sumField = (field: string) =>
     lines.reduce((total, line) => total + (JSON.parse(line)[field] ?? 0), 0);
+  // The denied connection is also one of the three failed connections.
   t.strictSame(['succeeded', 'failed', 'denied'].map(sumField), [4, 3, 1], 'each connection counts once');
 });

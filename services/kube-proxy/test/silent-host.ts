@@ -74,9 +74,11 @@ bringLinkUp(remoteHost.pid, 2);
 await once(connect(7000, 'fd09::2').end().resume(), 'close');
 
 let isDisconnected = false;
+// "near" names this side of the veth pair, where the proxy runs.
 const world = createRealWorld({ host: 'near' });
 const telemetry = silentTelemetry(world, 'kube-proxy', 'near');
 const mirror = new StallPropagator(world.timers, telemetry.log);
+// This fake fault partitions the connections to port 7003 during the outage.
 const link: Link = {
   delayMs: () => (isDisconnected ? Number.POSITIVE_INFINITY : 0),
   isUnaffected(direction) {

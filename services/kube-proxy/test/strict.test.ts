@@ -87,6 +87,7 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
     const { stdout } = await promisify(execFile)('unshare', args, { env, timeout: 25_000 });
     return stdout.match(/10\.[\d.]+/g)?.sort();
   };
+  // With pinning, all SYNs go to the first endpoint. Without it, the retransmission goes to the new endpoint.
   t.strictSame(await Promise.all([true, false].map(findSynDestinations)), [
     [deadBackend.host],
     [deadBackend.host, healthyBackend.host],

@@ -42,7 +42,10 @@ const createSlice = (endpoints: Endpoint[], addressType = 'IPv4'): EndpointSlice
   ports: [{ name: '', port: 8080, protocol: 'TCP' }],
 });
 
-/** Returns the backends of each address for a client, as `address backend backend`. */
+/**
+ * Returns one line per listening address of node-1: the address, followed by the backends that `client` may
+ * use.
+ */
 const routesOf = (
   services: Service[],
   endpoints: Endpoint[],

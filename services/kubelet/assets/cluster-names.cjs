@@ -15,6 +15,7 @@ const lookup = dns.lookup;
 const lookupPromise = dns.promises.lookup;
 let resolver;
 
+/** Removes the trailing dot of a DNS name, and converts the name to lower case. */
 const withoutRoot = (name) => name.replace(/\.$/, '').toLowerCase();
 const isInZone = (name) => name === zone || name.endsWith(`.${zone}`);
 
@@ -40,6 +41,7 @@ function resolverOfPod() {
   return made;
 }
 
+/** Queries cluster DNS. `family` is 4, 6, or 0 for IPv4 with a fallback to IPv6. */
 async function addressesOf(name, family) {
   resolver ??= resolverOfPod();
   const ask = async (of) => {
@@ -69,6 +71,7 @@ async function findInCluster(hostname, family) {
   return undefined;
 }
 
+/** Normalizes the second argument of dns.lookup(), which is either an options object or an IP family. */
 const settingsOf = (given) => (typeof given === 'object' && given !== null ? given : { family: given });
 const familyOf = ({ family = 0 }) => ({ IPv4: 4, IPv6: 6 })[family] ?? (Number(family) || 0);
 

@@ -48,7 +48,9 @@ export async function stopAllPods(world: World, options: StopOptions): Promise<s
   const recordProblem = (error: unknown) => {
     if (!/not permitted/i.test(messageOf(error))) problems.push(messageOf(error));
   };
+  // Stop the process that sends TCP resets for old pod addresses after a simulated reboot.
   await stopResets(world, dataDirectory);
+  // Make the pod addresses stop responding before the pods are killed.
   if (keepsNetwork) await runSilenceScript(world, dataDirectory, 'route').catch(recordProblem);
   if (hasPartitions && (keepsNetwork || !keepsPartitions))
     await runSilenceScript(world, dataDirectory, 'unplug').catch(recordProblem);
@@ -80,6 +82,7 @@ async function killAllPods(
   const podsDirectory = `${options.dataDirectory}/pods`;
   await markInterrupted(world, podsDirectory);
   await tearDownNamespaceNode(world, options.dataDirectory, { keepsNetwork });
+  // A remote node runs its pods in an external CRI runtime.
   const leftoverWarning = await endRemoteNode(world, options.dataDirectory);
   if (!(await disk.exists(podsDirectory))) return leftoverWarning;
   const device = podInterfaceOf(options.network ?? 'loopback');
@@ -92,6 +95,7 @@ async function killAllPods(
   }
   await waitForExit(world, killedShims);
   for (const uid of await listFolder(world, podsDirectory)) await removeMemoryVolumes(world, uid);
+  // A guard is a process that kills a pod if the pod's cloud disk is forcibly detached.
   await releaseGuards(world, options.dataDirectory);
   // Unmount the drivers' volumes, so that deleting the data directory does not delete their files.
   if (await disk.exists('/proc/self/mountinfo'))

@@ -1,3 +1,5 @@
+// The kubelet's entry point: validates the command-line flags and starts the kubelet.
+
 import { resolve } from 'node:path';
 import { FlagError, runComponent } from '@kubelab/component';
 import { proxySettings, registryFolders } from '@kubelab/registry';

@@ -91,7 +91,7 @@ export interface KubeletConfig extends ComponentConfig {
    * this machine's loopback interface.
    */
   readonly serviceCidr?: string;
-  /** See PodNetwork. */
+  /** The pod CIDR of the whole cluster. Traffic to other destinations is masqueraded. */
   readonly clusterCidr?: string | undefined;
   /** The Unix socket of containerd, CRI-O or another runtime, which then replaces `runtime`. */
   readonly runtimeSocket?: string | undefined;
@@ -382,7 +382,10 @@ function createNodeShutdown(dependencies: {
   });
 }
 
-/** The wire service that apiservers call. */
+/**
+ * Creates the RPC service that apiservers call. `kubelet.page` serves HTTP endpoints such as /healthz, and
+ * `pages` are the metrics endpoints that monitoring clients may also read.
+ */
 function createKubeletService(
   dependencies: LogDependencies & {
     readonly pods: Pick<PodSyncLoop, 'pods' | 'runtimeUid'>;

@@ -24,6 +24,8 @@ t.test('a container is cleaned up even if the kubelet died before recording its 
   const api = new PodApi();
   const kubelet = await startKubelet(directory, api);
   t.teardown(() => world.disk.remove(directory));
+  // The pod `known` keeps its process record, and the other two lose theirs. The next kubelet must kill
+  // `taken-up`, and stopping the node must kill `unknown`.
   for (const name of ['known', 'unknown', 'taken-up']) api.putPod(shellPod(name, 'exec sleep 60'));
   const isRunning = (name: string) => api.pod(name)?.status?.phase === 'Running';
   await eventually('all three pods are running', () => ['known', 'unknown', 'taken-up'].every(isRunning));
@@ -40,6 +42,7 @@ t.test('a container is cleaned up even if the kubelet died before recording its 
     return file.process;
   };
   const orphan = await eraseProcessRecord('taken-up');
+  // Opening the runtime performs the recovery of a restarted kubelet.
   await openProcessRuntime(directory);
   for (let n = 0; n < 100 && (await world.processes.isAlive(orphan)); n += 1) await world.timers.sleep(20);
   t.notOk(await world.processes.isAlive(orphan), 'the next kubelet kills the unrecorded container');

@@ -24,6 +24,7 @@ interface HollowCluster {
   readonly nodes: HollowNodes;
   readonly pods: HollowPods;
   readonly warnings: readonly string[];
+  /** Replaces the ConfigMap of pod rules, which configure how matching simulated pods behave. */
   setRules(data: Record<string, string>): void;
   pod(name: string): Pod | undefined;
   addPod(
@@ -133,6 +134,7 @@ t.test('the timing wheel runs due tasks in order and once, and has no timer when
   wheel.schedule(500, recordRun('cancelled')).cancel();
   await simulation.run({ untilMs: 5_000 });
   t.strictSame(executedTasks, ['a@300', 'b@1000']);
+  // `events` counts the events, such as timer callbacks, that the simulation has run.
   const { events } = simulation;
   await simulation.run({ untilMs: 100_000 });
   t.equal(simulation.events, events, 'an empty wheel sets no timer');
@@ -309,7 +311,7 @@ t.test('an image with an invalid registry is not pulled', async (t) => {
   cluster.stop();
 });
 
-t.test('rules decide how new pods behave', async (t) => {
+t.test('pod rules from the ConfigMap set the delays and failures of new pods', async (t) => {
   const cluster = startHollowCluster(1);
   cluster.setRules({
     rules: `
@@ -383,7 +385,7 @@ t.test('a node cleans up a pod whose same-named replacement is on another node o
   }
 });
 
-t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its pods', async (t) => {
+t.test('a restarted hollow kubelet keeps its pods\' IPs, start times and restart counts', async (t) => {
   const originalCluster = startHollowCluster(2);
   originalCluster.addPod('web');
   originalCluster.addPod('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });

@@ -28,6 +28,7 @@ t.test('the back-off doubles up to 300 s', async (t) => {
 
 t.test('pod IP allocation skips reserved and used addresses of the CIDR', async (t) => {
   t.equal(addressAt('127.64.1.0/24', 2), '127.64.1.2');
+  // The search begins after index 1. In a /30, index 3 is the broadcast address.
   t.equal(nextFreeAddressIndex('10.0.0.0/29', new Set(['10.0.0.2']), 1), 3);
   t.equal(nextFreeAddressIndex('10.0.0.0/30', new Set(['10.0.0.2']), 1), undefined);
 });
@@ -48,6 +49,7 @@ t.test('isOwnWrite recognizes watch events that only echo a status write by the 
     metadata: { name: 'web', resourceVersion: '7', generation: 1, labels: { a: '1' }, ...metadata },
   });
   const oldPod = makePod({ resourceVersion: '6' }, 'Pending');
+  // The last argument of `isOwnWrite` is the resourceVersion of the kubelet's latest status write.
   t.equal(isOwnWrite(makePod({}), oldPod, '7'), true);
   t.equal(isOwnWrite(makePod({}), oldPod, '6'), false, 'another client wrote later');
   t.equal(isOwnWrite(makePod({}), undefined, '7'), false, 'the pod is new to this kubelet');
@@ -76,6 +78,7 @@ t.test('the command and args of a container override the entrypoint and cmd of i
     const commandParts = commandOf({ entrypoint: [], env: {}, workingDir: '', ...image }, { command, args });
     return [...commandParts.fromImage, ...commandParts.fromSpec].join(' ');
   };
+  // `optionsTo` is the command that receives the args if the first arg is an option, such as `-c`.
   const busybox = { cmd: ['sh'], optionsTo: ['sh'] };
   t.equal(commandLine(busybox, [], []), 'sh');
   t.equal(commandLine(busybox, [], ['sleep', '1000']), 'sleep 1000');

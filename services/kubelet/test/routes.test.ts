@@ -41,6 +41,7 @@ t.test('a node routes to other nodes only, retries on failure, and restores a de
   // The route to 10.244.2.0/24 via 10.0.0.2, in the format of /proc/net/route.
   let routeTable = 'eth0\t0002F40A\t0200000A\t0003\t0\t0\t0\t00FFFFFF\t0\t0\t0\n';
   const disk = { ...world.disk, readFile: async () => new TextEncoder().encode(routeTable) };
+  // Every interval is shortened to 10 ms, so that the periodic route check runs quickly.
   const timers: typeof world.timers = Object.assign(Object.create(world.timers), {
     setInterval: (callback: () => void) => world.timers.setInterval(callback, 10),
   });

@@ -14,6 +14,7 @@ t.test(
   'shutdown marks the node NotReady, stops critical pods last, and sets the reason on each pod',
   async (t) => {
     const kubelet = virtualKubelet();
+    // The annotation sets how long a simulated container takes to exit after SIGTERM.
     kubelet.addPod('web', {}, stopDelayAnnotation('5s'));
     kubelet.addPod('hasty', { terminationGracePeriodSeconds: 1 }, stopDelayAnnotation('60s'));
     kubelet.addPod('critical', { priority: 2_000_000_000 }, stopDelayAnnotation('2s'));

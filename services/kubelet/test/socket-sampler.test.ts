@@ -47,7 +47,7 @@ t.test('a read without a full scan still updates listeners and known connections
   t.strictSame(await readSocketStates(), ['connected 5']);
 });
 
-t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => {
+t.test("the sampler reports a pod's listening ports, traffic and stalled connections", async (t) => {
   const peerServer = createServer().listen(0, peerIp);
   await once(peerServer, 'listening');
   const peerPort = Number(propertiesOf(peerServer.address()).port);
@@ -60,6 +60,8 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   const socketToPod = connect({ host: podIp, port, localAddress: peerIp });
   const world = createRealWorld({ host: 'node-1' });
   const sandbox = { id: 'u', uid: 'u', namespace: 'default', name: 'db', ip: podIp };
+  // `leaders` returns the PIDs of a pod's top-level processes. The pod `gone` has an unreadable network
+  // namespace.
   const sampler = new SocketSampler({
     timers: world.timers,
     telemetry: silentTelemetry(world, 'kubelet', 'node-1'),
@@ -77,6 +79,8 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
     peerServer.close();
     podProcess.kill();
   });
+  // A flow sums the connections with one peer and port. Its byte counts cover the time since the previous
+  // sample.
   const sampleFlows = async () => {
     const { pods } = await sampler.sample();
     return Object.fromEntries((pods[0]?.flows ?? []).map((flow) => [flow.direction, flow]));

@@ -14,6 +14,7 @@ import {
 } from './cluster.js';
 
 t.test('the stat line in /proc is parsed, whatever the name of the command', async (t) => {
+  // The CPU times (150, 50, 30 and 20 ticks) add up to 2.5 s. The RSS is 256 pages, or 1 MiB.
   const fields = ['S', 7, 42, 42, 0, -1, 0, 0, 0, 0, 0, 150, 50, 30, 20, 20, 0, 1, 0, 9, 1e6, 256, 1];
   const expectedRow = { pid: 42, parentPid: 7, session: 42, cpuNanoSeconds: 2.5e9, rssBytes: 2 ** 20 };
   for (const name of ['sh', 'a b', ') (', ''])
@@ -22,6 +23,7 @@ t.test('the stat line in /proc is parsed, whatever the name of the command', asy
 });
 
 t.test('the usage of a container includes its process sessions and their descendants', async (t) => {
+  // Each process uses a different power of ten as its CPU time, so a sum shows which processes were counted.
   const makeProcessRow = (pid: number, parentPid: number, session: number) => ({
     pid,
     parentPid,
@@ -29,8 +31,8 @@ t.test('the usage of a container includes its process sessions and their descend
     cpuNanoSeconds: 10 ** (pid % 10),
     rssBytes: 1,
   });
-  // 11 is the shim, 12 its command, 13 started its own session, 14 outlived its parent, and
-  // 15 belongs to another container.
+  // Process 11 is the container's shim, 12 is its command, 13 started its own session, 14 outlived its
+  // parent, and 15 belongs to another container.
   const processTable = [
     makeProcessRow(11, 1, 11),
     makeProcessRow(12, 11, 11),

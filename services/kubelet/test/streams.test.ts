@@ -72,6 +72,10 @@ class Caller {
   }
 }
 
+/**
+ * Calls a streaming handler as the apiserver would. `head` holds the request parameters, as opposed to the
+ * binary payload.
+ */
 function openStream(kubelet: TestKubelet, method: string, head: object) {
   const caller = new Caller();
   const handler = createStreamingHandlers({ world, runtime: kubelet.runtime })[method];
@@ -340,6 +344,7 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   const boundAddress = server.address();
   const port = typeof boundAddress === 'object' ? boundAddress?.port : undefined;
   const { caller, handlerDone } = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port });
+  // Port-forward streams have no channels, so responses are read with the channel undefined.
   caller.sendText(0, 'hello');
   await eventually('it answers', () => caller.receivedText(undefined).includes('hello'));
   caller.end();

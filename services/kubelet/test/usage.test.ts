@@ -103,6 +103,8 @@ t.test('the usage of pods and of the node is computed from two samples', async (
     const pod = shellPod(name, '', {}, { resources: { requests: { cpu: '1500m', memory: '1k' } } });
     return Object.assign(pod, { metadata: { name, uid: name }, status: { phase } });
   };
+  // `initialSamples` are taken when a container starts. The pod `brief` started and exited between the two
+  // periodic samples.
   const input = {
     previousCounters,
     currentCounters,
@@ -174,8 +176,11 @@ t.test('a pod that terminates between two samples still gets a data point', asyn
   await sampler.onContainersStarted(containerIds);
   for (const id of containerIds) await runtime.StopContainer(id, 0);
   await sampler.recordSnapshot(10_000, await new StatsCollector(dependencies).snapshot());
+  // The journal buffers the kubelet's telemetry. Its second usage line is a table with a row per pod, and
+  // `figures` names the metrics in each row.
   const [, pods] = (journal.read('usage', 0, 1e6)?.lines ?? []).map((line): UsageSample => JSON.parse(line));
   t.has(pods, { node: 'n', figures: ['memory'], rows: [['brief', 'default']] });
+  // Column 3 is the first metric: the memory in bytes.
   t.ok(Number(pods?.rows[0]?.[3]) > 100_000);
 });
 
@@ -186,6 +191,7 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
     'memory.stat': 'anon 4096\nfile 8192\nfile_mapped 100\n',
     'memory.current': '12288\n',
   };
+  // The first argument selects cgroup v2.
   const details = await readCgroupDetails(2, async (file) => files[file] ?? '');
   t.has(details, {
     userSeconds: 2,

@@ -74,7 +74,8 @@ export interface VirtualKubelet {
 
 /**
  * Creates a test kubelet: the real pod manager with a simulated runtime, an in-memory apiserver and virtual
- * time. By default, a pod has one container, `main`, which never exits.
+ * time. By default, a pod has one container, `main`, which never exits. `isStrict` enables strict mode, in
+ * which the kubelet follows Kubernetes more closely, for example in probe timing.
  */
 export function virtualKubelet(
   allocatable: Readonly<Record<string, string>> = { cpu: '2' },

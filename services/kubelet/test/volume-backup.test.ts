@@ -54,11 +54,13 @@ function writeSampleTree(folder: string): void {
 }
 
 t.test('a volume comes back with its modes, owners, times and links, also by tar', async (t) => {
+  // The volume is backed up from a. The kubelet restores it into b, and tar extracts it into c.
   const root = t.testdir({ a: { volumes: { v: {} } }, b: { volumes: { v: { later: 'x' } } }, c: {} });
   writeSampleTree(`${root}/a/${volume}`);
   const { archive, gaps } = await backUpVolume(`${root}/a`);
   t.strictSame(gaps, []);
   const target = foldersIn(`${root}/b`);
+  // `stage` returns the number of files whose owner could not be set.
   t.equal(await target.stage(volume, Readable.from([archive])), 0);
   t.strictSame(fs.readdirSync(`${root}/b/${volume}`), ['later'], 'staging changes nothing');
   await target.install(volume);
@@ -72,12 +74,16 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
   t.ok(fs.existsSync(`${root}/b/${volume}/second name`));
   t.strictSame(await backUpVolume(`${root}/unused`), { archive: Buffer.of(), gaps: [] });
+  // The last argument is the path in the PersistentVolume, which here is outside the volume directory.
   t.match((await backUpVolume(`${root}/unused`, undefined, root)).gaps, [
     /outside the cluster's directories/,
   ]);
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
 });
 
+/**
+ * Writes 12 random entries: directories (kind 0), hard links (1), symlinks (2), and otherwise sparse files.
+ */
 function writeRandomTree(treeRoot: string, seed: number): void {
   const { random } = createSimulation({ seed }).world('test');
   const randomInt = (limit: number) => Buffer.from(random.bytes(4)).readUInt32LE() % limit;

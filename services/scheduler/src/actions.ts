@@ -97,6 +97,10 @@ export class ApiActions implements SchedulerActions {
     }
   }
 
+  /**
+   * Adds the pod to the claim's `reservedFor` list, and stores `allocation` if one is given. Retries on
+   * conflicts.
+   */
   async reserveClaim(
     cachedClaim: ResourceClaim,
     { pod }: PodInfo,
@@ -130,6 +134,7 @@ export class ApiActions implements SchedulerActions {
     await this.#client.for<ResourceClaim>(resourceClaimKind).updateStatus({ ...claim, status: {} });
   }
 
+  /** Annotates the PVC with the chosen node, which triggers dynamic provisioning. */
   async selectNode({ metadata }: PersistentVolumeClaim, nodeName: string): Promise<void> {
     const { namespace, name, uid } = metadata;
     await this.#client.for<PersistentVolumeClaim>(claimKind).patch({ namespace, name }, 'merge', {

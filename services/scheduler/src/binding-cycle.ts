@@ -1,4 +1,5 @@
-// Runs the extension points that follow the choice of a node: Reserve, Permit, PreBind, Bind and PostBind.
+// Runs the extension points that follow the choice of a node: Reserve, Permit, PreBind, Bind and PostBind. A
+// `Status` is a rejection or an error, and undefined means success.
 
 import type { PermitWait, Plugin } from './framework/contract.js';
 import type { NodeInfo } from './framework/node-info.js';
@@ -87,7 +88,7 @@ async function runBindPlugins(
   return errorStatus('Bind', 'no bind plugin took the pod');
 }
 
-/** Adds the phase to the message of an error. */
+/** Adds the extension point and the plugin name to the message of an error status. */
 function withPhase(phase: string, status: Status): Status {
   const { code, plugin, reasons } = status;
   return code === 'error'

@@ -138,6 +138,7 @@ class PodEventHandler {
     if (before !== undefined && before.status?.nominatedNodeName !== pod.status?.nominatedNodeName)
       // An assumed pod needs no nomination, because its resources already count on its node.
       nominator.set(info, cache.isAssumed(key) ? '' : (pod.status?.nominatedNodeName ?? ''));
+    // `targetPodEvents` describes the changes to the pending pod itself, which may make the pod schedulable.
     if (before !== undefined && schedulingQueue.has(key))
       schedulingQueue.update(info, targetPodEvents(before, pod));
     else if (!cache.isAssumed(key)) {

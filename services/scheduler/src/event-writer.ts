@@ -87,6 +87,7 @@ export class EventWriter {
     if (series !== undefined) {
       series.count += 1;
       series.lastObservedAtMs = nowMs;
+      // Only the first repetition is written immediately. `#flushSeries` writes later counts.
       if (series.count === 2) this.#enqueue(series);
       return;
     }

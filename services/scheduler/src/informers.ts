@@ -70,6 +70,7 @@ export class Informers implements Listers {
   readonly resourceClaims: Informer<ResourceClaim>;
 
   constructor(client: Client, options: { readonly world: World; readonly log: Logger }) {
+    // With `mayBeAbsent`, an informer tolerates an apiserver that does not serve its kind.
     const createInformer = <T extends KubeObject>(kind: KindInfo) =>
       new Informer<T>(client, kind, { ...options, mayBeAbsent: true });
     this.pods = createInformer<Pod>(podKind);

@@ -21,6 +21,7 @@ void runComponent({
   start: async (world, config, flags) => {
     const configPath = flags.config;
     const commonConfig = { ...config, apiservers: flags.apiserver };
+    // `program` describes the external scheduler binary, if the flags name one.
     const program = programConfigOf(flags);
     if (program !== undefined) {
       const { startProgram } = await import('./program.js');

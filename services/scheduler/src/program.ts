@@ -31,8 +31,11 @@ export async function startProgram(
   const program = isKubernetesProgram(configuredProgram, leaseName)
     ? await withConfigCopy(world, configuredProgram, configPath)
     : configuredProgram;
+  // The external scheduler is active while it holds the leader Lease. This function is replaced once the
+  // program has started.
   let isActive = () => false;
   const services = [config.debug, whyService(new Client(transport), program, () => isActive())];
+  // Serves the debug calls over the wire protocol, which kubelab components use for RPC.
   const server = await serveWire(context, { address: config.listen, tls, services });
   const { address } = createWatchableProcess(context, { name, address: server.address, tls });
   const options = { world, telemetry, transport, tls, name, address, program };

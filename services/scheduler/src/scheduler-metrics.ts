@@ -74,6 +74,7 @@ export class SchedulerMetrics {
       'Number of pods, assumed pods and nodes in the cache.',
       ['type'],
     );
+    // Adding 0 exports the counter before the first preemption.
     this.#preemptions.add({}, 0);
     metrics.onCollect(() => {
       const { queue, cache } = readSizes();

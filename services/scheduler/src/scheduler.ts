@@ -44,6 +44,7 @@ const concurrentBindingsMax = 64;
  * How long the scheduling loop runs before it yields to the event loop, so that watch events are processed.
  */
 const timeSliceMs = 5;
+/** How often the cache drops assumed pods whose binding never appeared in the watch. */
 const expiryIntervalMs = 5_000;
 
 export interface SchedulerDependencies {
@@ -374,6 +375,7 @@ export class Scheduler {
     const note = `Successfully assigned ${info.key} to ${nodeName}`;
     const trace = span?.traceparent;
     this.#eventWriter.record(info.pod, { reason: 'Scheduled', note, trace });
+    // A step is an entry in the cluster's timeline. Its text follows the name of this component.
     const text = `chooses ${nodeName} for pod ${info.key}, and binds it`;
     tracer?.recordStep({
       kind: 'pod.bound',
@@ -403,7 +405,10 @@ export class Scheduler {
       });
   }
 
-  /** Handles a rejection by reserve, permit, preBind or bind. */
+  /**
+   * Handles a rejection by reserve, permit, preBind or bind. An empty `nominatedNode` clears the pod's
+   * nomination.
+   */
   #handleRejection(queue: SchedulingQueue, queuedPod: QueuedPod, status: Status, nominatedNode?: ''): void {
     const failure = { message: status.reasons.join(', '), nominatedNode };
     if (status.code === 'error')
@@ -482,6 +487,7 @@ function subjectAndCauses(pod: Pod, isRetry: boolean): Pick<Step, 'causes'> & { 
   // pod of the same name.
   const isOwned = pod.metadata.ownerReferences !== undefined;
   const causes: StepCause[] = isRetry ? [{ kind: 'pod.unschedulable', subject }] : [];
+  // The pod's creation is a fallback cause, which applies only if the earlier cause matches no step.
   if (isOwned) causes.push({ kind: 'pod.created', subject, otherwise: true });
   return { subject, causes };
 }

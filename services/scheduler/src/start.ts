@@ -30,6 +30,8 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
   const { tracer, metrics, journal } = telemetry;
   const scheduler = new Scheduler({ world, log, tracer, journal, name, client, configuration, metrics });
   const services = [config.debug, whyService(scheduler)];
+  // The debug calls are served over the wire protocol, kubelab's internal RPC. A standalone scheduler does
+  // not serve them.
   const server = config.isStandalone
     ? undefined
     : await serveWire(context, { address: config.listen, tls, services });

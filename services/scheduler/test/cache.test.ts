@@ -18,6 +18,7 @@ t.test('an assumed pod uses its resources until it is observed, forgotten or exp
   t.equal(requestedMilliCpu(), 0);
 
   cache.assume(makePodInfo('x', withRequests('1')), 'a');
+  // `expire` and `finishBinding` take the current time in ms. An assumed pod expires 30 s after its binding.
   t.strictSame(cache.expire(1e9), [], 'a pod does not expire while its binding is in progress');
   cache.finishBinding(makePodInfo('x'), 0);
   t.strictSame(cache.expire(29_999), []);
@@ -140,6 +141,7 @@ t.test('a snapshot caches the counts of the 256 most recently used queries', asy
   const count = (index: number) => snapshot.countByDomain({ ...podsByZoneQuery, key: `query-${index}` });
   const [oldPod, recreatedPod] = Array.from({ length: 256 }, (_, index) => count(index));
   t.equal(count(0), oldPod);
+  // The 257th query evicts query 1, which is the least recently used.
   count(256);
   t.equal(count(0), oldPod);
   t.not(count(1), recreatedPod);
@@ -151,6 +153,7 @@ t.test('domain counts are recomputed correctly after the change log overflows', 
   cache.putNode(node('a', { labels: { [zoneLabel]: 'a' } }));
   snapshot.update(cache);
   snapshot.countByDomain(podsByZoneQuery);
+  // The snapshot's change log holds 20,000 entries.
   for (let index = 0; index < 20_100; index += 1) {
     if (index % 2 === 0) cache.assume(makePodInfo('x'), 'a');
     else cache.forget(makePodInfo('x'));

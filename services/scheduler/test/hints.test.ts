@@ -38,6 +38,7 @@ const podLabelsChanged = (before: PodOptions, after: PodOptions) =>
   podEvent('AssignedPod/UpdateLabel', before, after);
 const podScaledDown = (after: PodOptions) =>
   podEvent('AssignedPod/ScaleDown', withRequests('2', '2Gi'), after);
+/** The rejected pod itself gains a toleration for `key`. Without a key, the pod tolerates every taint. */
 const tolerationAdded = (key?: string) =>
   podEvent(
     'TargetPod/UpdateToleration',

@@ -69,6 +69,7 @@ t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver',
   const name = 'kubelab.dev/local';
   const listers = {
     storageClasses,
+    // The StorageClass `made` provisions volumes with this driver.
     claims: listerOf([makePvc('data', { storageClassName: 'made' })]),
     csiDrivers: listerOf([{ ...baseObject(name), spec: { preventPodSchedulingIfMissing: true } }]),
     csiNodes: listerOf([{ ...baseObject('b'), spec: { drivers: [{ name, nodeID: 'b' }] } }]),

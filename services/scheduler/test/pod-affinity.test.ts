@@ -43,6 +43,7 @@ const namespaces = listerOf<Namespace>(
   })),
 );
 
+/** `pods` are already bound. `expected` is the chosen node or the failure message. */
 const filterCases: readonly (Partial<ClusterOptions> & {
   title: string;
   incomingPod: Pod;
@@ -233,6 +234,7 @@ apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: InterPodAffinity, args: ${text} }] }]`;
 
+/** `expected` has the plugin's score for each node, or is undefined if the plugin skips scoring. */
 const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
   incomingPod: Pod;

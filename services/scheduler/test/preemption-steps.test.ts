@@ -1,3 +1,5 @@
+// Tests how the DefaultPreemption plugin selects victims and candidate nodes.
+
 import { setImmediate as settled } from 'node:timers/promises';
 import { type Pod, statusErrors } from '@kubelab/api';
 import t from 'tap';
@@ -44,6 +46,8 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
     makePod('idle', { on: 'a' }),
     makePod('foreign', { on: 'a', namespace: 'other', ...webLabels }),
   ];
+  // Each row has a title, the options of the existing pod x, the options of the preemptor, and the expected
+  // victims.
   const cases: [string, placed: PodOptions, wanted: PodOptions, victims: string][] = [
     ['anti-affinity', webLabels, withAntiAffinity(termForApp('web')), 'x'],
     ["the victim's anti-affinity", withAntiAffinity(termForApp('web'), termForApp('db')), webLabels, 'x'],
@@ -86,6 +90,8 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
 
 t.test('the search stops with enough candidates, if one of them violates no disruption budget', async (t) => {
   const nodeNames = [...'abcd'];
+  // Each node runs one pod of the same name. Priorities fall from a to d, so the last node that is searched
+  // has the best victim.
   const pods = nodeNames.map((on, index) =>
     makePod(on, { on, priority: 9 - index, labels: { on }, ...wholeNodeRequests }),
   );
@@ -121,6 +127,8 @@ t.test('the search stops with enough candidates, if one of them violates no disr
 });
 
 t.test('a nominated pod preempts again unless a victim is terminating on its usable node', async (t) => {
+  // Each row has overrides for the terminating pod x, overrides for its DisruptionTarget condition, and the
+  // expected new victims.
   const cases: [PodOptions, condition: object, victims: string][] = [
     [{}, {}, ''],
     [{ deleting: false }, {}, 'y'],

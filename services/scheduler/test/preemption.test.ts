@@ -261,6 +261,7 @@ for (const {
   t.test(title, async (t) => {
     const testCluster = createCluster(options);
     const decision = testCluster.schedule(preemptor);
+    // The pod fits on no node in this cycle, even if preemption nominates a node for the next cycle.
     t.equal(decision.kind, 'unfit');
     if (decision.kind !== 'unfit') return;
     t.equal(decision.nominatedNode === '' ? undefined : decision.nominatedNode, expectedNode);
@@ -306,7 +307,7 @@ t.test('resources for a nominated pod are not given to pods with a lower priorit
   );
 });
 
-t.test('a what-if request does not preempt pods', async (t) => {
+t.test('a dry run does not preempt pods', async (t) => {
   const { schedule, preemptions } = createCluster({ nodes: [nodeA], pods: [lowPriorityPod('x', 'a')] });
   t.match(schedule(highPriorityPod(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
   t.strictSame(preemptions, []);
@@ -328,6 +329,7 @@ t.test('simulating preemption leaves the topology spread counts unchanged', asyn
     nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
   });
+  // This cycle simulates the removal of pod x. The next cycle must still count x.
   schedule(makePod('high', { priority: 1, ...spreadOptions }));
   t.match(schedule(makePod('low', { priority: 0, ...spreadOptions })), {
     kind: 'unfit',

@@ -1,3 +1,6 @@
+// Tests `withConfigCopy`, which prepares the arguments and configuration file of an external kube-scheduler
+// binary.
+
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { withConfigCopy } from '../src/program.js';

@@ -157,7 +157,7 @@ t.test('a pod is scheduled after its last gate was removed', async (t) => {
   t.equal(queue.tryTake()?.info.key, 'default/p');
 });
 
-t.test('activate ends the backoff', async (t) => {
+t.test('activate() moves an unschedulable pod to the active queue without a backoff', async (t) => {
   const { queue, addPod, rejectNext } = setUp();
   addPod(makePod('p'));
   rejectNext('NodeResourcesFit');

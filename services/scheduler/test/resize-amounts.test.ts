@@ -2,7 +2,10 @@ import type { ContainerStatus, Pod } from '@kubelab/api';
 import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 
-/** Tests the requests of a pod during a resize (KEP-1287). */
+/**
+ * Builds a pod during an in-place resize (KEP-1287). `reason` is the reason of its PodResizePending
+ * condition, if it has one.
+ */
 function makeResizingPod(requestedCpu: string, allocatedCpu: string | undefined, reason?: string): Pod {
   const baseStatus = { name: 'c', image: '', imageID: '', ready: true, restartCount: 0 };
   const containerStatus: ContainerStatus =

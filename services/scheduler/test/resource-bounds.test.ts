@@ -149,7 +149,8 @@ t.test('images of all containers count, with or without a tag', async (t) => {
     initContainers: [{ name: 'db', image: 'db:1' }],
     containers: [{ name: 'web', image: 'hub:5000/web' }],
   });
-  // Half of the nodes have 2,024 MiB: (1012 - 23) / (2000 - 23).
+  // The two images total 2,024 MiB on half of the nodes, which counts as 1,012 MiB. That is halfway between
+  // the score's bounds of 23 MiB and 2,000 MiB.
   t.strictSame(
     scoresOf(
       createCluster({ nodes: [node('a', { images }), node('b')] }).schedule(incomingPod),

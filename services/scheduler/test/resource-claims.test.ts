@@ -71,6 +71,8 @@ function clusterWithClaims(...claims: ResourceClaim[]) {
 
 t.test('a pod runs where its devices are, and waits for claims that it cannot use', async (t) => {
   const ownedBy = (uid: string, controller = true) => ({ ownerReferences: [{ uid, controller }] });
+  // Pod p is the controller of the claim `own` only. `odd` has an unknown DeviceClass. `near` and `anywhere`
+  // are already allocated.
   const { schedule, plugin } = clusterWithClaims(
     makeClaim('own', {}, ownedBy('uid-default-p')),
     makeClaim('foreign', {}, ownedBy('other')),
@@ -85,6 +87,8 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     ...podWithTemplate,
     status: { resourceClaimStatuses: [{ name: 'c', resourceClaimName }] },
   });
+  // `expected` matches the chosen node or the failure message. `isQueued` is whether preEnqueue admits the
+  // pod.
   for (const [incomingPod, expected, isQueued] of [
     [podWithClaims('own', 'own'), /^b$/, true],
     [podWithClaims('near', 'anywhere'), /^b$/, true],

@@ -23,6 +23,7 @@ async function setUp(
   const world = { ...simulation.world('scheduler-0'), kubernetesVersion };
   const { log, journal } = silentTelemetry(world, 'scheduler', 'scheduler-0');
   const metrics = new Metrics();
+  // The journal is the telemetry buffer from which the history service collects scheduling decisions.
   const journalEntries: unknown[] = [];
   const scheduler = new Scheduler({
     journal: {
@@ -132,6 +133,7 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
     metadata: { name: 'late' },
     ...delayedBinding,
   });
+  // 70 pods exceed the scheduler's limit of 64 concurrent bindings.
   const podNames = Array.from({ length: 70 }, (_, index) => `db-${index}`);
   for (const claimName of podNames) {
     const spec = { storageClassName: 'late', accessModes: ['ReadWriteOnce'] };
@@ -272,7 +274,7 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
   t.equal(nodeOf('stranger'), undefined);
 });
 
-t.test('decisions are stored; a what-if request changes nothing', async (t) => {
+t.test('decisions are stored; a dry run with whatIf() changes nothing', async (t) => {
   const { api, advance, scheduler, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   api.put('nodes', node('b', { unschedulable: true }));
@@ -314,6 +316,8 @@ t.test('repeated failures of an unchanged pod form an event series with a final 
   const { api, advance, putPod } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
   putPod(makePod('p'));
+  // An unschedulable pod is retried about every five minutes. A series is written at count 2, and again after
+  // it ends.
   await advance(1_400_000);
   t.match(api.list('events'), [{ action: 'Scheduling', series: undefined }, { series: { count: 2 } }]);
   api.remove('pods', 'default/p');

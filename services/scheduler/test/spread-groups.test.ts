@@ -43,6 +43,8 @@ t.test("default constraints count the pods that match the pod's Services and its
   );
   const listerWith = <Spec>(kind: string, spec: Spec) =>
     listerOf([{ apiVersion: 'v1', kind, metadata: metadataFor('web'), spec }]);
+  // Each row has the apiVersion and kind of the pod's controller, the Service's selector, and the feasible
+  // nodes.
   for (const [apiVersion, kind, selector, expected] of [
     ['apps/v1', 'ReplicaSet', undefined, 'a'],
     ['apps/v1', 'ReplicaSet', tierLabel, 'b'],

@@ -53,6 +53,7 @@ const taintedNodeInZoneC = node('c1', {
   taints: [{ key: 'k', effect: 'NoSchedule' }],
 });
 
+/** `pods` are already bound. `expected` is the chosen node or the failure message. */
 const filterCases: readonly (Partial<ClusterOptions> & {
   title: string;
   incomingPod: Pod;
@@ -125,7 +126,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'a2',
   },
   {
-    title: 'a pod that does not select itself',
+    title: "the incoming pod need not match its constraint's selector",
     incomingPod: {
       ...podWithSpread(makeConstraint()),
       metadata: { name: 'p', namespace: 'default', labels: {} },
@@ -230,6 +231,7 @@ kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: PodTopologySpread, args: ${text} }] }]`;
 const podWithoutConstraints = makePod('p', { labels: { app: 'a' } });
 
+/** `expected` has the plugin's score for each node, or is undefined if the plugin skips scoring. */
 const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
   incomingPod: Pod;

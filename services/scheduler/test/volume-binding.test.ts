@@ -89,6 +89,8 @@ t.test('a PVC keeps its chosen node until the binding times out', async (t) => {
 
 t.test('the wait for a volume ends as soon as its outcome is known', async (t) => {
   const cases: [(state: ReturnType<typeof reserveNodeA>['state']) => unknown, RegExp][] = [
+    // Each row has a change that happens while PreBind waits, and the expected result. `fill` replaces the
+    // list's only object.
     [({ claims }) => claims.fill(boundPvc('data', 'near')), /^bound$/],
     [({ claims }) => claims.fill(boundPvc('data', 'far')), /pv "far" node affinity doesn't match node "a"/],
     [({ claims }) => claims.fill(dynamicPvc), /provisioning failed for PVC "data"/],
@@ -104,6 +106,7 @@ t.test('the wait for a volume ends as soon as its outcome is known', async (t) =
     );
     state.onPoll = () => change(state);
     t.match(await bind(), expected);
+    // PreBind returns after a single poll interval of 250 ms.
     t.strictSame([state.nowMs, writes], [250, []]);
   }
 });

@@ -1,5 +1,6 @@
 // Tests on which nodes a pod's volumes can be used. Expected values list the feasible nodes: 'ab' means nodes
-// a and b, and '' means none.
+// a and b, and '' means none. In the shared `storageClasses`, `late` (the default) binds only existing PVs,
+// and `made` provisions dynamically.
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
@@ -147,6 +148,7 @@ t.test('a volume is provisioned where its driver reports enough capacity (KEP-14
 });
 
 t.test("a node's limit counts attached volumes, and those that will be provisioned", async (t) => {
+  // Each node allows one volume of the driver `d`. The volume v is already attached to node a.
   const spec = { attacher: 'd', nodeName: 'a', source: { persistentVolumeName: 'v' } };
   const listers = {
     storageClasses: listerOf([storageClass('late', 'd'), storageClass('free', 'other')]),

@@ -1,4 +1,6 @@
-// Table tests for the volume plugins, on nodes a and b. volume-objects.ts defines the StorageClasses.
+// Table tests for the volume plugins, on nodes a and b. The StorageClass `late` (the default) binds only
+// existing PVs, `made` provisions dynamically, `zonal` provisions in zone b only, and `now` uses Immediate
+// binding.
 
 import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import t from 'tap';
@@ -293,7 +295,7 @@ t.test('a volume that is reserved for one pod is not used for the next one', asy
   t.equal(outcomeOf(testCluster.schedule(podWithPvcs('y'))), 'b');
 });
 
-t.test('a pod is bound after its PVCs', async (t) => {
+t.test('preBind selects the node for provisioning, and succeeds once the PVC is bound', async (t) => {
   const dataPvc = makePvc('data', { storageClassName: 'made' });
   const selections: string[] = [];
   const testCluster = createCluster({

@@ -8,6 +8,7 @@ import { whyService } from '../src/record/why-service.js';
 import { makePod } from './support.js';
 
 const whatIfCalls: string[] = [];
+/** `looked` is the number of evaluated nodes, and `refused` lists the rejected nodes. */
 const makeDecision = (podKey: string): DecisionRecord => ({
   pod: podKey,
   timeMs: 0,
@@ -42,10 +43,11 @@ const context = {
   trace: undefined,
   signal: new AbortController().signal,
 };
+/** Calls an RPC method directly. `head` is the JSON part of a request or response. */
 const callMethod = async (method: string, head: unknown, isLeader = true) =>
   (await createService(isLeader).unary?.[method]?.({ head, payload: noBytes }, context))?.head;
 
-t.test('operators have access, components and users do not', async (t) => {
+t.test('only members of the group kubelab:operators have access', async (t) => {
   const { authorize } = createService(true);
   t.doesNotThrow(() =>
     authorize?.({ commonName: 'admin', organizations: ['kubelab:operators'] }, 'debug.decisions'),

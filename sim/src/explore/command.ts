@@ -4,8 +4,9 @@ import { type Exploration, explore } from './explore.js';
 import type { Bounds } from './group.js';
 
 /**
- * The limits of each search. The first two searches take under a minute on an idle CPU, and the third takes
- * several minutes.
+ * The limits of each search. A campaign is an election timeout, and a deviation is a lost message or a
+ * reordered message or disk write. The first two searches take under a minute on an idle CPU, and the third
+ * takes several minutes.
  */
 const defaultBounds: readonly Bounds[] = [
   { members: 3, campaigns: 2, proposals: 1, crashes: 0, deviations: 0 },
@@ -25,6 +26,7 @@ export async function runExplore(options: {
   readonly progress: (line: string) => void;
 }): Promise<boolean> {
   const { statesMax, plantedBug, json, print, progress } = options;
+  // A planted bug is a deliberate defect in Raft, which checks that the search finds violations.
   const core = await importWithBug('@kubelab/etcd-raft/core', plantedBug);
   for (const bounds of defaultBounds) {
     const result = explore(bounds, {
@@ -51,6 +53,7 @@ function formatResult(
   { states, transitions, depth, complete, violation }: Exploration,
 ): string[] {
   const sizeText = `${states} states, ${transitions} steps between them, runs of up to ${depth} steps`;
+  // `story` lists the steps that lead to the violation.
   if (violation !== undefined)
     return [
       `${formatBounds(bounds)}: violated (${sizeText})`,

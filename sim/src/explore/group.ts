@@ -52,7 +52,7 @@ interface Member {
   raft: Raft;
   hardState: HardState;
   entries: readonly Entry[];
-  /** The Ready that the disk is writing. */
+  /** The batch of Raft state and entries (etcd's Ready) that is being written to disk. */
   writing: Ready | undefined;
 }
 
@@ -249,8 +249,8 @@ export class RaftGroup {
   }
 
   /**
-   * Does what RaftNode does in its loop (services/etcd-raft/src/server/replication/raft-node.ts), one member
-   * at a time.
+   * Sends, persists and applies Raft's output, like the loop of RaftNode
+   * (services/etcd-raft/src/server/replication/raft-node.ts), one member at a time.
    */
   #processReady(member: Member): void {
     const { raft } = member;

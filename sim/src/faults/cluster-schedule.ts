@@ -13,6 +13,7 @@ export interface ClusterFaultEntry {
   readonly faults: readonly HostFault[];
 }
 
+/** `both` is listed twice, so that half of the partitions block both directions. */
 const directions = ['both', 'both', 'in', 'out'] as const;
 const downMsMax = 15_000;
 const durationMsMax = 40_000;
@@ -26,6 +27,10 @@ export interface FaultHosts {
   readonly watchers: readonly string[];
 }
 
+/**
+ * Picks a random fault for `target`: a kill, a pause, a partition from all hosts or from one host, or added
+ * latency.
+ */
 function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHosts): HostFault[] {
   const drawDurationMs = (msMax = durationMsMax) => 200 + random.next() * random.next() * msMax;
   const direction = directions[random.int(directions.length)] ?? 'both';

@@ -3,6 +3,7 @@ import type { Simulation } from '@kubelab/world';
 import type { SimulationRecorder } from '../recording.js';
 import { describeFaultBriefly, type HostFault } from './host-fault.js';
 
+/** The longest duration of an fsync on a simulated disk without faults. */
 export const healthySyncMsMax = 2;
 
 export interface InjectorDependencies {
@@ -42,8 +43,8 @@ export class FaultInjector {
   }
 
   /**
-   * Adds a fault to the timeline and the recording, without injecting it. A fault without `durationMs` lasts
-   * until heal().
+   * Adds a fault to the timeline (the run's text log) and to the recorder, without injecting it. A fault
+   * without `durationMs` lasts until heal().
    */
   recordFault(id: string, fault: object, text: string, durationMs: number | undefined): void {
     const { note, recorder, simulation } = this.#dependencies;
@@ -101,6 +102,10 @@ export class FaultInjector {
     simulation.schedule(20, () => restart(name));
   }
 
+  /**
+   * Breaks a fault down into effects, each on the single host `at`. The effect `asleep` pauses the host, and
+   * `kill` and `down` crash it.
+   */
   #effectsOf(fault: HostFault): readonly Effect[] {
     return faultTypeOf(fault.kind).effects(fault, {
       instanceNames: this.#dependencies.hosts(),

@@ -14,6 +14,7 @@ import {
 /** The time limit for a series of leader crashes (the fault kind `hunt`), in case no leader is elected. */
 const crashSeriesMsMax = 6_000;
 const leaderPollMs = 5;
+/** How long a member stays down while its log is corrupted. */
 const corruptionDownMs = 120;
 
 /**
@@ -83,6 +84,10 @@ export class FaultRunner {
     else this.#startSimulatedFault(id, fault, name);
   }
 
+  /**
+   * Starts a fault that exists only in the etcd simulation. `hunt` crashes one leader per entry of `strikes`,
+   * and `rot` corrupts a log. `#admin` performs leadership and membership changes.
+   */
   #startSimulatedFault(id: number, fault: SimulatedFault, name: string): void {
     const { injector } = this;
     const durationMs = fault.kind === 'failingDisk' ? fault.durationMs : 0;
@@ -113,6 +118,7 @@ export class FaultRunner {
         this.#crashSeriesUntilMs = 0;
         return undefined;
       }
+      // `cut` means that the leader is partitioned for the `aliveMs` until it crashes.
       if (crash.cut)
         this.injector.inject(partitionHost(leader, this.#store.members(), 'both', crash.aliveMs));
       return this.#simulation.schedule(crash.aliveMs, () => {

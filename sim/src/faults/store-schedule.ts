@@ -27,6 +27,7 @@ export type SimulatedFault =
   | { readonly kind: 'transfer' | 'grow' | 'remove' | 'replace' };
 
 export interface LeaderCrash {
+  /** How long the leader keeps running before it crashes. */
   readonly aliveMs: number;
   /** Whether the leader is cut off from the other members before it crashes. */
   readonly cut: boolean;
@@ -36,6 +37,7 @@ export interface LeaderCrash {
 export const initialMembers = 3;
 const leaderCrashesMax = 14;
 
+/** `both` is repeated to make two-way partitions more likely. */
 const directions = ['both', 'both', 'both', 'in', 'out'] as const;
 
 /**
@@ -98,6 +100,7 @@ function faultOn(target: TargetedFault['target'], fault: WithoutTarget<HostFault
   return { target, fault: (name) => [{ ...fault, target: name }] };
 }
 
+/** Kills all members at once. `downMs` has the downtime of each member. */
 function powerCut(downMs: readonly number[]): TargetedFault {
   return {
     fault: (_, members) =>

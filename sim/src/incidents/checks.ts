@@ -1,5 +1,6 @@
 // Checks the incident reports of the history service (history-0) against what actually happened in a
-// simulation. Each check yields a message per mismatch.
+// simulation. Each check yields a message per mismatch. The messages call an incident report a story. A step
+// is one event in a report's timeline.
 
 import type { Interval } from '@kubelab/history/availability';
 import type { Incident, IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
@@ -33,6 +34,10 @@ const totalMs = (periods: readonly Period[]) =>
   periods.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
 const overlaps = (a: Period, b: Period) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
 const affectsApi = ({ victim }: Fault) => /^(etcd-raft|apiserver)/.test(victim);
+/**
+ * The step that must report each kind of fault. `ended` means that a process exited, and `silent` that it
+ * stopped responding.
+ */
 const stepKindByAction = {
   kill: 'component.ended',
   pause: 'component.silent',
@@ -138,6 +143,7 @@ function* checkStepsHappened(
     ).length;
     if (count !== 1) yield `an election is told ${count} times`;
   }
+  // The negative slack counts only faults that overlap long enough to be detected.
   const isQuorumLost = faults.some(
     ({ fromMs }) => activeEtcdFaults(fromMs + estimateToleranceMs, -estimateToleranceMs).length >= 2,
   );
@@ -150,6 +156,8 @@ function* checkWriteOutages(
   { faults, writeWaits }: GroundTruth,
   incidents: readonly Incident[],
 ): Iterable<string> {
+  // An incident's `effect` is its impact on clients. `noWrites` lists the intervals in which the API accepted
+  // no writes.
   const reportedOutages = ({ effect }: Incident) => (effect?.noWrites ?? []).map(toPeriod);
   yield* compareOutages('writes', writeWaits, incidents.flatMap(reportedOutages));
   for (const incident of incidents) {

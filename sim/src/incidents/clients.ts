@@ -13,6 +13,7 @@ import { apiservers, tlsOf, wireAddressOf } from '../kubernetes/control-plane.js
 
 const writeIntervalMs = 300;
 const fastWritesAfterErrorMs = 1_000;
+/** While no outage is expected, writes are this many times less frequent. */
 const idleSlowdownFactor = 7;
 const unsampledTraceparent = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-00`;
 const connectIntervalMs = 100;
@@ -86,8 +87,9 @@ export class SteadyWriter {
 }
 
 /**
- * Connects to each Service through a model of kube-proxy, which uses the real ConnectionCounter. Hollow pods
- * have no network, so a connection succeeds if a ready endpoint has the right port and its container runs.
+ * Connects to each Service through a model of kube-proxy, which uses the real ConnectionCounter. Simulated
+ * pods have no network, so a connection succeeds if a ready endpoint has the right port and its container
+ * runs.
  */
 export class ServiceCaller {
   readonly failures: { readonly service: string; readonly timeMs: number }[] = [];

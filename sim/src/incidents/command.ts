@@ -17,9 +17,11 @@ interface IncidentsCommand {
    * prints a line of JSON for each seed.
    */
   readonly mode: 'many' | 'print' | 'worker';
+  /** The first seed. The run covers `count` seeds, of which a worker process takes every `step`th. */
   readonly from: number;
   readonly count: number;
   readonly step: number;
+  /** The number of worker processes. */
   readonly jobs: number;
   /** A bug to plant in the history service on purpose, to verify that the checks detect it. */
   readonly planted: HistoryBug | undefined;
@@ -32,6 +34,7 @@ interface SeedResult {
   readonly violation: readonly string[] | undefined;
 }
 
+/** Formats a time as MM:SS.mmm. */
 const formatTime = (ms: number) => new Date(ms).toISOString().slice(14, 23);
 
 function incidentLines({ id, effect, steps }: Incident): string[] {
@@ -74,7 +77,9 @@ export async function runIncidentsCommand(command: IncidentsCommand): Promise<bo
     for (let seed = from; seed < from + count; seed += step) printResult(await runSeed(seed, command));
     return true;
   }
+  // The flag `--stories` makes the worker processes run this command.
   const seedRange = { from, count, jobs, planted, flags: ['--stories'] };
+  // The callback returns whether to continue. With a planted bug, the first failing seed stops the run.
   const { passed, failed, crashed, seconds } = await runSeeds<SeedResult>(
     seedRange,
     (result) => printResult(result) || planted === undefined,

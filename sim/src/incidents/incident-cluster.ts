@@ -26,8 +26,8 @@ const etcdSettings = {
 };
 
 /**
- * An event recorded independently of the history service. Its kind and subject are named like those of
- * incident steps.
+ * An event recorded independently of the history service. Its kind and subject are named like those of the
+ * events in an incident report, such as `pod.bound` and `pod/default/web`.
  */
 export interface ObservedEvent {
   readonly kind: string;
@@ -169,6 +169,7 @@ export class IncidentCluster {
     return incidents;
   }
 
+  /** Calls an RPC method of the history service. `head` holds the request parameters. */
   async #query<T>(method: string, head: object): Promise<T> {
     const world = this.simulation.world('reader');
     const context = { world, telemetry: silentTelemetry(world, 'cli', 'reader'), links: createLinks() };

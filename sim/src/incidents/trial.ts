@@ -13,9 +13,13 @@ import type { Fault, PlannedFault } from './schedule.js';
  * Node failures affect only the pod of a fourth Service, `web`.
  */
 const patchedServices = ['shop', 'cart', 'mail'];
+/** How long the writer runs at its full rate around each fault and repair. */
 const fastWritesMs = 1_000;
 const safeNode = 'node-3';
-/** After the last repair, the incidents have this long to be resolved. */
+/**
+ * After the last repair, the trial waits `first` seconds, and then up to `max` more seconds for all incidents
+ * to be resolved.
+ */
 const resolveWaitSeconds = { first: 4, max: 60 };
 
 /**
@@ -170,8 +174,8 @@ export class IncidentTrial {
   }
 
   /**
-   * Applies a bad patch to the Service and waits until connections fail. This is delayed while the API or the
-   * controller-manager is down.
+   * Applies a bad patch to the Service and waits until connections fail. The failure is delayed while the API
+   * or the controller-manager is down.
    */
   async #breakService(fault: Fault, spec: object): Promise<void> {
     fault.sentAtMs = this.scene.nowMs;
@@ -196,6 +200,7 @@ export class IncidentTrial {
   }
 }
 
+/** Builds a one-replica Deployment. `web` avoids `safeNode`, and the other Deployments run only there. */
 function workload(name: string): KubeObject {
   const { spec, ...deploymentFields } = makeDeployment(name, 1, {});
   const matchFields = [

@@ -11,10 +11,12 @@ const bugColumnWidth = 26;
 /** The parsed flags of `npm run sim -- --cluster`. */
 export interface ClusterCommand {
   readonly seed: number | undefined;
+  /** The number of seeds to run, starting at the seed `from`. If `seed` is set, only that seed runs. */
   readonly seeds: number | undefined;
   readonly from: number;
   /** A worker process runs every Nth seed of its range. */
   readonly step: number;
+  /** The duration of the fault phase, in virtual minutes. */
   readonly minutes: number | undefined;
   /**
    * The name of a controller bug to insert on purpose, or `all`. Used to verify that the simulation detects
@@ -52,6 +54,10 @@ export function runClusterCommand(command: ClusterCommand, output: Output): Prom
   return runManySeeds(command, output);
 }
 
+/**
+ * Prints each seed's result as a line of JSON for the parent process. The `story`, which is the run's
+ * timeline, is left out.
+ */
 async function runWorker(command: ClusterCommand, plantedBug: ControllerBug | undefined, { print }: Output) {
   const { from, seeds = 1, step, minutes } = command;
   for (let seed = from; seed < from + seeds; seed += step)
@@ -89,6 +95,7 @@ function printTimeline({ story, violation, schedule }: ClusterRunResult, { print
   for (const line of story) print(line);
   if (violation === undefined) return;
   print(`\n${violation.property}: ${violation.message}`);
+  // In a cluster run, `schedule.clients` lists the IDs of the simulated user's actions.
   print(`(${schedule.faults.length} faults, ${schedule.clients.length} actions)`);
 }
 

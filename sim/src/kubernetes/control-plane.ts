@@ -44,6 +44,7 @@ export function simulatedApiserverConfig(config: ComponentConfig): ApiserverConf
   };
 }
 
+/** `members` is the number of etcd members. */
 export function startSimulatedApiserver(
   world: World,
   config: ComponentConfig,
@@ -72,6 +73,7 @@ export function startSimulatedScheduler(world: World, config: ComponentConfig): 
   return startScheduler(world, { ...config, apiservers });
 }
 
+/** Starts the history service, which collects events from `componentHosts` and builds incident reports. */
 export function startSimulatedHistory(
   world: World,
   config: ComponentConfig,

@@ -23,6 +23,7 @@ export class History {
   readonly #objects = new Map<string, KubeObject>();
   readonly #listeners: ((change: Change) => void)[] = [];
   readonly #revisionByKey = new Map<string, number>();
+  /** The number of puts and deletions seen so far. */
   writeCount = 0;
   revision = 0;
 
@@ -58,6 +59,8 @@ export class History {
         for await (const { events, header, fragment } of watch) {
           for (const { type, kv } of events)
             this.#applyChange(decoder.decode(kv.key), kv.modRevision, type === 'put' ? kv.value : undefined);
+          // `revision` is the latest revision whose events have all arrived. After a fragment, more events of
+          // the same revision may follow.
           this.revision = fragment === true ? header.revision - 1 : header.revision;
         }
       } catch (error) {

@@ -59,6 +59,7 @@ export class Machine extends HollowRuntime {
   }
 
   override async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
+    // Only a pod that has no sandbox yet gets a start delay.
     if (!this.has(config.uid)) await this.#waitUpTo(startMsMax);
     return super.RunPodSandbox(config);
   }

@@ -99,6 +99,7 @@ export function makeService(
 }
 
 export function makeJob(name: string, hasTtl: boolean, workSeconds: number): KubeObject {
+  // The annotation makes the simulated container exit after this time.
   const annotations = { 'hollow.kubelab.dev/run-duration': `${workSeconds}s` };
   const baseSpec = {
     completions: 3,

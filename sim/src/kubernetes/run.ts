@@ -53,6 +53,7 @@ export interface ClusterRunResult {
   readonly violation: { readonly property: string; readonly message: string } | undefined;
   /** The timeline of the run, one line per event. */
   readonly story: readonly string[];
+  /** A hash of the simulation's events, which is the same for identical runs. */
   readonly hash: string;
   readonly events: number;
   readonly writes: number;
@@ -109,6 +110,7 @@ class ClusterRun {
     this.#faults = drawClusterFaults(random, hosts, { ...faultWindow, everyMsMax: faultEveryMsMax }).filter(
       ({ id }) => schedule === undefined || schedule.faults.includes(id),
     );
+    // In a cluster run, `schedule.clients` lists the IDs of the simulated user's actions.
     this.#actions = drawActions(random, this.#cluster.nodeNames, faultWindow).filter(
       ({ id }) => schedule === undefined || schedule.clients.includes(String(id)),
     );
@@ -155,6 +157,7 @@ class ClusterRun {
         if (duplicate !== undefined) this.#fail(duplicate);
       };
     cluster.start();
+    // The constructor subscribes to etcd changes, so the instance need not be kept.
     new ClusterInvariants({
       history: this.#history,
       nowMs: () => simulation.nowMs,
@@ -169,6 +172,7 @@ class ClusterRun {
       (host) => new Watcher(cluster.adminClient(host), (violation) => this.#fail(violation)),
     );
     await this.#runUntilSettled(user.createInitialObjects(), readyTimeoutMs);
+    // The property `calm` requires the cluster to converge before any fault is injected.
     if (!(await this.#runUntil(setupTimeoutMs, () => this.#convergenceProblems().length === 0)))
       return this.#failTimedOut('calm', setupTimeoutMs, this.#convergenceProblems());
     this.#note('the cluster is at rest; faults begin');

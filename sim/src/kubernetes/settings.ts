@@ -7,6 +7,10 @@ export interface ClusterSettings {
   readonly nodes: number;
   /** The settings of the etcd members. */
   readonly store: {
+    /**
+     * Whether the Raft leader serves reads under a time-based lease, without confirming its leadership each
+     * time.
+     */
     readonly leaseReads: boolean;
     readonly durableState: boolean;
     readonly snapshotEntries: number;
@@ -32,5 +36,6 @@ export function drawClusterSettings(random: Random): ClusterSettings {
 
 export function describeClusterSettings({ members, nodes, store, faultEveryMsMax }: ClusterSettings): string {
   const state = store.durableState ? 'state in a database' : 'state in memory';
+  // The average gap between faults is half of the maximum, hence the division by 2000.
   return `${members} store member${members === 1 ? '' : 's'} (${state}), 2 apiservers, 2 controller-managers, 2 schedulers, ${nodes} nodes, a fault every ${faultEveryMsMax / 2000} s`;
 }

@@ -65,6 +65,7 @@ export class SimulatedCluster {
     this.#simulation = simulation;
     this.#options = options;
     const { settings, withLogs, withHistory } = options;
+    // The two settings with the value 0 are placeholders. Only the etcd-only simulation reads them.
     this.store = new SimulatedStore(simulation, {
       settings: { ...settings.store, faultEveryMsMax: 0, lastCrash: 0 },
       withLogs,
@@ -156,7 +157,7 @@ export class SimulatedCluster {
     }
   }
 
-  /** Whether all components serve and are ready. */
+  /** Whether all components other than etcd are running and ready. */
   isReady(): boolean {
     return [...this.#hosts.values()].every(({ runningComponent }) => runningComponent?.ready() === true);
   }

@@ -64,10 +64,14 @@ export class Watcher {
           `${this.#name}: ${kind.kind} ${name} ${eventType} to ${version} after ${lastVersion}`,
         ),
       );
+    // A deleted object gets an infinite version, so that any later event for its UID is a violation.
     this.#versionByUid.set(uid, eventType === 'deleted' ? Number.POSITIVE_INFINITY : version);
   }
 
-  /** Lists the differences between the informer caches and etcd. */
+  /**
+   * Lists the differences between the informer caches and `history`, which has the objects that etcd
+   * currently stores.
+   */
   findMismatches(history: History): string[] {
     return this.#informers.flatMap(({ kind, informer }) => {
       const describe = (object: KubeObject, version: string | number | undefined) =>

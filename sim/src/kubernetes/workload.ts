@@ -43,6 +43,10 @@ const scalableWorkloads: readonly (readonly [kind: 'deployment' | 'statefulset',
   ['statefulset', 'cache'],
 ];
 
+/**
+ * One user action. `podFraction`, in [0, 1), selects a position in the sorted pod list. A 'temporary' action
+ * creates a Deployment and a Service, and deletes them after `deleteAfterMs`.
+ */
 export type ActionKind =
   | { readonly kind: 'scale' | 'roll'; readonly workloadIndex: number; readonly replicas: number }
   | { readonly kind: 'deletePod'; readonly podFraction: number }
@@ -60,6 +64,7 @@ export interface Action {
   readonly kind: ActionKind;
 }
 
+/** Schedules a random action every 1 to 13 seconds. */
 export function drawActions(
   random: Random,
   nodes: readonly string[],
@@ -105,7 +110,7 @@ export function describeAction({ kind }: Action): string {
   }
 }
 
-/** A user of the cluster, who retries each request until it succeeds. */
+/** A user of the cluster, who retries each request until it succeeds or `retryTimeoutMs` has passed. */
 export class SimulatedUser {
   readonly #world: World;
   readonly #client: Client;

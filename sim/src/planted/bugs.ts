@@ -195,7 +195,7 @@ export const controllerBugs = {
   },
 } as const satisfies Readonly<Record<string, PlantedBug>>;
 
-/** Bugs in incident reporting, in services/history. */
+/** Bugs in services/history, which writes a report (a "story") for each incident. */
 export const historyBugs = {
   recoveryAtRepair: {
     effect: 'the recovery is the moment of the repair, whatever clients got',

@@ -30,9 +30,9 @@ export function ports(port: number) {
 }
 
 /**
- * Returns the addresses on the loopback network. They depend on the port, so clusters with different
- * ports can run on one machine. With the default port, the second octet is 32, 64 or 96, and the
- * third is the node's number or 0.
+ * Returns the node, pod and Service addresses on the loopback network. They depend on the port, so clusters
+ * with different ports can run on one machine. With the default port, the addresses begin with 127.32, 127.64
+ * or 127.96.
  */
 export function loopbackAddresses(port: number) {
   return addressesInSubnet(subnetOf(port));

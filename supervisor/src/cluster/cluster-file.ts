@@ -58,6 +58,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     throw error;
   }
   const document = parseClusterFile(clusterFile, bytes);
+  // The fields are documented in `ClusterOptions`. Optional fields with a wrong type are ignored.
   const hollowNodes = typeof document.hollowNodes === 'number' ? document.hollowNodes : 0;
   const schedulerConfig = typeof document.schedulerConfig === 'string' ? document.schedulerConfig : undefined;
   const dnsUpstream = typeof document.dnsUpstream === 'string' ? document.dnsUpstream : undefined;
@@ -149,6 +150,7 @@ export class DamagedClusterFile extends UsageError {
 }
 
 export async function writeCluster(world: World, cluster: ClusterOptions): Promise<void> {
+  // These three options are determined at each start, so they are not stored.
   const { dataDirectory, egressSocket: _socket, cgroupRoot: _group, ...storedOptions } = cluster;
   const topologyFormat = storedOptions.numbers === undefined && storedOptions.own === undefined ? 1 : 2;
   const requiredFormat = minorOf(cluster) > oldestVersion.minor ? latestFormat : topologyFormat;

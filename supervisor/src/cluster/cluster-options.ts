@@ -6,14 +6,17 @@ import type { Placement } from './placement.js';
 
 /** The options of `kubelab up`. They are stored in cluster.json for later commands and restarts. */
 export interface ClusterOptions {
-  /** The port of the endpoint for kubectl. All other ports are derived from it. */
+  /**
+   * The port of the API endpoint, the load balancer through which kubectl reaches the apiservers. All other
+   * ports are derived from it.
+   */
   readonly port: number;
   readonly nodes: number;
   /** The number of etcd members. Default: `defaultMembers`. */
   readonly members?: number;
   /**
-   * The instance numbers of each kind (see Topology). `nodes` and `members` agree with these numbers. Change
-   * them with reconfigure/topology.ts.
+   * The name suffixes of the instances of each component kind, such as [0, 2] for apiserver-0 and
+   * apiserver-2. Change them with reconfigure/topology.ts, which also updates `nodes` and `members`.
    */
   readonly numbers?: Topology['numbers'];
   /** The settings of individual instances, by name. */
@@ -54,7 +57,10 @@ export interface ClusterOptions {
    * (docs/tasks/upstream-kubelet.md).
    */
   readonly advertiseAddress?: string | undefined;
-  /** The limits of the history's size and age. Defaults: packages/history/src/limits.ts. */
+  /**
+   * The limits on the size and age of the data that the history service stores. Defaults:
+   * packages/history/src/limits.ts.
+   */
   readonly historyMiB?: number | undefined;
   readonly historyHours?: number | undefined;
   /**
@@ -62,6 +68,7 @@ export interface ClusterOptions {
    * Default: true.
    */
   readonly electOnDisconnect?: boolean | undefined;
+  /** The preset of failure detection timeouts. 'kubernetes' selects the upstream defaults. */
   readonly timings?: TimingsName | undefined;
   /**
    * Overrides `timings`, and makes proxies behave like those of Kubernetes
@@ -104,15 +111,18 @@ export interface ClusterOptions {
 }
 
 export interface PublishedPorts {
-  /** KUBELAB_PORT_PREFIX: a digit, or empty. */
+  /**
+   * The value of KUBELAB_PORT_PREFIX: empty, or a digit that becomes the first of each host port's five
+   * digits.
+   */
   readonly prefix: string;
   /** Ports that individual environment variables override. Maps the default port to the host port. */
   readonly ports: Readonly<Record<string, number>>;
-  /** The address at which the machine reaches the API and the dashboard's HTTPS port. */
+  /** The address at which the Docker host reaches the API and the dashboard's HTTPS port. */
   readonly address: string;
   /**
-   * KUBELAB_DATA: the machine's folder for the kubeconfig. A relative path is resolved against the repository
-   * root.
+   * KUBELAB_DATA: the Docker host's folder for the kubeconfig. A relative path is resolved against the
+   * repository root.
    */
   readonly folder?: string | undefined;
 }

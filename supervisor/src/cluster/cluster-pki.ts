@@ -36,7 +36,8 @@ export async function prepareComponents(world: World, cluster: ClusterOptions): 
 }
 
 /**
- * Creates the certificates and the kubeconfig for a cluster of processes. Returns the operator's certificate.
+ * Creates the certificates and the kubeconfig for a cluster of local processes. Returns the certificate of
+ * the operator, which is the cluster's admin user.
  */
 export async function preparePki(world: World, cluster: ClusterOptions): Promise<TlsMaterial> {
   await prepareComponents(world, cluster);
@@ -98,6 +99,7 @@ export async function loadOperatorTls(world: World, dataDirectory: string): Prom
   return (await world.disk.exists(`${pki}/${adminName}.crt`)) ? readOperatorTls(world, pki) : undefined;
 }
 
+/** The stored options of an existing cluster, and the admin certificate with which to connect to it. */
 export interface KnownCluster {
   readonly cluster: ClusterOptions;
   readonly tls: TlsMaterial;

@@ -30,7 +30,9 @@ export const supervisorContainerAddress: Address = {
   port: ports(defaultPort).supervisor.port,
 };
 
-/** The container that holds the network of a node. */
+/**
+ * Returns the name of a node's "machine": the container whose network namespace the node's components share.
+ */
 export const machineName = (node: number): string => `machine-${node}`;
 
 /** `networkPrefix` is the first three octets of the containers' network. */
@@ -38,13 +40,15 @@ export const machineIp = (networkPrefix: string, node: number): string => `${net
 
 /** Returns the fixed address that a component has in docker compose. */
 export function fixedIp(networkPrefix: string, instance: Instance): string {
+  // `address` is the last octet for instance 0 of this kind, or 'machine' if the component uses its node's IP
+  // address.
   const { address } = instance.description.container;
   return address === 'machine'
     ? machineIp(networkPrefix, machineOf(instance) ?? 0)
     : `${networkPrefix}.${address + instance.index}`;
 }
 
-/** Returns the address at which other containers reach a port. Its host is the name of a service. */
+/** Returns the address at which other containers reach a port. Its host is the name of a Docker service. */
 export function containerAddress(instance: Instance, port: string): Address {
   const machineNumber = machineOf(instance);
   return {
@@ -83,12 +87,12 @@ export function containerDeployment(
   };
 }
 
-/** The first three octets of the containers' addresses. */
+/** The Compose expression for the first three octets of the containers' addresses. */
 export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
 
 /**
- * Returns the layout of a Docker Compose cluster. Callers that only write peer files can omit the user's
- * `settings`.
+ * Returns the layout of a Docker Compose cluster. Callers that only need the components' addresses can omit
+ * the user's `settings`.
  */
 export function composeDeployment(
   topology: Topology,

@@ -13,6 +13,7 @@ export async function writePeerFiles(
   instances = instancesOf(layout.topology),
 ): Promise<void> {
   const writes = instances.map((instance) => {
+    // The file has format version 1 and is indented by 2 spaces.
     const text = encodeDocument(1, { flags: peerFlagsOf(layout, instance) }, 2);
     const path = `${pkiDirectoryOf(instance.name)}/${peersFileOf(instance.name)}`;
     return disk.writeFileAtomic(path, text, { mode: 0o644 });

@@ -1,8 +1,8 @@
 /**
- * The places in which the components and pods of a cluster can run:
+ * The Linux namespaces in which the components and pods of a cluster can run:
  * - `machine`: in the namespaces of `kubelab up`. Containers then need root, and use this machine's network.
- * - `namespaces`: in a mount, network and pid namespace of their own (rootless/contract.ts). For root on a
- *   machine whose network cannot have pods.
+ * - `namespaces`: in a mount, network and pid namespace of their own (rootless/contract.ts). This is used
+ *   when the user is root but the host's network cannot support pods.
  * - `user-namespace`: the same inside a user namespace, which gives the privileges that the user lacks.
  */
 export const placements = ['machine', 'namespaces', 'user-namespace'] as const;

@@ -24,6 +24,8 @@ export function parseStoredTopology({ numbers, own }: Fields): Pick<Topology, 'n
 
 /** Reads the settings of an instance, from cluster.json or from a request to the supervisor. */
 export function parseInstanceSettings(value: unknown): InstanceSettings {
+  // `phase` marks an unfinished add, remove or replace. `joins` marks an etcd member that joins an existing
+  // cluster. `program` is a user's replacement for the built-in component.
   const { phase, joins, cpu, memory, labels, taints, program } = fieldsOf(value);
   const { path, args } = fieldsOf(program);
   return {

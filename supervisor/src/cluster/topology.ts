@@ -83,8 +83,8 @@ export function reachableAddress(options: ClusterOptions, instance: Instance, po
 }
 
 /**
- * Returns the endpoint's address, or that of an apiserver while a manually built cluster (`kubelab by-hand`)
- * has no API endpoint yet.
+ * Returns the address of the API endpoint (the apiservers' load balancer), or that of an apiserver while a
+ * manually built cluster (`kubelab by-hand`) has no API endpoint yet.
  */
 export function kubectlAddress(options: ClusterOptions): Address {
   const instances = instancesOf(topologyOf(options));
@@ -102,7 +102,7 @@ export function supervisorAddress(options: ClusterOptions): Address {
     : local(publishedPort(options, supervisorContainerAddress.port));
 }
 
-/** Returns the URL for kubectl on the machine. */
+/** Returns the URL that kubectl uses on the host. */
 export const apiUrl = ({ published, port }: ClusterOptions): string =>
   `https://${published?.address ?? '127.0.0.1'}:${port}`;
 

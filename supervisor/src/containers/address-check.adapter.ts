@@ -10,7 +10,7 @@ import { containerAddress, fixedIp } from '../cluster/container-deployment.js';
 export async function hasAddressChanged(networkPrefix: string, name: string): Promise<boolean> {
   const instance = parseInstanceName(name);
   if (instance === undefined) return false;
-  // dns.promises would bypass installContainerNameLookup().
+  // `installContainerNameLookup` replaces `dns.lookup`, and `dns.promises` would bypass that replacement.
   const lookup = promisify(dns.lookup);
   const lookupResult = await lookup(containerAddress(instance, 'wire').host, { family: 4 }).catch(
     () => undefined,

@@ -30,8 +30,8 @@ export interface ContainerAddresses {
 }
 
 /**
- * Creates the certificates of a cluster in containers, and returns the operator's certificate. Existing valid
- * certificates are kept.
+ * Creates the certificates of a cluster in containers, and returns the certificate of the operator (the admin
+ * user). Existing valid certificates are kept.
  */
 export async function prepareContainerPki(
   world: World,
@@ -54,6 +54,7 @@ export async function addContainerCertificates(
   const { pki } = clusterPaths(cluster.dataDirectory);
   const existingFiles = await world.disk.list(pki);
   // Only new certificates are checked. Checking all would block the supervisor too long on a busy machine.
+  // `cluster.own` has the per-instance settings.
   const isNew = ({ name }: CertificateRequest) =>
     cluster.own?.[name]?.phase === 'joining' || !existingFiles.includes(expiredFile(`${name}.crt`));
   const requests = composeCertificateRequests(cluster, net).filter(isNew);
@@ -63,7 +64,8 @@ export async function addContainerCertificates(
 async function issueValidAndExpired(world: World, pki: string, requests: readonly CertificateRequest[]) {
   const { ensurePki, reissueCertificate } = await import('@kubelab/pki');
   await ensurePki(world, pki, requests);
-  // Components lack the CA key, so the expired certificates for certificate faults are issued in advance.
+  // To simulate certificate expiry, a component switches to an expired certificate. Components lack the CA
+  // key, so that certificate is issued in advance.
   const issueExpired = (request: CertificateRequest) => {
     const name = expiredFile(`${request.name}.crt`).replace(/\.crt$/, '');
     return reissueCertificate(world, pki, { ...request, name }, { expired: true });

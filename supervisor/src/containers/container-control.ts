@@ -7,7 +7,10 @@ import type { WatchedContainer } from './watched-container.js';
 const pollMs = 20;
 /** Tolerated time without a response, because a component can stall briefly on a busy machine. */
 const unresponsiveMsMax = 4_000;
-/** Together, these timeouts stay below the deadline of `supervisor.control`. */
+/**
+ * The sum of the restart, exit and request timeouts stays below the client's deadline for the
+ * `supervisor.control` call.
+ */
 const restartTimeoutMs = 20_000;
 const exitTimeoutMs = 5_000;
 /** To pause itself, a component first has to start a helper process. */
@@ -24,8 +27,8 @@ export interface ControlDependencies {
 
 /**
  * Applies an action by asking each component to perform it on itself, with the same effects as in a cluster
- * of processes. Returns the previous states. If any target must first be repaired with a Docker command or a
- * new certificate, no target is changed.
+ * of processes. With `wholeNode`, an action on a kubelet also affects its pods. Returns the previous states.
+ * If any target must first be repaired with a Docker command or a new certificate, no target is changed.
  */
 export async function controlContainers(
   dependencies: ControlDependencies,
@@ -44,6 +47,8 @@ export async function controlContainers(
 }
 
 function refusalReason(status: ComponentStatus, action: ControlAction): string | undefined {
+  // `needsDocker` is a message that names the Docker command that repairs the container. `certificateExpired`
+  // is the expiry time, or null.
   const { name, state, needsDocker, certificateExpired } = status;
   if (needsDocker !== undefined) return needsDocker;
   if (state === 'restarting')
@@ -156,7 +161,10 @@ class ContainerControl {
     await this.#target.client.request('debug.process', message, { deadlineMs: requestTimeoutMs });
   }
 
-  /** Sends the action to the port that still responds while the component is paused or stopped. */
+  /**
+   * Sends the action to the hold port: a second port, which responds while the component is paused or
+   * stopped.
+   */
   async #sendToHoldPort(action: string): Promise<void> {
     const { context, tls } = this.#dependencies;
     const { name, listen: address } = this.#target.spec;

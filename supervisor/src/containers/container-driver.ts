@@ -45,6 +45,7 @@ export function createContainerDriver(dependencies: DriverDependencies): Instanc
    * because only the container's startup script (admit.sh) erases data.
    */
   const checkReadyOrRestart = async (container: WatchedContainer) => {
+    // `needsDocker` is a message that is set if only a Docker command can bring the container back.
     const { state, needsDocker, startTime, ready } = await container.status();
     const requestedAtMs = await erasureRequestedAtMs(world, keyVolumeOf(container.spec.name));
     if (requestedAtMs === undefined || needsDocker !== undefined) return ready;
@@ -61,12 +62,15 @@ export function createContainerDriver(dependencies: DriverDependencies): Instanc
     },
     stop: async (name) => {
       if (!(await world.disk.exists(keyVolumeOf(name)))) return;
+      // The component does not start while this marker file exists.
       await world.disk.writeFileAtomic(holdMarkerPath(keyVolumeOf(name)), '');
       const container = containers.find(name);
       if (container === undefined) return;
       const { state, needsDocker, certificateExpired } = await container.status();
       // Nothing to stop: admit.sh will keep the component from starting.
       if (needsDocker !== undefined || state === 'restarting') return;
+      // A component with an expired certificate rejects 'stop'. 'renew' restarts its container, and the
+      // marker file then keeps it stopped.
       await applyAction(container, certificateExpired === null ? 'stop' : 'renew');
     },
     erase: async (name) => {
@@ -80,7 +84,10 @@ export function createContainerDriver(dependencies: DriverDependencies): Instanc
   };
 }
 
-/** Writes only `change` to cluster.json, because set-up may have changed other options meanwhile. */
+/**
+ * Writes only `change` to cluster.json, because the `set-up` container may have changed other options
+ * meanwhile.
+ */
 export async function storeChange(
   { context, net, identities }: Pick<DriverDependencies, 'context' | 'net' | 'identities'>,
   fallbackCluster: ClusterOptions,

@@ -24,7 +24,10 @@ export interface ContainerSupervisorOptions
   readonly api: string;
   /** Whether a running container has lost its fixed IP address. Default: always false. */
   readonly hasAddressChanged?: (name: string) => Promise<boolean>;
-  /** Whether Compose may have no container for a component yet. Default: always false. */
+  /**
+   * Whether an unfinished topology change may have left a component without a container. Default: always
+   * false.
+   */
   readonly lacksContainer?: (name: string) => boolean;
   /** If omitted, components cannot be added or removed. */
   readonly startReconfigurer?: (containers: WatchedContainers) => Promise<Reconfigurer | undefined>;
@@ -88,7 +91,7 @@ export async function startContainerSupervisor(
 
 /**
  * Records the supervisor's start for incident reports. After a supervisor restart, the history service
- * considers the supervisor down until it receives these steps.
+ * considers the supervisor down until it receives these steps (the events of an incident's timeline).
  */
 function recordStart({ tracer, instance }: Telemetry): void {
   const startedStep = { kind: 'component.started', subject: `component/${instance}` } as const;
@@ -125,6 +128,7 @@ async function queryClusterStatus(
   const componentNames = containers.map(({ spec }) => spec.name);
   const queryStatus = async (container: WatchedContainer): Promise<ComponentStatus> => {
     const status = await container.status();
+    // `needsDocker` is a message that tells the user which command repairs the container.
     if (status.needsDocker !== undefined && lacksContainer?.(status.name))
       return { ...status, needsDocker: unfinishedChangeAdvice };
     const isRunning = status.state === 'running' || status.state === 'starting';

@@ -5,7 +5,10 @@ import { isRecord } from '@kubelab/world/helpers';
 import { type ClusterOptions, defaultMembers, topologyOf } from '../cluster/cluster-options.js';
 import { parseStoredTopology } from '../cluster/stored-topology.js';
 
-/** The options of a cluster that say which instances it has. */
+/**
+ * The options of a cluster that say which component instances it has. `numbers` has their name suffixes by
+ * kind, and `own` has per-instance settings.
+ */
 export type InstanceOptions = Pick<ClusterOptions, 'nodes' | 'members' | 'numbers' | 'own'>;
 
 /**
@@ -59,6 +62,10 @@ export function asInitialInstances(instances: InstanceOptions): InstanceOptions 
   );
 }
 
+/**
+ * Whether both are equal except for `phase`, which marks an instance that is being added, removed or
+ * replaced.
+ */
 export function differOnlyInPhases(first: InstanceOptions, second: InstanceOptions): boolean {
   const withoutPhases = (instances: InstanceOptions) =>
     mapSettings(instances, ({ phase: _phase, ...overrides }) => overrides);

@@ -1,7 +1,8 @@
 /**
  * Manages the volumes that hold each component's certificates and keys in Docker Compose. The `set-up`
- * container and the supervisor see them as `IDENTITIES/NAME`, and each component sees its own as /pki.
- * Besides keys, such a volume has the files that deploy/compose/admit.sh reads:
+ * container and the supervisor mount all of them in the directory `identities`, with one folder per
+ * component, and each component sees its own as /pki. Besides keys, such a volume has the files that
+ * deploy/compose/admit.sh reads:
  * - `NAME.peers.json`: the instance belongs to the cluster. It is written last and removed first.
  * - `held`: the instance must not start.
  * - `erase`: its data is deleted before its next start, once per request. The file contains the time of the
@@ -44,6 +45,8 @@ export async function distributeKeys(
     const folder = volumePathOf(name);
     const requiredFiles = filesByIdentity.get(name);
     if (requiredFiles === undefined) return parseInstanceName(name) && clearVolume(world, folder, name);
+    // `own` has the per-instance settings. `phase` is set while the instance is being added, removed or
+    // replaced.
     const phase = topology.own?.[name]?.phase;
     if (phase === undefined)
       await Promise.all([disk.remove(eraseMarkerPath(folder)), disk.remove(holdMarkerPath(folder))]);

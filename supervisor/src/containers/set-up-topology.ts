@@ -1,3 +1,6 @@
+// Decides which component instances a Docker Compose cluster has. The `set-up` container runs this code
+// before the components start.
+
 import { UsageError } from '@kubelab/terminal';
 import { instancesOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
@@ -41,7 +44,8 @@ export async function chooseInstances(
   const composeInstances = pickInstances(topologyFromEnv(env, fileTopologyVariable) ?? flags);
   const storedCluster = await readCluster(world, dataDirectory);
   if (storedCluster === undefined) {
-    // After `down --volumes`, Compose starts the containers of the last topology.
+    // After `down --volumes`, cluster.json is gone, but Compose still starts the containers that `kubelab
+    // add` and `remove` last configured.
     const changedTopology = topologyFromEnv(env, changedTopologyVariable);
     if (changedTopology !== undefined) await markReconfigured(world, dataDirectory);
     return pickInstances(changedTopology ?? composeInstances);

@@ -2,6 +2,7 @@ import { type Instance, instancesOf, machineOf, type Topology } from '@kubelab/t
 import { topologyOf } from '../cluster/cluster-options.js';
 import { machineName } from '../cluster/container-deployment.js';
 
+/** The number of Docker hosts ("machines") in the Swarm. */
 const machineCount = 3;
 
 /** Returns the topology that a cluster in containers has in Swarm. */
@@ -10,7 +11,7 @@ export function toSwarmTopology(topology: Topology): Topology {
   return { ...topology, machines: machineCount, nodePorts: undefined };
 }
 
-/** The topology of the Docker Swarm stack. Each machine has one node. */
+/** The topology of the Docker Swarm stack. Each machine runs one Kubernetes node. */
 export const swarmTopology: Topology = toSwarmTopology(topologyOf({ nodes: machineCount, containers: true }));
 
 /**
@@ -44,6 +45,8 @@ export function swarmContainers(topology: Topology): SwarmContainer[] {
   const instances = instancesOf(topology);
   const instancesOn = (node: number | undefined) =>
     instances.filter((instance) => machineOf(instance) === node);
+  // Each component that belongs to no node gets a separate container. They are spread round-robin over the
+  // machines.
   const standaloneContainers = instancesOn(undefined).map((instance): SwarmContainer => {
     const { firstMachine = 1 } = instance.description.container;
     const machine = ((firstMachine - 1 + instance.index) % machineCount) + 1;

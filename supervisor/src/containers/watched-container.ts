@@ -18,7 +18,8 @@ const expectedRestartMs = 30_000;
 
 /**
  * Determines the state of a component in a container from the network alone. It keeps one connection, and
- * does nothing until the connection closes or the status is asked for.
+ * does nothing until the connection closes or the status is requested. A component that has paused or stopped
+ * itself responds only on a second port, the hold port.
  */
 export class WatchedContainer {
   readonly spec: ComponentSpec;
@@ -91,7 +92,8 @@ export class WatchedContainer {
     const heldStatus = holdPortFailure === undefined ? await this.#queryHoldPort() : undefined;
     if (heldStatus !== undefined) return heldStatus;
     // The hold port only listens while a component is paused or stopped. A refused connection there proves
-    // that the container's network is reachable.
+    // that the container's network is reachable. The cause 'gone' means that the network is missing, 'ended'
+    // that the process has exited, and 'frozen' that it hangs.
     const fallbackCause = holdPortFailure === 'unreachable' ? 'gone' : 'unknown';
     const cause = holdPortFailure === 'refused' ? unresponsiveCauseOf(await wirePortFailure) : fallbackCause;
     const hasExited = !this.client.connected && (cause === 'gone' || cause === 'ended');
@@ -117,6 +119,7 @@ export class WatchedContainer {
       {},
     );
     if (!isRecord(response)) return undefined;
+    // `held` is the reason why the component is not serving. 'asleep' means paused.
     if (response.held === 'expired')
       return { ...this.#placeholderStatus('unresponsive'), certificateExpired: String(response.notAfter) };
     return this.#placeholderStatus(response.held === 'asleep' ? 'paused' : 'stopped');
@@ -124,6 +127,7 @@ export class WatchedContainer {
 
   #unresponsiveStatus(cause: UnresponsiveCause | undefined): ComponentStatus {
     if (cause === undefined) return this.#placeholderStatus('starting');
+    // This message tells the user which Docker command repairs the container.
     const needsDocker = dockerAdvice(this.spec.name, cause, this.#getComponentNames());
     if (cause === 'refusesTls' || cause === 'unknown')
       return { ...this.#placeholderStatus('unresponsive'), needsDocker };

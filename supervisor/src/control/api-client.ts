@@ -3,7 +3,7 @@ import type { WireContext } from '@kubelab/wire';
 import type { KnownCluster } from '../cluster/cluster-pki.js';
 import { addressesOf } from '../cluster/topology.js';
 
-/** Connects to the cluster's apiservers as its operator. The caller closes the connection. */
+/** Connects to the cluster's apiservers with the admin certificate. The caller closes the connection. */
 export function connectApi(context: WireContext, { cluster, tls }: KnownCluster): ApiTransport {
   return connectApiserver(context, {
     addresses: addressesOf(cluster, 'apiserver'),

@@ -17,7 +17,7 @@ const reconfigureTimeoutMs = 45_000;
  * The supervisor waits 1.5 s for unresponsive components. The remaining time is a margin for a busy machine.
  */
 const statusTimeoutMs = 6_000;
-/** After this time without a connection, the supervisor counts as absent. */
+/** After this time without a connection, the supervisor counts as unreachable. */
 const connectDeadlineMs = 2_000;
 /**
  * The supervisor of containers takes longer to examine unresponsive components, and it waits for restarts.
@@ -39,6 +39,7 @@ const idempotentMethods: readonly string[] = [
 export interface ControlRequest {
   readonly name: string;
   readonly action: ControlAction;
+  /** If true, an action on a kubelet also affects the node's pods. */
   readonly wholeNode: boolean;
 }
 
@@ -75,8 +76,8 @@ export async function isSupervisorListening(
 }
 
 /**
- * Opens the RPC connection. Calls wait if the supervisor is slow, and throw `NoSupervisor` if it is not
- * running.
+ * Opens the RPC connection. The `head` of a message is its JSON part. Calls wait if the supervisor is slow,
+ * and throw `NoSupervisor` if it is not running.
  */
 function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsMaterial) {
   const { world } = context;

@@ -28,7 +28,10 @@ interface Command {
   readonly caller?: Identity;
 }
 
-/** Records a command for incident reports, before it is carried out. */
+/**
+ * Records a supervisor command, before it runs, as a step (a timeline event) for incident reports. The kind
+ * 'command.mended' marks a command that undoes a fault.
+ */
 export function recordCommand(tracer: Tracer, { action, targets, wholeNode, caller }: Command): void {
   const isHealing = action === 'start' || action === 'resume' || action === 'renew';
   const isFromChaosService = caller?.commonName.startsWith('kubelab:chaos-') === true;

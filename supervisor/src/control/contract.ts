@@ -24,7 +24,10 @@ export interface ComponentStatus {
   readonly lastError: string | null;
   /** When its certificate expired (RFC 3339). Null if it is valid. */
   readonly certificateExpired: string | null;
-  /** When the process started (RFC 3339), if it responds. In containers, pids repeat. */
+  /**
+   * When the process started (RFC 3339), if it responds. It identifies the process, because a restarted
+   * container reuses the same PID.
+   */
   readonly startTime?: string;
   /** Set if it is `unresponsive` while the machine is overloaded. */
   readonly mayBeBusy?: true;
@@ -77,11 +80,14 @@ export interface Reconfiguration {
 
 /** The components of a cluster, as processes or in containers. The supervisor's wire service acts on them. */
 export interface SupervisedCluster {
-  /** The present components. */
+  /** The components of the current topology. */
   readonly specs: readonly ComponentSpec[];
   /** If absent, the cluster's topology cannot change. */
   readonly reconfigurer?: Reconfiguration;
-  /** Only for containers. Stores the version; the components that depend on it then restart themselves. */
+  /**
+   * Only a cluster in containers has this method. It stores the Kubernetes version; the components that
+   * depend on it then restart themselves.
+   */
   readonly setVersion?: ((version: KubernetesVersion) => Promise<void>) | undefined;
   status(): Promise<ClusterStatus>;
   /** Whether a component is known not to run. A component that is only slow is not down. */
@@ -90,13 +96,19 @@ export interface SupervisedCluster {
   progress(ready: number): Promise<ClusterStatus>;
   /** Acts on the named instances, and returns their previous states. Rejects with WireError. */
   control(names: readonly string[], action: ControlAction, wholeNode: boolean): Promise<ProcessState[]>;
-  /** Resumes the pods of a node, but not its kubelet. In containers, chaos-0 calls the kubelet instead. */
+  /**
+   * Resumes the pods of a node, but not its kubelet. In containers, the chaos service calls the kubelet
+   * instead.
+   */
   readonly resumePods?: (name: string) => Promise<void>;
   /** Begins to shut the cluster down. Throws WireError if it cannot. */
   shutdown(): void;
 }
 
-/** The methods of the supervisor's wire service. Only operators can call them. */
+/**
+ * The methods of the supervisor's wire service. Only cluster admins can call them. Each comment shows request
+ * -> response.
+ */
 export const supervisorMethods = {
   /** {} -> ClusterStatus */
   status: 'supervisor.status',
@@ -109,11 +121,14 @@ export const supervisorMethods = {
    */
   progress: 'supervisor.progress',
   /**
-   * { name, action, wholeNode } -> { names, states }: the affected components, and their previous states.
-   * With `podsOnly`, `resume` affects no component (SupervisedCluster.resumePods).
+   * { name, action, wholeNode } -> { names, states }: the affected components, and their previous states. If
+   * the request also has `podsOnly`, `resume` resumes only the node's pods (SupervisedCluster.resumePods).
    */
   control: 'supervisor.control',
-  /** Change -> { names }, when the change is stored (reconfigure-contract.ts). */
+  /**
+   * Change -> { names }. Adds, removes or replaces a component, and responds when the change is stored
+   * (reconfigure-contract.ts).
+   */
   reshape: 'supervisor.reshape',
   /** { name } -> ChangeProgress */
   changeProgress: 'supervisor.changeProgress',

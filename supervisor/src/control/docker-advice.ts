@@ -4,7 +4,8 @@ import type { ComponentStatus } from './contract.js';
 
 /*
  * No container has Docker's socket, so some faults can only be undone by the user. This file builds the
- * messages that name the Docker commands to run.
+ * messages that name the Docker commands to run. A "machine" is the container whose network namespace the
+ * components of one node share.
  */
 
 /**
@@ -57,8 +58,8 @@ interface DownComponent {
 }
 
 /**
- * Merges the `needsDocker` texts of all components of a cluster. The containers that are down share one
- * text, so that one command brings them all back. Other texts are not changed.
+ * Merges the repair advice (`needsDocker`) of all components of a cluster. The containers that are down share
+ * one text, so that one command brings them all back. Other texts are not changed.
  */
 export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name' | 'needsDocker'>>(
   components: readonly Component[],

@@ -13,14 +13,20 @@ export interface SupervisorHost {
   readonly node: string;
   /** The project's root directory. */
   readonly root: string;
+  /** The path of the CLI's entry script. */
   readonly cliEntry: string;
   readonly pid: number;
   /** The id of the user who runs this process. Undefined on Windows. */
   readonly uid: number | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** The environment for components and pods' supervisors. It has only the variables that they need. */
+  /**
+   * The environment for child processes, such as the components. It has only the variables that they need.
+   */
   readonly childEnv: Readonly<Record<string, string>>;
-  /** Returns the wire context for this command. The context logs to `logPath`, if given. */
+  /**
+   * Returns the context with which this command opens RPC connections. The context logs to `logPath`, if
+   * given.
+   */
   createWireContext(name: string, logPath?: string): WireContext;
   /**
    * Registers a handler for the first termination signal. A second signal makes the process exit immediately.

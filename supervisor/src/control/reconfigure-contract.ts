@@ -1,5 +1,6 @@
 /**
- * Adding and removing components of a running cluster.
+ * A request to add, remove or replace a component of a running cluster. `own` has the settings of a new
+ * instance.
  *
  * cluster.json has the desired topology, and the `phase` of each instance that joins or leaves. The
  * supervisor stores a change there before it does anything else. Then it works through the instance's steps,
@@ -30,8 +31,9 @@ export interface ChangeProgress {
 /** The part of a change that differs between processes and containers. Each function is idempotent. */
 export interface InstanceDriver {
   /**
-   * Stores the cluster's options, and gives each instance its certificate and its peer file. The supervisor
-   * then manages exactly these instances. New instances need not run before `start`.
+   * Stores the cluster's options, and gives each instance its certificate and the file with its peers'
+   * addresses. The supervisor then manages exactly these instances. New instances need not run before
+   * `start`.
    */
   apply(cluster: ClusterOptions): Promise<void>;
   /** Reports whether the instance runs and is ready. */

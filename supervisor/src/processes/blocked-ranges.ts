@@ -29,7 +29,10 @@ export async function unblockRanges(world: World, cluster: ClusterOptions): Prom
   await blockForPods(world, cluster, []);
 }
 
-/** With the process runtime, only the pods of joined nodes have addresses outside the loopback network. */
+/**
+ * With the process runtime, only pods on external nodes that joined the cluster have addresses outside the
+ * loopback network.
+ */
 async function rangesToBlock({ disk }: World, cluster: ClusterOptions): Promise<string[]> {
   if (cluster.runtime === 'namespace' || cluster.advertiseAddress === undefined) return routedRanges(cluster);
   const hasIpByFolder = await Promise.all(searchPath.map((folder) => disk.exists(`${folder}/ip`)));
@@ -37,8 +40,8 @@ async function rangesToBlock({ disk }: World, cluster: ClusterOptions): Promise<
 }
 
 /**
- * The machine's own network may use the addresses of hollow pods, so these ranges are blocked only for
- * traffic from real pods.
+ * The machine's own network may use the addresses of simulated pods on hollow nodes, so these ranges are
+ * blocked only for traffic from real pods.
  */
 async function blockForPods(world: World, cluster: ClusterOptions, ranges: readonly string[]): Promise<void> {
   if (cluster.runtime !== 'namespace' || cluster.hollowNodes === 0) return;

@@ -124,6 +124,7 @@ export class ManagedProcess {
     const { world, node, root, env } = this.#host;
     await world.disk.remove(this.#errorPath);
     this.readyRole = undefined;
+    // When the component is ready, it writes its role to file descriptor 3, which invokes the callback below.
     const child = await world.processes.spawn({
       command: node,
       args: [
@@ -146,7 +147,8 @@ export class ManagedProcess {
       workingDirectory: root,
       outputPath: this.#errorPath,
       detached: true,
-      // With --exit-with-parent, the component notices immediately when this process exits.
+      // This option gives the child a pipe that closes when this process exits. With --exit-with-parent, the
+      // component then exits too.
       lifeline: true,
       notice: (role) => {
         this.readyRole = role.trim();

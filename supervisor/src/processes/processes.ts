@@ -48,6 +48,7 @@ export class Processes implements InstanceDriver {
 
   /** Starts all processes, except new etcd members, which must first be added to the member list. */
   async startAll(): Promise<void> {
+    // `own` has the per-instance settings.
     const { own, dataDirectory } = this.#cluster;
     const startIfAllowed = async (component: ManagedProcess) => {
       const { name, kind } = component.spec;
@@ -62,7 +63,8 @@ export class Processes implements InstanceDriver {
    * Stores a new topology and stops removed components. Added components do not run until start() is called.
    */
   async apply(cluster: ClusterOptions): Promise<void> {
-    // After a crash between these two writes, `up` writes the peer files again from cluster.json.
+    // After a crash between these two writes, `up` rewrites the components' peer address files from
+    // cluster.json.
     await prepareComponents(this.#host.world, cluster);
     await writeCluster(this.#host.world, cluster);
     this.#cluster = cluster;
@@ -104,7 +106,10 @@ export class Processes implements InstanceDriver {
     await this.#host.world.disk.remove(`${dataDirectory}/${name}`);
   }
 
-  /** Kills a kubelet's pods, which keep running when it stops, as in Kubernetes. Ignores other components. */
+  /**
+   * Kills a kubelet's pods, which keep running when it stops, as in Kubernetes. Ignores other components.
+   * With `keepsPartitions`, injected network partitions stay in place.
+   */
   async killPodsOf({ spec }: ManagedProcess, { keepsCuts: keepsPartitions = false } = {}): Promise<void> {
     if (spec.kind !== 'kubelet') return;
     const dataDirectory = `${this.#cluster.dataDirectory}/${spec.name}`;
@@ -112,7 +117,7 @@ export class Processes implements InstanceDriver {
     if (problem !== undefined) this.#host.log.warn({ dataDirectory }, problem);
   }
 
-  /** Returns undefined for components without pods. */
+  /** Returns the object that pauses and resumes a kubelet's pods, or undefined for other components. */
   freezerOf({ spec }: ManagedProcess): Freezer | undefined {
     if (spec.kind !== 'kubelet') return undefined;
     return new Freezer(this.#host.world, `${this.#cluster.dataDirectory}/${spec.name}`);

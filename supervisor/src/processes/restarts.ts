@@ -37,6 +37,8 @@ export function recordDataLoss(
 
 export function recordRestart(tracer: Tracer | undefined, name: string, delayMs: number): void {
   const subject = `component/${name}` as const;
+  // Incident reports explain each delay with the setting that caused it, its value, and the corresponding
+  // behaviour of Kubernetes.
   const wait = {
     setting: "the supervisor's back-off",
     value: formatSeconds(delayMs),

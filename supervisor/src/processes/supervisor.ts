@@ -130,8 +130,8 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
 }
 
 /**
- * Stops the clients of the API, then the apiservers, then etcd. Otherwise leaders would wait for a stopped
- * apiserver to release their leases.
+ * Stops the clients of the API, then the apiservers, then etcd. Otherwise the leading scheduler and
+ * controller manager would hang while releasing their Leases through a stopped apiserver.
  */
 async function stopInOrder({ timers }: World, processes: readonly ManagedProcess[]): Promise<void> {
   const stageOf = ({ spec }: ManagedProcess) => stopStageOf(spec.kind);

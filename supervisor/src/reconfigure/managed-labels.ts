@@ -17,6 +17,7 @@ export function labelsAndTaintsPatch(
   settings: NodeSettings = {},
 ): object | undefined {
   const { labels = {}, taints: taintTexts = [] } = settings;
+  // `parseTaint` returns an error message for an invalid taint. Such taints are skipped.
   const taints = taintTexts.map(parseTaint).filter((taint) => typeof taint !== 'string');
   const previousKeys = metadata.annotations?.[managedKeysAnnotation]?.split(',') ?? [];
   const managedKeys = [...Object.keys(labels), ...taints.map(({ key, effect }) => `${key}:${effect}`)];

@@ -1,4 +1,5 @@
 // The steps that change the etcd membership when `kubelab add`, `remove` or `replace` affects an etcd member.
+// A step's `run` returns undefined when it is done, or the reason why it must be retried.
 
 import { WireError } from '@kubelab/wire';
 import { components } from '../cluster/topology.js';

@@ -44,6 +44,7 @@ export function connectMembers(
 ): MembershipClient {
   const connections = addresses.map((member) => {
     const client = dialWire(context, { addresses: [member.listen], tls, to: member.name });
+    // The `head` of an RPC message is its JSON part.
     const call = async (method: string, head: object, deadlineMs: number) =>
       (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;
     return { ...member, client, call };
@@ -58,6 +59,8 @@ export function connectMembers(
   let leaderConnection: (typeof connections)[number] | undefined;
   const pollMembers = async () => {
     const statuses = await Promise.all(connections.map(queryStatus));
+    // A deposed leader may still report itself as leader, so the highest term wins. The term is 0 for
+    // non-leaders.
     leaderConnection = statuses
       .filter(({ leadsInTerm: leaderTerm }) => leaderTerm > 0)
       .sort((a, b) => b.leadsInTerm - a.leadsInTerm)[0]?.connection;

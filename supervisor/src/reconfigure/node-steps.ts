@@ -1,5 +1,5 @@
 // The steps that the supervisor runs to add or remove a node: labelling, draining, and deleting the Node and
-// its data.
+// its data. A step's `run` returns undefined when it is done, or the reason why it must be retried.
 
 import {
   ApiError,
@@ -17,7 +17,7 @@ import { labelsAndTaintsPatch } from './managed-labels.js';
 import type { Step, StepDependencies } from './step.js';
 
 const namesShownMax = 5;
-/** With force, pods get at most the default grace period. */
+/** With --force, a drain waits no longer than the default termination grace period of pods. */
 const forcedDrainTimeoutMs = 30_000;
 
 const controllerKindOf = ({ metadata }: Pod) =>
@@ -94,6 +94,7 @@ export function labelNodeStep(dependencies: StepDependencies): Step {
   const { name } = dependencies;
   const applyLabels = async (client: Client) => {
     const nodes = client.for<Node>(nodeKind);
+    // `own` has the per-instance settings, including each node's labels and taints.
     const patch = labelsAndTaintsPatch(await nodes.get(undefined, name), dependencies.cluster().own?.[name]);
     if (patch !== undefined) await nodes.patch({ name }, 'merge', patch);
     return undefined;

@@ -19,7 +19,11 @@ export interface ReconfigurerOptions {
   readonly driver: InstanceDriver;
 }
 
-/** Applies changes to a cluster's topology (control/reconfigure-contract.ts). */
+/**
+ * Applies changes to a cluster's topology (control/reconfigure-contract.ts). While an instance is being
+ * added, removed or replaced, its settings in `cluster.own` have a `phase`. This class runs the steps of that
+ * phase and then clears it.
+ */
 export class Reconfigurer implements Reconfiguration {
   readonly #options: ReconfigurerOptions;
   #cluster: ClusterOptions;
@@ -163,6 +167,10 @@ export class Reconfigurer implements Reconfiguration {
     this.#forcedRemovals.delete(name);
   }
 
+  /**
+   * Repeats `run` until it returns undefined. A returned string or an error is reported as the reason for
+   * waiting.
+   */
   async #retryUntilDone(
     run: () => Promise<string | undefined>,
     isPhaseCurrent: () => boolean,

@@ -17,14 +17,16 @@ export interface Step {
   run(): Promise<string | undefined>;
 }
 
-/** The dependencies of the steps of one instance. */
+/** The dependencies that the steps need to change the component instance called `name`. */
 export interface StepDependencies {
   readonly name: string;
   readonly context: WireContext;
   readonly tls: TlsMaterial;
+  /** Starts, stops and erases instances, as processes or as containers. */
   readonly driver: InstanceDriver;
   /** Returns the current topology. */
   cluster(): ClusterOptions;
+  /** Whether the user requested the removal with --force. */
   isForced(): boolean;
   /** Whether the user has agreed to lose the node's local volumes. */
   deletesVolumes(): boolean;

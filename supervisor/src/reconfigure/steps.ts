@@ -12,7 +12,10 @@ import {
 } from './node-steps.js';
 import type { Step, StepDependencies } from './step.js';
 
-/** Time for clients to reread their peers files before a member or an apiserver is stopped. */
+/**
+ * The delay before an etcd member or an apiserver is stopped, so that its clients can reload the files that
+ * list their servers' addresses.
+ */
 const peerReloadMs = 500;
 
 const kindOf = (name: string) => parseInstanceName(name)?.description.kind;

@@ -1,5 +1,6 @@
 // Pure functions that compute a cluster's options after components are added or removed. The field `own`
-// holds the per-instance settings, including the `phase` of an unfinished change.
+// holds the per-instance settings, including the `phase` of an unfinished change. An instance number is the
+// suffix of an instance's name, such as 2 in node-2.
 
 import { UsageError } from '@kubelab/terminal';
 import {

@@ -3,10 +3,11 @@ import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { nodeResourceNames } from '@kubelab/kubelet';
 
 /**
- * Limits of containers need cgroups(7), and an ordinary user can only use cgroups that are delegated to them:
+ * Resource limits for containers need cgroups(7), and an ordinary user can only use cgroups that are
+ * delegated to them:
  *
- * - If lingering is enabled, the user's systemd starts the cluster in a dedicated scope.
- *   Without lingering, systemd would kill the cluster after the user's last session.
+ * - If lingering is enabled (`loginctl enable-linger`), the user's systemd starts the cluster in a dedicated
+ *   scope. Without lingering, systemd would kill the cluster after the user's last session.
  * - Otherwise root may have delegated this process's cgroup, or its parent, to the user.
  * - The root user uses the top-level cgroup.
  *
@@ -80,7 +81,10 @@ export async function assignCgroup(
   return undefined;
 }
 
-/** Weights only count between sibling cgroups, so the cluster's share of the machine does not change. */
+/**
+ * Gives the components a higher CPU weight than the pods. Weights only count between sibling cgroups, so the
+ * cluster's share of the machine does not change.
+ */
 async function prioritizeComponents(clusterCgroup: string): Promise<void> {
   if (isCgroupV2()) await enableControllers(`${mountPoint}${clusterCgroup}`);
   const { file, normal: defaultWeight } = isCgroupV2()
@@ -104,7 +108,10 @@ async function removeFromAllHierarchies(group: string): Promise<void> {
   for (const hierarchy of hierarchies) await removeGroup(`${mountPoint}/${hierarchy}${group}`);
 }
 
-/** Called inside the namespaces. Returns the parent of the pods' groups, or undefined if there is none. */
+/**
+ * Returns the parent of the pods' cgroups, or undefined if there is none. The supervisor calls this function
+ * from inside the cluster's Linux namespaces.
+ */
 export async function podsCgroupRoot(): Promise<string | undefined> {
   const currentCgroup = await readCgroup('self');
   const suffix = `/${componentsGroup}`;

@@ -2,7 +2,7 @@ import type { Socket as UdpSocket } from 'node:dgram';
 import type { Server } from 'node:net';
 import type { MessageToInside, MessageToOutside } from './contract.js';
 
-/** A listening TCP socket or a bound UDP socket, in the network outside the namespaces. */
+/** A listening TCP socket or a bound UDP socket, on the host network. */
 export type OutsideSocket = Server | UdpSocket;
 
 /**
@@ -13,7 +13,7 @@ export interface Channel {
   send(message: MessageToOutside): void;
   /** `socket` comes with messages of the type `port`. */
   onMessage(handler: (message: MessageToInside, socket: OutsideSocket | undefined) => void): void;
-  /** Calls the handler when the process outside has exited. */
+  /** Calls the handler when the parent process has exited. */
   onClosed(handler: () => void): void;
 }
 

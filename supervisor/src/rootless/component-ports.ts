@@ -19,7 +19,10 @@ export function componentAddresses(cluster: ClusterOptions): PublishedAddress[] 
  */
 export class ComponentPorts {
   readonly #publish: (address: PublishedAddress) => void;
-  /** For each requested port, a function that closes its socket. Undefined until the socket arrives. */
+  /**
+   * For each requested port, a function that closes its socket. The value is undefined until the parent
+   * process on the host has opened the socket and passed it to this process.
+   */
   readonly #closersByPort: Map<number, (() => void) | undefined>;
 
   /**

@@ -12,7 +12,10 @@ import type { Address } from '@kubelab/world';
  */
 
 export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-/** For Ubuntu, where a program needs an AppArmor profile to make user namespaces (docs/tasks/runtimes.md). */
+/**
+ * The path of kubelab's copy of unshare(1). It is used on Ubuntu, where a program needs an AppArmor profile
+ * to make user namespaces (docs/tasks/runtimes.md).
+ */
 export const bundledUnsharePath = '/usr/local/lib/kubelab/unshare';
 
 /** An address at which the cluster listens inside, and which is reachable at the same address outside. */

@@ -27,7 +27,7 @@ export function relayDatagrams(stream: Socket, udpSocket: UdpSocket): void {
     lengthPrefix.writeUInt16BE(message.length);
     stream.write(Buffer.concat([lengthPrefix, message]));
   });
-  // The other machine has refused a datagram.
+  // A connected UDP socket emits an error when the remote host refuses a datagram.
   udpSocket.on('error', () => stream.destroy());
   stream.once('end', () => stream.destroy());
 }

@@ -47,6 +47,7 @@ export async function spawnInNamespaces(options: NamespaceSpawnOptions): Promise
     stdio: ['ignore', outputTarget, outputTarget, 'ipc', 'pipe'],
   });
   if (outputFd !== undefined) closeSync(outputFd);
+  // enter.sh writes to this pipe once it runs, and then waits for the reply that its IDs are mapped.
   const handshakePipe = child.stdio[4] as Duplex;
   handshakePipe.on('error', () => undefined); // The child exited; `waitForNamespaces` rejects.
   await waitForNamespaces(child, handshakePipe);

@@ -10,8 +10,8 @@ const connectTimeoutMs = 5_000;
 
 /**
  * Forwards the connections or datagrams of a socket on the host network to `target` in the cluster's network
- * namespace. Returns a function that closes the socket. Open TCP connections continue, because they outlive
- * their Service.
+ * namespace. Returns a function that closes the socket. Open TCP connections stay open, as they do in
+ * Kubernetes when a Service is deleted.
  */
 export function forwardHostSocket(world: World, socket: OutsideSocket, target: Address): () => void {
   return socket instanceof Server

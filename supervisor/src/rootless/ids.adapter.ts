@@ -21,7 +21,7 @@ const setIdCapabilities = (1n << 6n) | (1n << 7n);
 export interface IdMappings {
   readonly users: readonly IdMapping[];
   readonly groups: readonly IdMapping[];
-  /** Set if the user has only one id: instructions for getting subordinate ids. */
+  /** Instructions for getting subordinate IDs (subuid(5)). Set if only the user's own ID can be mapped. */
   readonly singleIdAdvice: string | undefined;
 }
 

@@ -36,6 +36,8 @@ export async function runInnerSupervisor(host: SupervisorHost, dataDirectory: st
   const context = host.createWireContext('supervisor', paths.supervisorLog);
   const { log } = context.telemetry;
   const { node, root, childEnv: env } = host;
+  // Asks the parent process to listen at an address on the host. The parent replies with 'port' and the
+  // socket, or with 'refused'.
   const publish = (address: PublishedAddress) => channel.send({ type: 'publish', address });
   const componentPorts = new ComponentPorts(cluster, publish);
   const apiserverAddresses = new LiveValue<readonly Address[]>(addressesOf(cluster, 'apiserver'));

@@ -9,9 +9,9 @@ const assumeReadyAfterMs = 2_000;
 const outputBytesMax = 2_000;
 
 /**
- * User-mode networking programs that give a network namespace outbound access, in order of preference. They
- * name the interface as init.sh does. Neither gives the cluster access to this machine's loopback addresses,
- * where the user's other programs listen.
+ * User-mode networking programs that give a network namespace outbound access, in order of preference. Both
+ * name the interface tap0, as assets/init.sh does. Neither gives the cluster access to this machine's
+ * loopback addresses, where the user's other programs listen.
  */
 const commandBuilders: Readonly<Record<string, (pid: string, placement: Placement) => string[]>> = {
   slirp4netns: (pid) => [
@@ -32,7 +32,8 @@ const commandBuilders: Readonly<Record<string, (pid: string, placement: Placemen
     ];
     if (placement === 'user-namespace') return [...pastaCommand, pid];
     const namespaceFileWrapper = ['unshare', '--mount', '/bin/sh', assetPath('with-network-file.sh'), pid];
-    // AppArmor does not let pasta watch the file's directory. way-out.sh stops pasta instead.
+    // The wrapper provides the network namespace as the file /tmp/net. AppArmor does not let pasta watch that
+    // file's directory to know when to quit, so the launcher script way-out.sh stops pasta.
     return [
       ...namespaceFileWrapper,
       ...pastaCommand,

@@ -17,13 +17,14 @@ import { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js'
 
 /**
  * The process inside the namespaces is killed if it has not exited after this time. The supervisor gives its
- * components 4 s.
+ * components 4 s to exit.
  */
 const shutdownTimeoutMs = 15_000;
 
 /**
- * Starts the cluster inside namespaces that belong to this user. Calls `onUnavailable` with each optional
- * feature that this machine does not support. Rejects with UsageError.
+ * Starts the cluster inside Linux namespaces that belong to this user. This process stays outside, where it
+ * publishes the cluster's ports on the host. Calls `onUnavailable` with each optional feature that this
+ * machine does not support. Rejects with UsageError.
  */
 export async function startRootlessCluster(
   host: SupervisorHost,
@@ -36,6 +37,7 @@ export async function startRootlessCluster(
   const outputPath = `${clusterPaths(dataDirectory).logs}/inside.err`;
   await world.disk.remove(outputPath);
   const placement = placementOf(host, cluster);
+  // `singleIdAdvice` is set if the user namespace can map only one UID.
   const { singleIdAdvice } = await findIdMappings();
   if (singleIdAdvice !== undefined) onUnavailable('images that switch users');
   const egressSocket = egressSocketOf(dataDirectory);
@@ -48,6 +50,7 @@ export async function startRootlessCluster(
     outputPath,
     ranges: [...ranges, ...hollowPodRanges(cluster)],
   });
+  // `limitsRequirement` is set if the cluster could not get a cgroup.
   if (limitsRequirement !== undefined) onUnavailable('CPU limits');
   const innerProcess = publishPortsFor(child, componentAddresses(cluster));
   const outboundNetwork = innerProcess.started.then(() => startOutboundNetwork(innerProcess.pid, placement));

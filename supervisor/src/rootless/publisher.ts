@@ -15,8 +15,8 @@ export interface PublisherOptions {
   readonly client: Client;
   readonly events: EventRecorder;
   /**
-   * Requests that the host process listens at an address. The result arrives later, through a method of
-   * ServicePublisher.
+   * Requests that the host process listens at an address. The result arrives later, through `onPublished` or
+   * `onRefused`.
    */
   readonly publish: (address: PublishedAddress) => void;
 }
@@ -29,9 +29,14 @@ export class ServicePublisher {
   readonly #options: PublisherOptions;
   readonly #services: Informer<Service>;
   readonly #desiredAddresses = new Map<string, PublishedAddress>();
-  /** For each requested address, a function that closes its socket. Undefined until the socket arrives. */
+  /**
+   * For each requested address, a function that closes its socket. Undefined until the host process has sent
+   * the socket.
+   */
   readonly #closersByAddress = new Map<string, (() => void) | undefined>();
-  /** For each wanted address, the error code that an event has reported. */
+  /**
+   * The last error code that was reported in an Event for each address, so that the Event is not repeated.
+   */
   readonly #reportedErrors = new Map<string, string>();
   #retryTimer: Timer | undefined;
 

@@ -27,8 +27,8 @@ export async function removeImageFiles(
 
 /**
  * Deletes a folder that containers have written to. In a user namespace, containers may run with subordinate
- * UIDs, whose files can only be deleted from inside that namespace. `placement` is undefined if it is not
- * known.
+ * UIDs, whose files can only be deleted from inside that namespace. `placement` says in which Linux
+ * namespaces the cluster ran, if that is known.
  */
 export async function removeContainerFiles(
   { world, uid }: SupervisorHost,

@@ -10,7 +10,7 @@ export interface SystemdScope {
   /** A command prefix that makes systemd run the command in its own scope. May be empty. */
   readonly launcher: readonly string[];
   /**
-   * What must happen before CPU limits can work, as a clause that follows the word "until". Used only if the
+   * Text for the user that completes the sentence "CPU limits do not work until ...". Used only if the
    * cluster gets no cgroup.
    */
   readonly limitsRequirement: string;

@@ -7,6 +7,7 @@ import { currentUser, findIdMappings } from './ids.adapter.js';
 import { probeSystemdScope } from './scope.adapter.js';
 
 export interface NamespacesOptions {
+  /** Selects the Linux namespaces. With 'user-namespace', a user namespace is created too. */
   readonly placement: Placement;
   /** The folder that the command writes to. It also names the cgroup. */
   readonly dataDirectory: string;
@@ -20,10 +21,7 @@ export interface NamespacesOptions {
 
 export interface NamespacedProcess {
   readonly child: Awaited<ReturnType<typeof spawnInNamespaces>>;
-  /**
-   * Set if the command got no cgroup: what must happen before CPU limits can work, as a clause that follows
-   * the word "until".
-   */
+  /** Set if the command got no cgroup. The text completes the sentence "CPU limits do not work until ...". */
   readonly limitsRequirement: string | undefined;
   /** Removes the cgroup. To be called after the child has exited. */
   removeCgroup(): Promise<void>;

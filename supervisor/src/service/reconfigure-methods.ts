@@ -6,7 +6,10 @@ import { type Reconfiguration, supervisorMethods } from '../control/contract.js'
 import type { Change } from '../control/reconfigure-contract.js';
 import { findScalableKind, optionalKinds } from '../reconfigure/kinds.js';
 
-/** Returns the supervisor's RPC handlers that add, remove and replace components (see supervisorMethods). */
+/**
+ * Returns the supervisor's RPC handlers that add, remove and replace components (see supervisorMethods). The
+ * method `reshape` requests a change. A message's `head` is its JSON part.
+ */
 export function createReconfigureHandlers(reconfigurer: Reconfiguration): NonNullable<WireService['unary']> {
   return {
     [supervisorMethods.reshape]: async ({ head }, { peer }) => {
@@ -23,6 +26,7 @@ export function createReconfigureHandlers(reconfigurer: Reconfiguration): NonNul
 }
 
 function parseChange(head: unknown): Change {
+  // `own` has the settings of the instance to add.
   const { action, kind, name, own, force } = isRecord(head) ? head : {};
   const validKind =
     findScalableKind(String(kind))?.kind ?? optionalKinds.find((optional) => optional === kind);

@@ -24,8 +24,8 @@ const restoreActions = ['stop', 'start', 'restart', 'resume', 'admit'] as const;
 export type RestoreAction = (typeof restoreActions)[number];
 
 /**
- * Clears the phases `joining` and `replacing`: a restore gives these members their data, so none has to join
- * afterwards.
+ * Clears the phases `joining` and `replacing` in the etcd members' settings (`own`). A restore gives these
+ * members their data, so none has to join afterwards.
  */
 export function withoutPendingJoins<T extends TopologyOptions>(cluster: T): T {
   return instanceNames(cluster, 'etcd-raft')
@@ -67,6 +67,8 @@ export function createRestoreHandlers(
       const targets = cluster.specs.map(({ name }) => name).filter((name) => names.includes(name));
       const isHealing = action !== 'stop' && action !== 'restart';
       const subject = 'command/restore';
+      // In incident reports, 'command.given' marks a disruption, and 'command.mended' marks the command that
+      // ends it.
       tracer.recordStep({
         kind: isHealing ? 'command.mended' : 'command.given',
         subject,

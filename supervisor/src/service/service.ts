@@ -30,7 +30,8 @@ const controlActions: readonly ControlAction[] = [
 
 /**
  * Returns the RPC service through which the CLI and other components query and control the supervisor (see
- * supervisorMethods).
+ * supervisorMethods). A message's `head` is its JSON part. The journal stream delivers the supervisor's
+ * telemetry to the history service.
  */
 export function createSupervisorService(
   { world, telemetry }: WireContext,

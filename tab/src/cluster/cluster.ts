@@ -15,6 +15,7 @@ import { type ProcessEnvironment, SimulatedProcess } from './simulated-process.j
 import { StoreMirror } from './store-mirror.js';
 import { serveSupervisor } from './supervisor.js';
 
+/** The simulated host on which the user's shell commands run. */
 export const userHost = 'kubectl';
 
 /**
@@ -25,6 +26,7 @@ export class Cluster implements ProcessEnvironment {
   readonly simulation: Simulation;
   /** The network on which the dashboard reads from the components. */
   readonly dashboardNetwork = new DashboardNetwork();
+  /** A read-only view of etcd for the dashboard. */
   readonly storeMirror = new StoreMirror();
   /** The hosts whose certificate has expired, with the expiry time. */
   readonly expiredCertificates = new Map<string, string>();
@@ -42,11 +44,12 @@ export class Cluster implements ProcessEnvironment {
     this.processes = defineComponents(this.storeMirror, this.pods, site).map(
       (definition) => new SimulatedProcess(this, definition),
     );
-    // Disks respond instantly, so that the dashboard can read labs, logs and the history while time is
-    // paused. Only etcd's disks keep their latency, which matters for Raft.
+    // Disks respond instantly, so that the dashboard can read lab exercises, logs and the history service's
+    // data while time is paused. Only etcd's disks keep their latency, which matters for Raft.
     for (const { definition } of this.processes)
       if (definition.kind !== 'etcd-raft') this.simulation.makeDiskInstant(definition.name);
     this.user = this.#createUserMachine();
+    // The user's shell starts with the example files that the website provides.
     for (const [path, text] of site.files)
       if (/^examples\/(course\/)?[^/]+$/.test(path)) this.user.files.set(path, text);
   }

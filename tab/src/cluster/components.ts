@@ -104,7 +104,8 @@ export function defineComponents(
         apiservers,
         supervisor: wireAddressOf(supervisorHost),
         dataDirectory: '/own',
-        // The consistency checker runs at a low rate, because every replay has to run each operation again.
+        // The consistency checker runs at a low rate, because rewinding the simulation replays every
+        // operation.
         verdictOperationsPerSecond: 10,
         // Connections in a tab have no TLS.
         certify: async () => ({ caPem: '', certPem: 'none', keyPem: 'none' }),

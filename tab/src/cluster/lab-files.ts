@@ -2,6 +2,7 @@ import type { Site } from '@kubelab/dashboard/tab';
 import type { Disk, World } from '@kubelab/world';
 import { loadTexts } from '../substitutes/module.js';
 
+/** Matches the examples, and the exercises in /own, which is the chaos service's data directory. */
 const labPathPattern = /^\/(examples|own\/exercises)(\/|$)/;
 
 /**
@@ -15,6 +16,7 @@ export function withLabFiles(world: World, site: Site): World {
 function createOverlayDisk(disk: Disk, { files, material }: Site): Disk {
   let cachedFiles: ReadonlyMap<string, string> | undefined;
   const getFiles = () => {
+    // `files` are already loaded. `material` identifies further files, which are loaded on first use.
     cachedFiles ??= new Map([...files, ...(material === undefined ? [] : loadTexts(material))]);
     return cachedFiles;
   };

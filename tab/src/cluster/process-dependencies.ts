@@ -6,6 +6,7 @@ import { createLinks, type WireService } from '@kubelab/wire';
 import { realTimers, type World } from '@kubelab/world';
 import { dashboardName } from './dashboard-network.js';
 
+/** The RPC method that streams a component's network messages, which the dashboard displays. */
 const feedMethod = 'debug.messages';
 const feedBatchMs = 100;
 

@@ -65,6 +65,7 @@ export class SimulatedProcess {
 
   status(): ComponentStatus {
     const { name, kind } = this.definition;
+    // The value is the time at which the certificate expired, or null if it is valid.
     const certificateExpired = this.#environment.expiredCertificates.get(name) ?? null;
     const unresponsiveState = certificateExpired === null ? 'starting' : 'unresponsive';
     return {
@@ -132,6 +133,7 @@ export class SimulatedProcess {
     try {
       run.component = await withLifecycleSteps(world, telemetry, () => start(world, config));
       sampleUsage(world, telemetry);
+      // `failed` is a promise that resolves with the component's fatal error.
       if (run.component.failed !== undefined) throw await run.component.failed;
     } catch (error) {
       const exitReason = this.#recordFailure(error);
@@ -141,6 +143,7 @@ export class SimulatedProcess {
     }
   }
 
+  /** Saves the error message and returns the exit reason. */
   #recordFailure(error: unknown): string {
     this.#lastError = messageOf(error);
     return 'with exit code 1';

@@ -98,6 +98,7 @@ export class SimulatedPods {
 
   startKubeProxy(world: World, config: NodeConfig): Promise<RunningComponent> {
     const nodeIp = nodeIpOf(config.index);
+    // Creates the data plane that kube-proxy uses in place of real sockets.
     const simulatedPlane = (options: DataPlaneOptions) => {
       const dataPlane = new SimulatedDataPlane(options, nodeIp);
       this.#network.setDataPlane(nodeIp, dataPlane);
@@ -150,4 +151,8 @@ export class SimulatedPods {
   };
 }
 
+/**
+ * Returns the name of the simulated host that runs a node's pods. It is separate from the kubelet's host, so
+ * that pods survive a kubelet crash.
+ */
 const podsHostName = (nodeName: string) => `pods of ${nodeName}`;

@@ -4,7 +4,9 @@ import { propertiesOf } from '@kubelab/world/helpers';
 
 /**
  * A user action in the simulated cluster. Inputs are logged, so that a run can be replayed. `of` is the log
- * index of the earlier command or stream that this input refers to.
+ * index of the earlier command or stream that this input refers to. A 'request' is an API write from the
+ * dashboard. 'call' and 'stream' are RPCs to a component, with their arguments in `head`. 'drop' discards a
+ * network message.
  */
 export type Input =
   | { readonly type: 'command'; readonly line: string }

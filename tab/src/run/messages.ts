@@ -26,8 +26,8 @@ export class MessageTracker {
   #sentCount = 0;
   #hash = 0x811c9dc5;
   /**
-   * The term of the latest election seen, and the index of the new leader's first log entry. The election
-   * filter uses both.
+   * The term of the latest election seen, and the index of the new leader's first log entry. They identify
+   * the messages that replicate that entry, which count as part of the election.
    */
   #latestElection: { readonly term: number; firstIndex?: number } | undefined;
 
@@ -42,6 +42,9 @@ export class MessageTracker {
     return (this.#hash >>> 0).toString(16).padStart(8, '0');
   }
 
+  /**
+   * Returns the messages in flight, in order of arrival. Datagrams are the one-way messages that Raft uses.
+   */
   pending(filter: MessageFilter): PendingMessage[] {
     this.#pruneDelivered();
     const matches: PendingMessage[] = [];

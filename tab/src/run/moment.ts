@@ -3,7 +3,7 @@ import { isInput, isNonNegativeInteger, runLimits, TabError, type TimedInput } f
 
 /**
  * A point in time in a simulation run, with everything needed to replay the run up to there. A shareable link
- * encodes a moment as `1~VERSION~BUILD~SEED~TIME~HASH~INPUTS`. INPUTS is the JSON `[[microseconds since the
+ * encodes it as `1~VERSION~BUILD~SEED~TIME~HASH~INPUTS`. INPUTS is the JSON `[[microseconds since the
  * previous input, input], ...]`, deflated, in base64url.
  */
 export interface Moment {
@@ -27,7 +27,7 @@ const jsonBytesMax = runLimits.inputBytesMax + 16 * runLimits.inputsMax;
 const chunkBytes = 1_024;
 const linkPattern = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
 
-/** Rewinds a moment to `atUs`, and drops the inputs at or after that time. */
+/** Rewinds a replay point to `atUs`, and drops the inputs at or after that time. */
 export function momentBefore(moment: Moment, atUs: number): Moment {
   return { ...moment, atUs, hash: '', inputs: moment.inputs.filter((input) => input.atUs < atUs) };
 }

@@ -34,6 +34,7 @@ export class Player {
   readonly #realWorld: Pick<World, 'clock' | 'timers'>;
   readonly #run: Run;
   readonly #listener: PlayerListener;
+  /** `hidden` is true while the browser tab is not visible. */
   #settings = { paused: true, hidden: false, speed: 1 };
   #actualRate = 1;
   #reportedRate = 0;
@@ -56,7 +57,10 @@ export class Player {
     );
   }
 
-  /** Returns real timers that fire only between two advances. An interval skips the times that it misses. */
+  /**
+   * Returns real timers whose callbacks wait until the simulation is not advancing. An interval that becomes
+   * due several times during that wait fires once.
+   */
   timersBetweenAdvances(): Timers {
     const { timers } = this.#realWorld;
     const deferTimer =

@@ -17,14 +17,14 @@ export async function startRunWithTranscript(site: Site, seed: number): Promise<
 }
 
 /**
- * Replays a run up to a given moment. It continues the previous replay if that is a prefix of the requested
- * run.
+ * Replays a run up to a given point in time. It continues the previous replay if that is a prefix of the
+ * requested run.
  */
 export class Replayer {
   #latestReplay: Promise<RunWithTranscript> | undefined;
   #target: Moment | undefined;
 
-  /** Stops early if `shouldContinue` returns false, or if a later call requests a different moment. */
+  /** Stops early if `shouldContinue` returns false, or if a later call requests a different point. */
   replayTo(
     site: Site,
     moment: Moment,

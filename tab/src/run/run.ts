@@ -116,11 +116,12 @@ export class Run {
     return { delivered, pending: this.messages.pending(filter) };
   }
 
+  /** Returns the time and label of each input, which the dashboard offers as rewind points. */
   marks(): InputMark[] {
     return this.#inputs.map(toInputMark);
   }
 
-  /** Whether this run can reach the given moment by continuing, without starting over. */
+  /** Whether this run can reach the given replay point by continuing, without starting over. */
   isPrefixOf({ seed, atUs, inputs }: Moment): boolean {
     const { length } = this.#inputs;
     const hasSameInputs = JSON.stringify(inputs.slice(0, length)) === JSON.stringify(this.#inputs);
@@ -128,8 +129,8 @@ export class Run {
   }
 
   /**
-   * Applies the moment's remaining inputs and advances to its time. Polls `shouldContinue`, and returns false
-   * if that cancels the replay.
+   * Applies the replay point's remaining inputs and advances to its time. Polls `shouldContinue`, and returns
+   * false if that cancels the replay.
    */
   async replay({ inputs, atUs }: Moment, shouldContinue: () => boolean = () => true): Promise<boolean> {
     for (const nextInput of [...inputs.slice(this.#inputs.length), { atUs, input: undefined }]) {

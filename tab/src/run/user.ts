@@ -14,13 +14,14 @@ interface Stream {
   /** The request that opened the stream. */
   readonly request: OpenStream;
   readonly replies: Reply[];
-  /** Undefined after a replay or a reload, until the dashboard attaches. */
+  /** Sends a reply to the dashboard. Undefined after a replay or a reload, until the dashboard attaches. */
   reader: Replier | undefined;
 }
 
 /**
- * Executes the user's actions (shell commands, file edits and dashboard requests) inside the simulation. An
- * input's id is its position in the log.
+ * Executes the user's actions (shell commands, file edits and dashboard requests) inside the simulation. Each
+ * action is an `Input`, whose ID is its position in the run's input log. `input.of` is the ID of the earlier
+ * command or stream that the input refers to.
  */
 export class User {
   readonly #context: ShellContext;

@@ -6,7 +6,8 @@ const goingAwayCloseCode = 1001;
 
 /**
  * Creates the `World` for one invocation of kubectl or kubelab in the browser terminal. Its disk has the
- * user's files. end() simulates the exit of the process: no timer fires any more, and all connections close.
+ * user's files. The returned function simulates the exit of the process: no timer fires any more, and all
+ * connections close.
  */
 export function createCommandWorld(base: World, files: Files): { readonly world: World; end(): void } {
   const connections: Connection[] = [];

@@ -11,6 +11,9 @@ import { createTabHost } from './kubelab.js';
 import type { ShellEnvironment } from './session.js';
 import { tabVerbs } from './verbs/index.js';
 
+/**
+ * All kubectl subcommands: those of kubelab's built-in kubectl, and those that are specific to the browser.
+ */
 const verbs = [...ownVerbs, ...tabVerbs];
 const candidatesMax = 200;
 const fileFlags = ['-f', '--filename', '--file', '>', '>>', '<'];

@@ -48,6 +48,7 @@ async function runInBackground(
   task: Task,
   work: (task: Task) => Promise<number>,
 ): Promise<number> {
+  // This controller only signals that the command has printed its first output.
   const firstOutput = new AbortController();
   const stdout = (text: string) => {
     task.stdout(text);

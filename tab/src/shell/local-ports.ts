@@ -10,13 +10,17 @@ interface Listener {
   readonly stop: () => void;
 }
 
-/** The ports on which `kubectl proxy` and `port-forward` listen on the user's machine. */
+/**
+ * The ports on which `kubectl proxy` and `port-forward` listen on the user's simulated machine in the
+ * browser.
+ */
 export class LocalPorts {
   readonly #listeners = new Map<number, Listener>();
 
   /**
    * Listens until the task ends, and returns the port. Port 0 selects a free port. An earlier listener on the
-   * same port is stopped, because tutorials assume that the user has stopped it in its own terminal.
+   * same port is stopped, because tutorials assume that the user has already stopped that command in a second
+   * terminal.
    */
   listen({ signal }: Task, requestedPort: number, listener: Listener): number {
     const port = requestedPort || Math.max(dynamicPortBase, ...this.#listeners.keys()) + 1;

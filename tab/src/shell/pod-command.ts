@@ -5,7 +5,10 @@ import type { Task } from '../pods/system/contract.js';
 import { onAbort } from '../pods/system/task.js';
 import { controlKeys, Tty } from '../pods/system/tty.js';
 
-/** Runs `exec` or `attach` through an apiserver. */
+/**
+ * Runs `kubectl exec` or `attach` for the browser terminal. Connects the streams of `task`, the simulated
+ * kubectl process, to the container through an apiserver.
+ */
 export async function runPodCommand(
   task: Task,
   apiserver: WireClient,

@@ -79,6 +79,7 @@ export function startShell(context: ShellEnvironment): Shell {
     tasks: new Set<Task>(),
     notFoundHint: "; 'help' lists the commands",
   };
+  // The signal never aborts, so background jobs outlive the command line that started them.
   const persistentState = {
     jobs: new Jobs(new AbortController().signal),
     aliases: new Map(),

@@ -41,6 +41,7 @@ export const RE2JS = {
 export function isPlainlyValid(source: string): boolean {
   if (!simplePattern.test(source)) return false;
   try {
+    // `unicode` is always true here. The constructor throws if the pattern is invalid.
     return new RegExp(source, 'u').unicode;
   } catch (error) {
     if (error instanceof SyntaxError) return false;

@@ -5,7 +5,7 @@ import * as fflate from 'fflate';
 const withBuffers = (convert: (data: Uint8Array) => Uint8Array) => (data: string | Uint8Array) =>
   Buffer.from(convert(typeof data === 'string' ? Buffer.from(data) : data));
 
-/** The data stays in memory, so speed matters more than size. */
+/** In the browser, compressed data is only kept in memory, so speed matters more than size. */
 const fastestOptions = { level: 1, mem: 0 } as const;
 
 export const deflateRawSync = withBuffers((data) => fflate.deflateSync(data, fastestOptions));

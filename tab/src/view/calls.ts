@@ -3,7 +3,12 @@ import { type Input, TabError } from '../run/inputs.js';
 import { encodeMoment } from '../run/moment.js';
 import type { ActiveRun } from './routes.js';
 
-/** Returns the methods that the dashboard can call on the Web Worker, once the simulated cluster is ready. */
+/**
+ * Returns the methods that the dashboard can call on the Web Worker, once the simulated cluster is ready.
+ * `run` is the simulation, `player` advances its time, and `viewer` serves reads. In an input, `of` is the ID
+ * of the command that it refers to. A "moment" is the encoded point in the run that a shareable link replays
+ * to.
+ */
 export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
   const applyInput = (input: Input) => player.runExclusive(async () => void (await run.apply(input)));
   return {

@@ -15,6 +15,7 @@ const timeLimitNotice = `A cluster in a tab runs for at most ${runLimits.runUsMa
 type DashboardMessage = Extract<ToWorker, { id: number }>;
 export type PostToDashboard = (message: FromWorker) => void;
 
+/** A request, call or socket of the dashboard that has not finished. */
 interface OpenExchange extends Exchange {
   /** Aborts when the exchange is closed. */
   readonly closeController: AbortController;
@@ -22,7 +23,8 @@ interface OpenExchange extends Exchange {
 
 /**
  * The dashboard's backend in the Web Worker. It starts or replays a simulation run, and then serves the
- * dashboard's messages.
+ * dashboard's messages. In those messages, a "moment" is an encoded replay point: the seed, time and inputs
+ * of a shareable link.
  */
 export class DashboardServer {
   #post: PostToDashboard;
@@ -152,7 +154,7 @@ export class DashboardServer {
     return { startedRun, notice: this.#divergenceNotice(startedRun.run, moment) };
   }
 
-  /** Returns a notice if the result of a replay may differ from the moment. */
+  /** Returns a notice if the result of a replay may differ from the run that the link recorded. */
   #divergenceNotice(run: Run, moment: Moment): string | undefined {
     const { version, build, hash } = run.moment();
     if (build !== moment.build) {

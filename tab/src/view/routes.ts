@@ -21,6 +21,7 @@ const dashboardPrefix = '/dashboard/';
  */
 export const reloadReason = new TabError('The page was reloaded.');
 
+/** A simulation run, the player that advances its time, and the viewer that serves reads. */
 export interface ActiveRun {
   readonly run: Run;
   readonly player: Player;
@@ -82,6 +83,7 @@ function attachHandler(handler: SocketHandler, exchange: Exchange): void {
   handler.onOpen(send, () => exchange.reply({ type: 'end' }));
 }
 
+/** Serves a streaming RPC that changes the cluster. Opening and closing the stream are logged as inputs. */
 async function serveRecordedStream(
   { run, player }: ActiveRun,
   stream: OpenStream,

@@ -20,6 +20,7 @@ import { dashboardName } from '../cluster/dashboard-network.js';
 export interface Viewer {
   /** A separate, read-only apiserver that serves a mirror of etcd's state. */
   readonly api: ApiTransport;
+  /** Streams live updates from the components to the dashboard. */
   readonly live: LiveData;
   /** Handles a request below /dashboard/. The caller has checked that the request is read-only. */
   handleRequest(path: string, body: unknown): Promise<unknown>;

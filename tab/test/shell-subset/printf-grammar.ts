@@ -36,7 +36,10 @@ function formatAndArguments(choose: Chooser, conversionLetters: string): string[
   ];
 }
 
-/** Floating-point conversions are compared with dash, because bash uses the CPU's long double. */
+/**
+ * Floating-point conversions are compared with dash, because bash uses the CPU's long double. Conversion
+ * letters are repeated to make them more likely.
+ */
 export function randomPrintfScript(choose: Chooser): string {
   return `printf ${formatAndArguments(choose, 'sbcdiuoxXfffeEggG').map(quote).join(' ')}`;
 }

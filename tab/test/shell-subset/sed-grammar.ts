@@ -1,4 +1,5 @@
-// Generates random sed commands, with which shell-subset.test.ts compares the simulated sed with GNU sed.
+// Generates random sed commands, with which shell-subset.test.ts compares the simulated sed with GNU sed. A
+// choice is repeated to make it more likely.
 
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';

@@ -1,15 +1,19 @@
 // Generates random input files, regular expressions and printf formats for the scripts of
-// shell-subset.test.ts.
+// shell-subset.test.ts. A choice is repeated to make it more likely.
 import type { Chooser } from './chooser.js';
 
 const inputCount = 6;
 
-/** No word starts with a slash, so a script that mistakes one for a file name stays in its folder. */
+/**
+ * Returns file contents by name. No generated word starts with a slash, so a script that uses a word as a
+ * file name stays in the test folder.
+ */
 export function randomInputFiles(choose: Chooser): Record<string, string> {
   const word = () =>
     choose.word('a b ab abc aab ba Abc c cab 0 1 2 10 1.1 1.10 -3 07 1e2 2.5 10m a.b a,b a:b:c a::1 x*');
   const line = () =>
     choose.maybe(' ') + choose.repeat(0, 4, word, choose.oneOf(' ', ' ', '  ', '\t', ':', ','));
+  // The first file can be empty, and every third file has no final newline.
   const inputs = Array.from({ length: inputCount }, (_, index) => [
     `in${index}`,
     choose.repeat(index === 0 ? 0 : 2, 7, line, '\n') + (index % 3 === 0 ? '' : '\n'),

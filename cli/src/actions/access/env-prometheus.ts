@@ -17,6 +17,7 @@ export async function printPrometheusConfig(host: CommandHost, dataDirectory: st
     throw new UsageError(
       "Prometheus does not expand the '~' in KUBELAB_DATA; set it to a path that begins with / or ./, and run 'docker compose up' again",
     );
+  // Each component serves its metrics on the port of kubelab's internal protocol, named 'wire'.
   const targets = targetsByJob(topologyOf(cluster), (instance) => machineAddress(cluster, instance, 'wire'));
   const comment = [
     'Scrapes all components of a kubelab cluster. Regenerate it after adding or removing components.',

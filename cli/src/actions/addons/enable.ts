@@ -44,6 +44,7 @@ export async function enable(
     const crds = usesGatewayApi ? await loadMissingCrds(host, client, options.definitions) : [];
     const objects = [...crds.map((crd) => withAddonLabel(crd, name)), ...addonObjects];
     await withAddonLock(host, dataDirectory, () => applyObjects(host, client, objects));
+    // `ranWith` names the build with which the add-on was tested on kubelab.
     if (ranWith === undefined) host.terminal.progress(`note: the ${name} add-on is untested`);
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);

@@ -34,6 +34,7 @@ export function listAddons(
 }
 
 async function describeAddon({ world, root }: CommandHost, client: Client, name: AddonName) {
+  // `ranWith` names the build with which the add-on was tested on kubelab, if any.
   const { description, ranWith = null } = addonCatalogue[name];
   const addonObjects = await readAddonObjects(world.disk, root, name);
   const installedObjects = (await fetchExisting(client, addonObjects)).filter((object) =>

@@ -79,6 +79,7 @@ async function restoreInto(
     isFromThisRelease: backup.archive.manifest?.version === host.version,
     minors: plan.minors,
   };
+  // The driver carries out the steps of the restore, on either a running or a stopped cluster.
   const driver = isClusterRunning
     ? new RunningClusterDriver(host, known, backupInfo)
     : createStoppedDriver(host, cluster);

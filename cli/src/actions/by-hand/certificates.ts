@@ -41,6 +41,7 @@ export async function createCertificates(host: CommandHost, directory: string, p
   await ensurePki(host.world, pki, certificateRequests).catch((error: Error) => {
     throw error instanceof DiskError ? error : new UsageError(error.message);
   });
+  // Changes no option, but rewrites the kubeconfig, which must contain the current certificates.
   await changeCluster(host, directory, (unchanged) => unchanged);
   const rows = certificateRequests.map(({ name, commonName, organizations }) => [
     `${name}.crt`,

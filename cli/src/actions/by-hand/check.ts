@@ -16,6 +16,7 @@ export async function check(host: CommandHost, directory: string): Promise<numbe
   const { terminal } = host;
   const cluster = await requireByHandCluster(host, directory);
   const facts = await observeCluster(host, cluster);
+  // Lists the components that the user has added to the cluster so far, and any others that are running.
   const rows = facts.components.filter(({ isAdded, pid }) => isAdded || pid !== undefined).map(toTableRow);
   if (rows.length > 0 && facts.adminCertDefect === undefined)
     for (const line of columns([['NAME', 'STATE', 'ROLE', 'PID', 'RESTARTED BY'], ...rows]))
@@ -36,5 +37,6 @@ export async function check(host: CommandHost, directory: string): Promise<numbe
 function toTableRow({ name, pid, status, isStatic }: ComponentFacts): string[] {
   const runningState = status === undefined ? 'silent' : status.ready ? 'ready' : 'not ready';
   const state = pid === undefined ? 'down' : runningState;
+  // Only a static pod is restarted automatically, by the kubelet of the first node.
   return [name, state, status?.role ?? '-', String(pid ?? '-'), isStatic ? firstNode : 'nobody'];
 }

@@ -55,6 +55,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
   );
 }
 
+/** Implements `kubelab by-hand promote`, which turns a learner into a voting member. */
 export async function promote(host: CommandHost, directory: string, name: string): Promise<void> {
   const cluster = await requireRunningKind(host, directory, 'etcd-raft');
   requireMember(cluster, name);
@@ -68,6 +69,7 @@ export async function promote(host: CommandHost, directory: string, name: string
       if (listedMember.name === name && listedMember.isLearner) await membersApi.promote(listedMember.id);
     return membersApi.list();
   });
+  // Clears the member's 'joining' phase in cluster.json.
   await changeCluster(host, directory, (latestCluster) => withPhase(latestCluster, name, undefined));
   const voterCount = allMembers.filter(({ isLearner }) => !isLearner).length;
   host.terminal.print(

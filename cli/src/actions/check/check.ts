@@ -45,6 +45,7 @@ export async function check(
     }).run();
     if (request.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
     else for (const line of formatCheckReport(report)) host.terminal.print(line);
+    // `notMended` lists the injected faults that could not be repaired.
     if (report.verdict === 'violation' || report.notMended.length > 0) return 1;
     return report.verdict === 'undecided' ? 2 : 0;
   } finally {

@@ -29,10 +29,12 @@ export class IncidentUpdates {
   readonly #printedKeys = new Set<string>();
 
   takeNewLines({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
-    // The impact text keeps changing, so it is printed only when the state or the number of outages changes.
+    // The impact text keeps changing, so it is printed only when the state changes, or the number of write
+    // outages (`noWrites`) or Service outages does.
     const phaseKey = `${id}/${state}/${effect?.noWrites.length}/${effect?.services.length}`;
     const isNewPhase = !this.#printedKeys.has(phaseKey);
     this.#printedKeys.add(phaseKey);
+    // `effect.noticed` is a sentence that describes the impact on clients.
     const impactLines =
       state === 'ongoing' || !isNewPhase
         ? []

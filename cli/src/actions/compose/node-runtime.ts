@@ -14,6 +14,7 @@ export async function chooseRuntime(
   { runtime: requestedRuntime, proxyMode, nodesFolder }: NodeOptions,
 ): Promise<RuntimeName> {
   const recordedRuntime = (await readCluster(world, dataDirectory))?.runtime;
+  // `nodesFolder` is unset with Docker Swarm, where pods run as processes by default.
   const runtime =
     requestedRuntime || recordedRuntime || (nodesFolder === undefined ? 'process' : 'namespace');
   if (proxyMode === 'nftables' && runtime !== 'namespace')

@@ -49,6 +49,7 @@ export async function setUpContainers(
   const kubernetesVersion = await chooseKubernetesVersion(host, dataDirectory, options);
   const runtime = await chooseRuntime(host, dataDirectory, options);
   await host.world.disk.makeDirectory(dataDirectory);
+  // `options.folder` is the host directory of the kubeconfig. It is set with Compose, but not with Swarm.
   const lock = await lockCluster(host, dataDirectory, {
     holder: "'kubelab set-up-containers'",
     advice: 'Containers need their own data directory: --data DIR',
@@ -73,6 +74,7 @@ export async function setUpContainers(
     kubernetesVersion,
     ...((await lacksHistory(host, options)) ? { withoutHistory: true } : {}),
   };
+  // `anyAddress` is true for Docker Swarm, where containers have no fixed IP addresses.
   const topology = options.anyAddress ? toSwarmTopology(topologyOf(cluster)) : topologyOf(cluster);
   const adminCredentials = await prepareContainerPki(host.world, dataDirectory, topology, options);
   await writeCluster(host.world, cluster);
@@ -88,6 +90,7 @@ export async function setUpContainers(
       host.env[fileTopologyVariable] ?? '',
     );
   await writeRuntimeFile(host, runtime, options);
+  // `identities` is a directory that gets one folder with a certificate and key for each component.
   if (options.identities !== undefined) {
     const { identities } = options;
     // In a container, these folders already exist as volumes.
@@ -104,6 +107,7 @@ export async function setUpContainers(
     userName: 'kubernetes-admin',
   });
   const writtenPaths = await writeHostFiles(host.world, cluster, options.kubeconfigPath, kubeconfigText);
+  // This container runs as root, so it gives the written files to the user who owns the file `ownerOf`.
   if (options.ownerOf !== undefined) {
     const registryConfig = registryConfigPath(dirname(options.kubeconfigPath));
     await host.world.disk.makeDirectory(registryConfig);

@@ -37,8 +37,9 @@ const missingContainersMessage =
   "some components that were added to this cluster have no container; run './kubelab finish' to create them";
 
 export interface SuperviseOptions {
-  /** See ContainerOptions in set-up-containers.ts. */
+  /** The first three octets of the containers' IP addresses. */
   readonly net: string;
+  /** The directory in which each component's volume with its certificate and key is mounted. */
   readonly identities: string;
   /** Whether components can be added and removed at runtime. False for Compose files of kubelab 0.8. */
   readonly reshapes: boolean;
@@ -59,6 +60,7 @@ export async function superviseContainers(
   const { cluster, tls } = knownCluster;
   const context = host.createWireContext('supervisor');
   const mountedIdentities = await world.disk.list(identities);
+  // The reconfigurer adds and removes components while the cluster runs.
   let reconfigurer: Reconfigurer | undefined;
   const currentCluster = () => reconfigurer?.cluster ?? cluster;
   const reissueCertificate = async (name: string) => {

@@ -1,5 +1,5 @@
 // The `kubelab exercise` subcommands for troubleshooting exercises. They call the chaos engine (chaos-0),
-// which tracks the open exercise.
+// which tracks the open exercise (the one in progress).
 
 import { type ExerciseList, exerciseMethods, type OpenExercise } from '@kubelab/chaos';
 import { styled } from '@kubelab/terminal';

@@ -12,6 +12,10 @@ export function wrapParagraphs(terminal: Terminal, text: string): string[] {
   return text.split('\n').flatMap((paragraph) => wrapText(paragraph, width));
 }
 
+/**
+ * Lists the exercises. `open` is the exercise in progress, and `solved` has the names of those already
+ * solved.
+ */
 export function formatExerciseTable({ exercises, solved, open }: ExerciseList): string[] {
   // An exercise that was started from a file may be missing from the list, and then gets an extra row.
   const isListComplete = open === undefined || exercises.some(({ name }) => name === open.name);

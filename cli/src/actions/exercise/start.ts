@@ -32,6 +32,7 @@ export async function openExercise(
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const api = connectApi(host.createWireContext('kubelab'), { cluster, tls });
   const progressLine = new LiveLine(terminal);
+  // `startExercise` uses these callbacks to reach the chaos engine and the API, and to show its progress.
   const createCaller = (engine: WireClient): ExerciseCaller => ({
     call: (method, head) => callChaos(engine, method, head),
     stream: (method, head) => streamSetUpEvents(engine, method, head),
@@ -89,5 +90,6 @@ async function* streamSetUpEvents(
 }
 
 function isSetUpEvent(head: unknown): head is SetUpEvent {
+  // `head` is the JSON part of a message, and its field `is` names the event type.
   return isObject(head) && typeof head.is === 'string';
 }

@@ -15,9 +15,12 @@ import type { CommandHost } from '../../host/command-host.js';
 export interface AppFlags {
   readonly app?: string;
   readonly entry?: string;
+  /** Helm values files. */
   readonly values?: readonly string[];
+  /** Helm values, as with `helm --set`. */
   readonly set?: readonly string[];
   readonly namespace?: string;
+  /** The file in which the plan is saved, or '-' to print it. */
   readonly plan?: string;
   readonly manifests?: readonly string[];
   readonly kubernetesVersion?: string;
@@ -27,6 +30,7 @@ export function resolveSourcePath(host: CommandHost, path: string): string {
   return path === '-' ? path : host.resolvePath(path);
 }
 
+/** Generates the plan's YAML text from the application's manifests or chart. */
 export async function derivePlanSource(
   host: CommandHost,
   flags: AppFlags,

@@ -35,7 +35,10 @@ export function rethrowWithExitCode(code: number): (error: unknown) => never {
   };
 }
 
-/** Reads the scenario file, or derives and prints the plan of `--app`. */
+/**
+ * Reads the scenario file, or, with `--app`, generates a test (the plan) from the application's manifests and
+ * prints it.
+ */
 export async function readSource(
   host: CommandHost,
   flags: FailoverFlags,

@@ -40,6 +40,7 @@ export interface NewClusterFlags
 
 /** Runs `kubelab test --scenario` or `--app` in a temporary cluster, and returns its exit code. */
 export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags): Promise<number> {
+  // `--plan` only writes the test that `--app` generates (the plan), without running it.
   if (flags.plan !== undefined)
     return writePlan(host, flags, formatCommandLine(host, ['test', '--scenario', flags.plan])).catch(
       rethrowWithExitCode(exitCodes.invalid),

@@ -31,6 +31,7 @@ export async function runScenarioOrTest(
   const { scenario, plan } = flags;
   const formatRunCommand = (...args: string[]): string =>
     `${formatCommandLine(host, ['scenario', 'run', ...args])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
+  // `--plan` only writes the test that `--app` generates, without running it.
   if (plan !== undefined) return writePlan(host, flags, formatRunCommand(plan)).catch(exitAsInvalid);
   const hasTestFlags = (flags.only ?? flags.report ?? flags.strict) !== undefined;
   if (scenario !== undefined && (await isLabName(host, scenario))) {

@@ -129,6 +129,8 @@ function targetsSuffix({ text, targets, fault, pods, nodes }: FaultRecord): stri
     const isRole = otherMembers.length === 0 && /^(leader|active .+)$/.test(role);
     return isRole && targets[0] !== undefined ? ` [${targets[0]}]` : '';
   }
+  // A "strict" fault is a powerOff, isolate or podLink fault, or one that selects its targets by placement.
+  // Its nodes are shown instead of its components.
   const unnamedTargets = (nodes !== undefined && isStrict(fault) ? nodes : targets).filter(
     (target) => !text.includes(target),
   );

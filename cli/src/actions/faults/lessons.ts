@@ -50,6 +50,7 @@ export class LessonPresenter {
     this.#print('');
     if (prediction !== undefined && prediction !== '') this.#print(`You expected: ${prediction}`);
     this.#print(...wrapText(`Answer: ${lesson.answer}`, wrapWidth));
+    // `look` lists the commands with which the learner can inspect the result.
     if (lesson.look !== undefined)
       this.#print(
         '',

@@ -22,7 +22,7 @@ import { formatFaultReport, formatVerdict } from './verdict.js';
 const introductionWidth = 100;
 
 export interface ScenarioOptions extends EngineOptions {
-  /** The path of a file, or the name of a lab. */
+  /** The path of a file, or the name of a lab (a scenario that is installed in the cluster). */
   readonly scenario: string;
   /** The content of the file, if it has been read already. */
   readonly text?: string;
@@ -140,6 +140,7 @@ export async function listLabs(
   });
 }
 
+/** `look` lists commands with which the user can watch the scenario. */
 type ScenarioIntro = Pick<LabSummary, 'title' | 'goal' | 'look'>;
 
 /** Returns the purpose of the scenario and the commands to try in another terminal. */
@@ -161,7 +162,7 @@ function formatIntroduction({ terminal, env }: CommandHost, intro: ScenarioIntro
 }
 
 interface ScenarioInput {
-  /** The request for chaos-0. */
+  /** The JSON part of the request to chaos-0. */
   readonly head: object;
   /** Undefined for a lab, whose introduction must be fetched from chaos-0. */
   readonly intro: ScenarioIntro | undefined;

@@ -14,7 +14,7 @@ export interface VerdictOptions extends EngineOptions {
   readonly action: 'start' | 'stop' | undefined;
   readonly follow: boolean;
   readonly clients: number | undefined;
-  /** The path for the diagram of a counterexample. */
+  /** The file to which an HTML diagram is written if the etcd operations violate a guarantee. */
   readonly picture: string;
   readonly output: 'text' | 'json';
 }
@@ -158,6 +158,7 @@ export function formatVerdict(terminal: Terminal, report: VerdictReport): string
   const outage = describeOutage(services);
   if (outage !== undefined) lines.push(styled(terminal, 'red', `  ${outage}`));
   if (watch.example !== undefined) lines.push(styled(terminal, 'red', `  ${watch.example}`));
+  // A counterexample's `story` is the sequence of operations that shows the violation.
   const { counterexample } = store;
   if (counterexample !== undefined)
     lines.push(

@@ -26,6 +26,7 @@ export async function historyStatus(
 
 export function formatHistoryStatus(terminal: Terminal, status: HistoryStatus): string[] {
   const { parts, gaps, unreached, problem } = status;
+  // Each part stores one category of records, and has its own size limit.
   const rows = parts.map(({ name, bytes, bytesMax, oldestMs }) => [
     name,
     bytesText(bytes),

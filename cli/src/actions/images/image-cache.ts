@@ -31,6 +31,7 @@ export async function emptyImageCache(host: CommandHost): Promise<void> {
 }
 
 function requireCache(host: CommandHost): CacheSettings {
+  // This variable is set only when the command runs in a Docker Compose container.
   if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined)
     throw new UsageError('Docker Compose keeps images in a volume, and has no image cache; omit --cache');
   const settings = cacheSettings(host);

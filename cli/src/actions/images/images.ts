@@ -35,6 +35,7 @@ export async function listImages(
     const repository = familiarName(name)
       .replace(/@.*$/, '')
       .replace(/:[^:/]*$/, '');
+    // Shows the first 12 hex digits after "sha256:".
     return [repository, tag, manifest.digest.slice(7, 19), formatMB(sizeBytes), source];
   });
   const pullRows = pulls.map((pull) => [

@@ -19,6 +19,7 @@ import {
 
 export interface IncidentsOptions {
   readonly id: number | 'last' | undefined;
+  /** Shows every step of the incident's timeline instead of only the main steps. */
   readonly all: boolean;
   readonly follow: boolean;
   readonly save?: string | undefined;
@@ -62,6 +63,8 @@ export async function incidents(
       return;
     }
     if (savePath !== undefined && !follow) return;
+    // `adaptQuotedCommands` adds the cluster's flags only to commands that follow a quote, so a quote is
+    // added and removed.
     const formatCommand = (args: string) =>
       adaptQuotedCommands(host, dataDirectory, `'kubelab ${args}`).slice(1);
     const summary = ['', ...summaryLines(terminal, incident, formatCommand)];

@@ -129,6 +129,10 @@ export function rowLines(terminal: Terminal, incident: Incident, rows: readonly 
   ]);
 }
 
+/**
+ * Formats one timeline step. `wait` describes a configured delay before the step, and `folded` holds the
+ * steps that are collapsed into this row.
+ */
 export function stepLines(
   terminal: Terminal,
   incident: Incident,

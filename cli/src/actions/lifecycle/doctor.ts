@@ -22,6 +22,7 @@ export async function doctor(
     dataDirectory === stateDirectory
       ? await examineContainers(host, dataDirectory)
       : findingsOf(await examineMachine(host, dataDirectory));
+  // The first finding says whether pods can run as containers.
   const canRunContainers = findings[0]?.ok === true;
   if (output === 'json') terminal.print(JSON.stringify({ containers: canRunContainers, findings }, null, 2));
   else {

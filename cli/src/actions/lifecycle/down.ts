@@ -84,6 +84,7 @@ async function stopCluster(
     holder: "'kubelab down'",
     advice: 'It is not responding: stop that process, then try again',
   });
+  // The placement says whether the cluster ran directly on the machine or in separate Linux namespaces.
   const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
   try {
     // With a damaged cluster.json, this could be a `kubelab by-hand` cluster, whose components must be

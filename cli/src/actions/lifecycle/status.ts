@@ -18,6 +18,7 @@ export async function status(
   const { terminal } = host;
   const knownCluster = await clusterOf(host, dataDirectory);
   const statusPromise = fetchClusterStatus(host, knownCluster);
+  // `probeApi` returns the Services without endpoints, or undefined if the API does not respond.
   const [currentStatus, emptyServices] = await Promise.all([
     statusPromise,
     probeApi(host, knownCluster, statusPromise),

@@ -24,6 +24,7 @@ const isCrashLooping = ({ ready, restarts }: ComponentStatus) => !ready && resta
  * cluster to remove a failing custom component, or to replace an etcd member whose disk is damaged.
  */
 function isOptional(component: ComponentStatus, components: readonly ComponentStatus[]): boolean {
+  // `change` is set while a component is being added or removed. `program` is set for a custom component.
   if (component.change !== undefined || component.program !== undefined) return true;
   if (component.kind !== 'etcd-raft') return false;
   const members = components.filter(({ kind }) => kind === 'etcd-raft');

@@ -70,6 +70,7 @@ export async function up(
     if (options.prepared) terminal.progress(`${unavailablePrefix}${feature}`);
     else unavailableFeatures.push(feature);
   };
+  // The placement says whether the cluster runs directly on the machine or in separate Linux namespaces.
   const runningCluster =
     placementOf(host, cluster) !== 'machine'
       ? await startRootlessCluster(host, cluster, tls, onUnavailable)
@@ -236,7 +237,7 @@ export async function upDetached(
       try {
         return await client.progress(readyCount);
       } catch {
-        return undefined; // The supervisor is not ready yet. `exited` reports if it has failed.
+        return undefined; // The supervisor is not ready yet. `earlyExit` rejects if it has failed.
       }
     };
     const listFaults = () => readUnhealedFaults(world, cluster.dataDirectory);
@@ -302,7 +303,7 @@ async function printUpWelcome(
       `start three pods and a Service (no kubectl? use ${kubelab} kubectl)`,
     ],
     ['kubectl get pods -o wide', 'show their names, nodes and IPs'],
-    // Pods of hollow nodes do not respond, so curl is suggested only with real nodes.
+    // Pods of simulated (hollow) nodes do not respond, so curl is suggested only with real nodes.
     ...(cluster.nodes === 0
       ? []
       : [['curl http://127.0.0.1:30080/', 'send a request; the pods take turns'] as const]),

@@ -26,6 +26,8 @@ export function changeCluster(
     if (change.action === 'add') await checkAddition(knownCluster, change);
     const requestChange = () => client.reconfigure(change);
     const names = await (docker?.requestChange(requestChange) ?? requestChange());
+    // The stage 'follow' waits for the change, 'followed' has already waited, and 'leave' returns without
+    // waiting.
     const state: ChangeState = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
     // With Compose, the wrapper script may have to run Docker first. It then resumes the change with `kubelab
     // finish`.
@@ -45,6 +47,8 @@ export function finishChanges(host: CommandHost, dataDirectory: string): Promise
       await docker.markStepsDone();
       return completeChange(session, resumedState);
     }
+    // `own` holds the settings of individual instances. An instance has a `phase` while its change is
+    // unfinished.
     const names = Object.entries(knownCluster.cluster.own ?? {}).flatMap(([name, { phase }]) =>
       phase ? [name] : [],
     );
@@ -54,6 +58,8 @@ export function finishChanges(host: CommandHost, dataDirectory: string): Promise
 }
 
 async function completeChange(session: Session, state: ChangeState): Promise<void> {
+  // With Compose, `removeDeparted` returns true if the wrapper script must first remove the containers of
+  // departed instances.
   const { action, names, stage } = state;
   if (stage === 'follow') for (const name of names) await followChange({ ...session, action }, name);
   if (

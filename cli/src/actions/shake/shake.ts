@@ -29,10 +29,13 @@ import { formatJunitXml, formatReport } from './report-text.js';
 export interface ShakeFlags extends ClusterFlags {
   /** The time limit for the whole search. */
   readonly budget?: number;
+  /** The number of runs that may execute in parallel. */
   readonly jobs: number;
   readonly kinds?: readonly PlanKind[];
+  /** Runs only these plans. A plan is the set of faults that is injected into one run of the operator. */
   readonly plan?: readonly Plan[];
   readonly steps?: readonly number[];
+  /** Whether a failing run is reduced to fewer scenario steps. */
   readonly shrink: boolean;
   readonly ignore?: readonly string[];
   readonly quietTime?: number;

@@ -4,6 +4,7 @@ import type { RunInShell } from '@kubelab/chaos-engine';
 import type { FromWorker, Site, ToWorker } from '@kubelab/dashboard/tab';
 import { UsageError } from '@kubelab/terminal';
 
+/** The static website that `kubelab site` generates, which simulates a cluster in a browser tab. */
 export interface BuiltSite {
   readonly site: Site;
   readonly assets: ReadonlyMap<string, string | Uint8Array>;
@@ -15,7 +16,7 @@ const commandTimeoutMinutes = 10;
 const outputLengthMax = 8_000;
 const fastestSpeed = 100;
 
-/** Gives a thread the globals of a Web Worker. It loads nothing but the site's assets, from memory. */
+/** Gives a thread the globals of a Web Worker. The shim loads nothing but the site's assets, from memory. */
 const webWorkerShim = `
 const { parentPort, workerData: { assets, href } } = require('node:worker_threads');
 const { runInThisContext } = require('node:vm');

@@ -12,6 +12,7 @@ import type { CustomFolders } from '../../features/site/site-files.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { type BuiltSite, withSimulatedTab } from './tab.adapter.js';
 
+/** One test of the user's teaching material: a lab, or one way to repair an exercise. */
 interface MaterialTest {
   readonly title: string;
   readonly runsInTab: boolean;
@@ -25,8 +26,8 @@ interface MaterialTest {
 }
 
 /**
- * Tests custom labs and exercises before `kubelab site` publishes them. Each runs in a new simulated cluster,
- * as it would in a student's browser tab.
+ * Tests custom labs and exercises before `kubelab site` publishes them as a static website. Each runs in a
+ * new simulated cluster, as it would in a student's browser tab.
  */
 export async function testCustomMaterial(
   { world: { disk }, terminal }: Pick<CommandHost, 'world' | 'terminal'>,

@@ -31,6 +31,7 @@ interface SiteOptions extends CustomFolders {
 export async function writeSite(host: SiteHost, folder: string, options: SiteOptions): Promise<void> {
   const { disk } = host.world;
   const bundleFolder = join(host.root, workerFolder);
+  // `--only-own` publishes only the user's labs and exercises, without the built-in ones.
   if (options.onlyOwn && options.exercises === undefined && options.labs === undefined)
     throw new UsageError('--only-own needs --exercises or --labs', 2);
   await requireSiteFolder(disk, folder);

@@ -41,7 +41,7 @@ export class TraceMerger {
    */
   #hasHiddenMatch = false;
   #lastHint = '';
-  /** The time of the first message, if the limit has cut off earlier ones. */
+  /** The time of the first printed message if the limit has cut off earlier messages, otherwise 0. */
   shownSinceMs = 0;
 
   constructor(
@@ -55,12 +55,14 @@ export class TraceMerger {
   }
 
   add(record: MessageRecord): void {
+    // A traffic record describes a flow between pods. It is matched without the filter's object, `about`.
     if (isTraffic(record)) {
       if (matchesFilter(record, { ...this.#filter, about: undefined })) this.#pendingRecords.push(record);
       return;
     }
     this.#seenMessages.add(record);
     this.#routineFilter.observe(record);
+    // The joiner takes the records of a proxied connection's hops, and `flush` later gets them as one record.
     if (this.#connectionJoiner.add(record, this.#host.world.clock.monotonicMs())) return;
     const storedRecord = this.#filter.bodies ? this.#bodyPrinter.add(record) : record;
     if (matchesFilter(record, this.#filter)) this.#pendingRecords.push(storedRecord);

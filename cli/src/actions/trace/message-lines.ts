@@ -26,6 +26,7 @@ export function formatRecord(terminal: Terminal, record: MessageRecord): string 
   if (isConnection(record)) return formatConnection(terminal, record);
   if (isTraffic(record)) return formatTraffic(terminal, record);
   const time = new Date(record.timeMs).toISOString().slice(11, 23);
+  // Takes the first eight digits of the trace ID from the W3C traceparent.
   const traceId = record.trace?.slice(3, 11) ?? '';
   const { from, to } = record;
   const width = routeWidth - from.length - ' > '.length;
@@ -60,6 +61,7 @@ export class BodyPrinter {
     const archivedMessage = this.#archivedMessages.get(record);
     if (archivedMessage === undefined) return undefined;
     if (this.#printedResponses.delete(archivedMessage.id)) return [];
+    // Opening a message looks up its content, its response (`answer`) and the writes that it caused.
     const details = this.#archive.open(archivedMessage);
     if (this.#printedResponses.size >= printedResponsesMax) this.#printedResponses.clear();
     // Within one millisecond, a response can be sorted before its request.

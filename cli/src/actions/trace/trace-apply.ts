@@ -47,6 +47,7 @@ export async function traceApply(
   const context = host.createWireContext('kubelab-trace');
   const { tracer } = context.telemetry;
   const transport = connectApi(context, cluster);
+  // The sampling rate 1 ensures that this trace is recorded.
   const root = rootTraceparent(host.world.random, 1);
   const span = tracer.adopt('kubelab trace apply', 'internal', root, undefined);
   const untilMs = host.world.clock.monotonicMs() + options.timeoutMs;
@@ -73,6 +74,7 @@ export async function traceApply(
     await transport.close();
   }
   await host.world.timers.sleep(settleMs);
+  // A W3C traceparent begins with "00-" and the 32-digit trace ID.
   const traceId = root.slice(3, 35);
   const collectedSpans = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
   printTrace(host, collectedSpans, options);

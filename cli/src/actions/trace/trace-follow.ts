@@ -61,6 +61,7 @@ export async function followMessages(
       // content capture.
       for (const record of liveMessages.select(name, batch))
         if (!filter.bodies || 'content' in record) merger.add(record);
+      // `readFeed` resumes from this time after a reconnect.
       return Math.max(0, ...batch.map(({ timeMs }) => timeMs));
     };
     return readFeed(timers, client, { onBatch, ...feedOptions });

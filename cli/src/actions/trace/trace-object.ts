@@ -28,6 +28,7 @@ export async function traceObject(
   options: TraceObjectOptions,
 ): Promise<number> {
   const { terminal } = host;
+  // Validates KIND/NAME before connecting.
   parseObjectName(options.object);
   const cluster = await clusterOf(host, dataDirectory);
   const adaptCommands = (line: string) => adaptQuotedCommands(host, dataDirectory, line);
@@ -42,6 +43,7 @@ export async function traceObject(
     );
     return readTimeline({ host, cluster, options, history: undefined });
   });
+  // The last argument hides the values of a Secret.
   const revisions = describeRevisions(
     states,
     spans,

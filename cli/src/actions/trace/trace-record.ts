@@ -16,8 +16,8 @@ export interface RecordOptions {
 }
 
 /**
- * Records the cluster's messages and states until the duration has elapsed, the file is full, or the user
- * interrupts it.
+ * Implements `kubelab trace record`: writes the components' messages and states to a file until the duration
+ * has elapsed, the file is full, or the user interrupts it.
  */
 export async function traceRecord(
   host: CommandHost,

@@ -27,6 +27,7 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
   const { header, entries, truncated } = await readRecordingFile(host.world.disk, options.path);
   const abortController = new AbortController();
   host.onInterrupt(async () => abortController.abort());
+  // Routine messages, such as heartbeats, are hidden by default.
   const routineFilter = new RoutineMessages();
   for (const entry of entries) if ('message' in entry) routineFilter.observe(entry.message);
   const formatter = new EntryFormatter(host.terminal, header.startedAtMs, { ...options, routineFilter });
@@ -36,6 +37,7 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
   for (const entry of entries) {
     const lines = formatter.formatEntry(entry);
     if (lines.length === 0) continue;
+    // `entry.t` is the time since the recording began, in milliseconds.
     const dueAtMs = replayStartMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
     const waitMs = dueAtMs - clock.monotonicMs();
     if (waitMs > batchWindowMs) await sleepUnlessAborted(timers, waitMs, abortController.signal);

@@ -4,7 +4,7 @@ import { spanSubject } from '../../features/trace/causal-path.js';
 import type { CollectedSpans } from '../../features/trace/collect-spans.js';
 import { formatComponentName } from '../component-text.js';
 
-/** Limit of printed lines of a tree. `-o json` has no limit. */
+/** The maximum number of lines that are printed for a span tree. `-o json` has no limit. */
 const linesMax = 2_000;
 
 /**

@@ -24,10 +24,12 @@ export async function trace(
   dataDirectory: string,
   { object, namespace, ...flags }: TraceCommand,
 ): Promise<void> {
+  // Validates KIND/NAME before connecting.
   if (object !== undefined) parseObjectName(object);
   const knownCluster = await clusterOf(host, dataDirectory);
   const specs = components(knownCluster.cluster);
   for (const name of [flags.from, flags.to]) requireKnownComponent(name, specs);
+  // `--bodies` implies `--follow`, because components capture message contents only on request.
   const follow = flags.follow || flags.bodies === true;
   if (follow || object !== undefined) await requireRunning(host.world, knownCluster);
   const context = host.createWireContext('kubelab-trace');
@@ -56,6 +58,7 @@ export async function trace(
       return;
     }
     const [storedMessages] = await Promise.all([readPastMessages(queries, specs, filter), trafficReader]);
+    // No component returned its message log, so the cluster may be down.
     if (storedMessages.logs.size === 0) await requireRunning(host.world, knownCluster);
     for (const record of storedMessages.records) merger.add(record);
     merger.flush(true);

@@ -20,6 +20,7 @@ export async function whyConnection(
   options: WhyConnectionOptions,
   service: string | undefined,
 ): Promise<ConnectionReport> {
+  // `evidence` reads objects from the API or, during an outage, from their last known state.
   const objects = {
     pods: await evidence.list('Pod'),
     namespaces: await evidence.list('Namespace'),
@@ -30,6 +31,8 @@ export async function whyConnection(
     ingresses: await evidence.list('Ingress'),
     ingressClasses: await evidence.list('IngressClass'),
   };
+  // `explainConnection` predicts the result from the objects. `observeConnection` adds what was actually
+  // observed.
   return observeConnection(evidence, explainConnection(objects, options), service);
 }
 

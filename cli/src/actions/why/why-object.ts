@@ -13,6 +13,7 @@ import { type Diagnosis, isSameChange } from '../../features/why/diagnose-object
 import { formatAgo, historyNotes } from '../../features/why/notes.js';
 import type { LastKnown } from '../../features/why/object-source.js';
 
+/** The colour of each state of a finding. `off` means that the spec asks for the object not to run. */
 const stateStyles = {
   works: 'green',
   waiting: 'yellow',
@@ -39,6 +40,7 @@ export function formatDiagnosis(terminal: Terminal, diagnosis: Diagnosis): strin
       ...detailLines,
     ];
   });
+  // `isFault` marks a finding that an injected fault or a component outage caused.
   const isLastChangeIrrelevant =
     findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
   for (const change of configurationChanges)

@@ -21,6 +21,7 @@ export interface WhyQuery extends WhyOptions {
   readonly namespace: string;
   /** True if `namespace` comes from the kubeconfig context because `--namespace` was not given. */
   readonly isNamespaceImplicit: boolean;
+  /** The destination of a connection to explain: a pod, a Service or an address. */
   readonly to?: string | undefined;
   readonly toNamespace?: string | undefined;
 }
@@ -33,6 +34,8 @@ export async function answerWhy(host: CommandHost, dataDirectory: string, query:
   const explain = await parseQuery(host, query);
   const tryExplain = () =>
     withSession(host, dataDirectory, (session) => {
+      // `evidence` reads the cluster's objects and their history. `lastKnown` is set if the API is down and
+      // older data is used.
       const { lastKnown } = session.evidence;
       for (const line of lastKnown ? formatOutage(lastKnown) : []) {
         if (query.output === 'json') terminal.progress(line);
@@ -63,6 +66,7 @@ async function parseQuery(host: CommandHost, query: WhyQuery): Promise<Explainer
   }
   if (object === undefined || (file !== undefined && to === undefined))
     throw new UsageError('specify a pod, or a manifest with -f', 2);
+  // Throws if the destination's syntax is invalid.
   if (to !== undefined) parseTarget(to);
   if (!/^[^/]+(\/[^/]+)?$/.test(object))
     throw new UsageError(`name an object as KIND/NAME, for example service/web; not '${object}'`, 2);
@@ -170,6 +174,7 @@ async function resolveTarget(
 async function printPodProblems(terminal: Terminal, evidence: LiveEvidence, pod: Target): Promise<void> {
   try {
     const diagnosis = await diagnoseObject(evidence, pod);
+    // The state 'off' means that the pod is not meant to run.
     if (diagnosis.findings[0]?.state === 'off') return;
     const lines = diagnosis.findings.some(({ state }) => state !== 'works')
       ? formatDiagnosis(terminal, diagnosis)

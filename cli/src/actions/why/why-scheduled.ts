@@ -47,6 +47,7 @@ export async function predictScheduling(
 ): Promise<number> {
   const record = await queryWhatIfDecision(terminal, session, pod);
   printDecisions(terminal, session, [record], { ...options, isWhatIf: true });
+  // `lastKnown` is set if the API is down. A prediction from such stale data does not count as a success.
   return record.outcome === 'scheduled' && session.evidence.lastKnown === undefined ? 0 : 1;
 }
 
@@ -81,6 +82,8 @@ async function loadDecisions(
   options: WhyOptions,
 ): Promise<DecisionRecord[]> {
   const { decisions, pod } = await querySchedulerDecisions(terminal, session, name);
+  // The pod is bound, but the scheduler's latest decision does not name its node. Looks in the history
+  // service instead.
   if (pod !== null && pod.node !== '' && pod.node !== decisions[0]?.node) {
     const storedDecision = await queryRecordedDecision(terminal, session, pod.uid);
     if (storedDecision !== undefined) return options.all ? [storedDecision, ...decisions] : [storedDecision];

@@ -1,5 +1,9 @@
 import type { AddCommand } from '../../flags/add-command.js';
 
+/**
+ * Registers the internal command behind the `kubectl` script that `kubelab envtest` writes for
+ * controller-runtime test suites.
+ */
 export const addEnvtestKubectlCommand: AddCommand = (program, host, _getDataDirectory, withExitCode) => {
   program
     .command('envtest-kubectl', { hidden: true })

@@ -1,7 +1,11 @@
 import type { SuperviseOptions } from '../../actions/compose/supervise-containers.js';
 import type { AddCommand } from '../../flags/add-command.js';
 
-/** Registers the internal command that the `supervisor` service of docker-compose.yml runs. */
+/**
+ * Registers the internal command that the `supervisor` service of docker-compose.yml runs. `--reshapes`
+ * allows components to be added and removed at runtime. Peer files list the addresses of the other
+ * components.
+ */
 export const addSuperviseContainersCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('supervise-containers', { hidden: true })

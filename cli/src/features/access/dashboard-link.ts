@@ -17,6 +17,8 @@ export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<str
   if (addressesOf(cluster, 'dashboard').length === 0)
     throw new UsageError("this cluster has no dashboard; add it with 'kubelab add dashboard'");
   const instance = { name: 'dashboard-0', index: 0, description: descriptionOf('dashboard') };
+  // The token is requested at the HTTPS port ('secure') that this process can reach. The link uses the HTTP
+  // port ('plain') on the user's machine.
   const { host, port } = reachableAddress(cluster, instance, 'secure');
   const token = await requestDashboardToken(tls, host, port);
   return `http://${addressText(machineAddress(cluster, instance, 'plain'))}/login?token=${token}`;

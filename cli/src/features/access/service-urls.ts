@@ -21,6 +21,7 @@ export interface UrlsInput {
   readonly ingresses: readonly Ingress[];
   /** The Service in front of the built-in ingress controller. */
   readonly ingressService: Service | undefined;
+  /** Whether the cluster runs in Docker containers instead of as local processes. */
   readonly inContainers: boolean;
 }
 
@@ -79,7 +80,7 @@ function urlsOfIngress(
   });
 }
 
-/** Returns each HOST:PORT of this machine that leads to a port. */
+/** Returns each HOST:PORT of this machine that forwards to the Service port. */
 function reachableAddresses(service: Service, port: ServicePort, inContainers: boolean): string[] {
   if (inContainers) return [publishedAddress(service, port) ?? []].flat();
   const addresses = publishedAddresses({ ...service, spec: { ...service.spec, ports: [port] } });

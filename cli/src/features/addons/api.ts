@@ -34,8 +34,8 @@ export async function withApi(
 }
 
 /**
- * Runs `work` with the command lock held. `work` must not wait for pods, because that could block other
- * commands for minutes.
+ * Runs `work` while holding the lock that keeps other kubelab commands from changing the cluster. `work` must
+ * not wait for pods, because that could block other commands for minutes.
  */
 export async function withAddonLock(
   host: CommandHost,

@@ -76,6 +76,7 @@ function describePodProblem({ metadata: { namespace, name }, spec, status }: Pod
 /** Returns why the nodes cannot run images, with the remedy, or undefined if they can. */
 export function explainNoImageSupport(nodes: readonly Node[], inContainers: boolean): string | undefined {
   const runtimes = nodes.map(({ status }) => status?.nodeInfo?.containerRuntimeVersion.split(':')[0]);
+  // The runtime 'process' runs pods as host processes, and 'hollow' only simulates them.
   if (runtimes.some((runtime) => runtime !== 'process' && runtime !== 'hollow')) return undefined;
   if (!runtimes.includes('process')) return "add-ons need a node that runs pods: 'kubelab add node'";
   const remedy = inContainers

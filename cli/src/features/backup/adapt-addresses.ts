@@ -14,6 +14,7 @@ import { counted } from '../../host/words.js';
 import { type BackupKeys, editObjects, listStoredObjects } from './stored-objects.js';
 import type { RestoreTarget } from './target.js';
 
+/** The etcd keys below this prefix map each allocated cluster IP to its Service. */
 const allocationPrefix = '/kubelab/clusterips/';
 
 const parseCidrs = (text: string): Cidr[] => text.split(',').flatMap((cidr) => parseCidr(cidr) ?? []);
@@ -48,6 +49,7 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
   editObjects<IPAddress>(keys, 'networking.k8s.io/ipaddresses/', ({ metadata, spec }) =>
     spec?.parentRef?.resource === 'services' && !isStillValid(metadata.name) ? 'delete' : undefined,
   );
+  // The callback edits each Service in place. Returning undefined keeps the object.
   editObjects<Service>(keys, 'core/services/', (service) => {
     const { metadata, spec } = service;
     if (spec === undefined || parseIp(spec.clusterIP ?? '') === undefined) return undefined;

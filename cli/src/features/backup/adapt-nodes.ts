@@ -8,7 +8,8 @@ import { type BackupKeys, editObjects } from './stored-objects.js';
 import type { RestoreTarget } from './target.js';
 
 /**
- * Returns N for a kubelab node named node-N, and undefined for hollow nodes and nodes joined with kubeadm.
+ * Returns N for a kubelab node named node-N, and undefined for simulated (hollow) nodes and nodes joined with
+ * kubeadm.
  */
 function nodeNumberOf(name: string): number | undefined {
   const instance = parseInstanceName(name);
@@ -24,6 +25,7 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
   const isNodeMissing = (name: string) => nodeNumberOf(name) !== undefined && !target.nodes.includes(name);
   const missingNodes = new Set<string>();
   const changedNodes = new Set<string>();
+  // The callbacks edit each object in place. Returning undefined keeps the object.
   editObjects<Node>(keys, 'core/nodes/', (node) => {
     const { name } = node.metadata;
     const nodeNumber = nodeNumberOf(name);

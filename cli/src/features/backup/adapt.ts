@@ -9,6 +9,10 @@ import type { RestoreTarget } from './target.js';
 const rootCaName = 'kube-root-ca.crt';
 const leaderLeases = ['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager'];
 
+/**
+ * Returns the Kubernetes minor version that wrote the backup. Throws if its storage format is too new. `name`
+ * is for that error.
+ */
 export const storedMinorVersion = (keys: BackupKeys, name = 'the backup'): number =>
   kubernetesMinorInRecord(name, keys.list('/kubelab/format')[0]?.value);
 
@@ -42,6 +46,7 @@ export function requireKubelabKeys(keys: BackupKeys, path: string): void {
  * that the user should know. Throws UsageError if the objects cannot work in the target.
  */
 export function adaptToTarget(keys: BackupKeys, target: RestoreTarget): string[] {
+  // Removes the registrations of the source cluster's apiservers.
   deleteKeys(keys, '/kubelab/apiservers/');
   // Deletes the leader Leases, so that restarted components need not wait for them to expire.
   for (const name of leaderLeases) keys.delete(`/registry/coordination.k8s.io/leases/kube-system/${name}`);

@@ -33,7 +33,7 @@ const boltMagic = { offset: 16, value: 0xed0cdaed };
 export interface BackupManifest {
   /** The version of kubelab that made the backup. */
   readonly version: string;
-  /** RFC 3339. */
+  /** The creation time, in RFC 3339 format. */
   readonly created: string;
   readonly withVolumes: boolean;
 }
@@ -51,7 +51,7 @@ export interface Archive {
   /** Undefined for a plain snapshot written by `etcdctl snapshot save`. */
   readonly manifest: BackupManifest | undefined;
   readonly snapshot: SnapshotSource;
-  /** Returns the entries of each volume, by its path. */
+  /** Maps each volume's path to a function that streams its tar entries. */
   readonly volumes: ReadonlyMap<string, () => AsyncIterable<Uint8Array>>;
   readonly gaps: readonly string[];
 }
@@ -215,6 +215,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
       currentVolume = { volume, span: { from, to: from }, order: new EntryOrder(volume) };
       volumeRanges.set(volume, currentVolume.span);
     }
+    // Throws if the entry is out of order within its volume.
     currentVolume.order.accept(part);
     currentVolume.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
   }

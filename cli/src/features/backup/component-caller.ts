@@ -13,8 +13,8 @@ const callTimeoutMs = 600_000;
 export class CallFailed extends UsageError {}
 
 /**
- * Makes wire protocol calls to components by name, for backup and restore. A failed request, download or
- * upload rejects with CallFailed.
+ * Calls components by name over kubelab's internal RPC protocol, for backup and restore. A message has a JSON
+ * `head` and a binary `payload`. A failed request, download or upload rejects with CallFailed.
  */
 export class ComponentCaller {
   readonly #context: WireContext;

@@ -30,7 +30,7 @@ const errnoMessages: Readonly<Record<string, string>> = {
   ENOSPC: 'the disk is full',
 };
 
-/** Turns an error of the system into one for the user. */
+/** Returns a catch handler that rethrows a failed system call as a UsageError. */
 function rethrowAsUsageError(action: string): (error: unknown) => never {
   return (error) => {
     const { syscall, message } = propertiesOf(error);
@@ -58,7 +58,7 @@ export async function openFile(path: string): Promise<OpenFile> {
   throw new UsageError(`${path} is compressed, but not with gzip; unpack it with ${program} first`);
 }
 
-/** Unpacks into an unlinked file, so that the OS frees it even if this process is killed. */
+/** Unpacks into an unlinked file, so that the OS frees the space even if this process is killed. */
 async function gunzipToTempFile(path: string, gzipHandle: FileHandle): Promise<FileHandle> {
   const createUnlinkedFile = async (folder: string) => {
     const name = partialPathOf(join(folder, 'kubelab'));

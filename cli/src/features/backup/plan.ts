@@ -72,6 +72,7 @@ export function planRestore(
     notes.push(
       `the data of ${counted(allVolumes.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
     );
+  // `gaps` describes the volume data that could not be saved when the backup was made.
   if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is incomplete: ${gap}`));
   const otherDisks = [...volumesByPath.keys()].filter(
     (path) => path.startsWith('disks/') && !(withVolumes && archive.volumes.has(path)),

@@ -18,8 +18,8 @@ export interface RestoreDriver {
   /** Returns the highest revision that a member reports, or 0. */
   fetchRevision(): Promise<number>;
   /**
-   * Stops the fenced members of the old store, and resets all components that cache its state. With
-   * `killsPods`, no pod runs afterwards.
+   * Stops the members of the old etcd cluster (the store), which are already fenced against rejoining it, and
+   * resets all components that cache its state. With `killsPods`, no pod runs afterwards.
    */
   halt(options: { readonly killsPods: boolean }): Promise<void>;
   /** Starts the members of the new store, and resolves when the cluster uses it. */
@@ -44,6 +44,7 @@ export interface RestorePlan {
   readonly members: Readonly<Record<string, Address>>;
 }
 
+/** The time from which `nextRevision` counts its clock-based lower bound. */
 const epochMs = Date.UTC(2026, 0, 1);
 /** An upper bound for the store's write rate. */
 const revisionsPerSecond = 100_000;
@@ -70,8 +71,9 @@ export interface RestoreContext {
 }
 
 /**
- * Performs a restore, in the order that services/etcd-raft/src/backup/contract.ts requires. If it is
- * interrupted during staging, it rolls back. After staging it finishes, because a rollback is no longer
+ * Performs a restore: stages (copies) the backup next to the live data, stops the old etcd cluster, and
+ * installs the staged data. This is the order that services/etcd-raft/src/backup/contract.ts requires. If it
+ * is interrupted during staging, it rolls back. After staging it finishes, because a rollback is no longer
  * possible.
  */
 export async function runRestore(
@@ -100,6 +102,7 @@ export async function runRestore(
       `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${newStore.revision}`,
     );
     await runAllToCompletion(members, (name) => driver.getMember(name).install(id, newStore));
+    // `provide` creates the disk's folder if it is missing.
     for (const disk of plan.unrestoredDisks)
       await driver
         .getVolumes(undefined)

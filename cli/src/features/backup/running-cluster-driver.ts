@@ -66,6 +66,7 @@ export class RunningClusterDriver implements RestoreDriver {
   async prepare(needsNodes: boolean): Promise<readonly string[]> {
     const { cluster } = this.#knownCluster;
     const remainingMembers = Object.keys(etcdPeerAddresses(cluster));
+    // `own` holds per-instance settings. A member has a `phase` there while it is joining or leaving.
     await this.#admitMembers(remainingMembers.filter((name) => cluster.own?.[name]?.phase !== undefined));
     const members = await this.#fetchStatuses(instanceNames(cluster, 'etcd-raft'));
     // With Docker Compose, skips a member that is being removed and is already down.
@@ -77,6 +78,7 @@ export class RunningClusterDriver implements RestoreDriver {
       ...(needsNodes ? this.#nodes : []),
     ];
     const statuses = await this.#fetchStatuses(requiredComponents);
+    // `needsDocker` is advice for a component that only a Docker command can bring back.
     const dockerHints = new Set(
       statuses.flatMap(({ state, needsDocker }) => (state === 'restarting' ? [] : (needsDocker ?? []))),
     );
@@ -105,6 +107,7 @@ export class RunningClusterDriver implements RestoreDriver {
 
   getVolumes(requestedNode: string | undefined): ReturnType<RestoreDriver['getVolumes']> {
     const caller = this.#caller;
+    // In the response to `stage`, `notOwned` counts the files whose owner could not be restored.
     const node = requestedNode ?? this.#nodes[0] ?? '';
     return {
       stage: async (volume, entries) =>
@@ -228,6 +231,10 @@ export class RunningClusterDriver implements RestoreDriver {
     );
   }
 
+  /**
+   * Asks the supervisor to apply `action` to the components. `text` describes the step in the incident that
+   * records the restore.
+   */
   async #controlComponents(
     action: RestoreAction,
     names: readonly string[],

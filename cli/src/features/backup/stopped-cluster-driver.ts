@@ -15,7 +15,8 @@ const memberExitTimeoutMs = 10_000;
 
 /**
  * Returns the restore operations for an etcd member that runs as a local process. They modify its data
- * directory directly.
+ * directory directly: `stage` copies the snapshot there, `fence` keeps the member from serving its old data,
+ * and `install` replaces that data.
  */
 export function createLocalMember(
   host: CommandHost,
@@ -50,6 +51,7 @@ export function createLocalMember(
 export function createStoppedDriver(host: CommandHost, cluster: ClusterOptions): RestoreDriver {
   const { world } = host;
   const { dataDirectory } = cluster;
+  // The placement says whether the cluster runs directly on the machine or in separate Linux namespaces.
   const placement = placementOf(host, cluster);
   const volumes =
     placement === 'user-namespace'

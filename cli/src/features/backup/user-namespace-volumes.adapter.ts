@@ -53,7 +53,10 @@ export function volumesInUserNamespace(
   };
 }
 
-/** Runs one step in the child process in the user namespace. */
+/**
+ * Runs one step in the child process in the user namespace. `stage` unpacks a volume's data, `unstage`
+ * discards it, `install` puts it in place, and `provide` creates a missing folder.
+ */
 export async function runStepInUserNamespace(
   dataDirectory: string,
   step: string,

@@ -60,6 +60,7 @@ export async function recordVersionOnHost(
   { fromMachine, dataDirectory }: ClusterOptions,
   kubernetesVersion: KubernetesVersion,
 ): Promise<void> {
+  // `fromMachine` is true if this command runs on the host. In a container, the host's folder is a mount.
   const hostCopy = await readCluster(world, fromMachine ? dataDirectory : hostComposeMountPath);
   if (hostCopy === undefined) return;
   await writeCluster(world, { ...hostCopy, kubernetesVersion });

@@ -84,6 +84,8 @@ export class VolumeSaver {
       recordedPath: volume.spec?.hostPath?.path,
     })) {
       hasFolder = true;
+      // A message with a JSON `head` is a warning or note from the kubelet. All other messages carry tar
+      // data.
       if (isRecord(head)) (head.isGap === true ? gaps : this.notes).add(`${title}: ${head.text}`);
       else {
         this.savedPaths.add(path);

@@ -24,6 +24,7 @@ export const controlPlaneKinds: readonly string[] = [
 ];
 
 export function emptyCluster(port: number, dataDirectory: string): ClusterOptions {
+  // `numbers` lists the instances of each kind, such as [0, 1] for apiserver-0 and apiserver-1.
   const numbers = Object.fromEntries(componentKinds.map((kind) => [kind, []]));
   const counts = { nodes: 0, members: 0, hollowNodes: 0 };
   return { port, dataDirectory, runtime: 'process', byHand: true, numbers, ...counts };
@@ -31,6 +32,7 @@ export function emptyCluster(port: number, dataDirectory: string): ClusterOption
 
 /** Returns the cluster with all components of `kubelab up`, except chaos-0, which needs a supervisor. */
 export function withAllComponents(cluster: ClusterOptions): ClusterOptions {
+  // `own` holds the settings of individual instances, which are dropped here.
   return { ...cluster, nodes: defaultNodes, members: defaultMembers, numbers: { chaos: [] }, own: undefined };
 }
 

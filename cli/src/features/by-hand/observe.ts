@@ -48,6 +48,7 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
     const isStatic = await host.world.disk.exists(manifestPath(cluster, name));
     const errorLines =
       pid === undefined && !isStatic ? await readLines(host, logPaths(cluster, name).errors) : [];
+    // `cluster.own` holds per-instance settings. An etcd member is 'joining' until it is promoted.
     return {
       name,
       kind: instance.description.kind,
@@ -80,9 +81,7 @@ export async function observeCluster(host: CommandHost, cluster: ClusterOptions)
   return { components, objects: hasApi ? await observeObjects(host, cluster) : undefined };
 }
 
-/**
- * Throws UsageError with the remedy unless a component of that kind is running, and the store has a quorum.
- */
+/** Throws UsageError with the remedy unless a component of that kind is running, and etcd has a quorum. */
 export async function requireRunningKind(
   host: CommandHost,
   directory: string,

@@ -10,6 +10,7 @@ const isRunning = ({ pid }: ComponentFacts) => pid !== undefined;
 const logCommand = ({ name, isStatic }: ComponentFacts) =>
   isStatic ? `kubelab kubectl logs -n kube-system ${name}-${firstNode}` : `kubelab by-hand log ${name}`;
 
+/** Returns the observed state of one component. */
 export function factsOf({ components }: ClusterFacts, name: string): ComponentFacts {
   const match = components.find((component) => component.name === name);
   if (match === undefined) throw new Error(`there are no facts about ${name}`);

@@ -47,7 +47,7 @@ function pendingStaticPods({ components }: ClusterFacts): string | undefined {
 }
 
 export const steps: readonly Step[] = [
-  // Always done: the facts can only be collected once the certificates exist.
+  // Always done: the cluster's state can only be observed once the certificates exist.
   { title: 'Certificates', nextCommand: () => undefined },
   {
     title: 'The store',

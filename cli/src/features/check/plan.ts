@@ -18,6 +18,7 @@ export interface PlannedFault {
 
 /** The time without faults at the beginning and at the end of the check. */
 const faultFreeMs = 2_000;
+/** The time between two faults: `min` plus a random part of `spread`. */
 const pauseBetweenMs = { min: 1_000, spread: 2_000 };
 const faultDurationMs = { min: 500, spread: 2_500 };
 /** The share of faults that hit the leader. Faults of the other members hardly affect clients. */
@@ -52,7 +53,10 @@ export function planFaults(
 
 const directionTexts = { both: '', in: ', cannot receive', out: ', cannot send' };
 
-/** Returns the fault to inject now and its text for the report, or undefined if it has no target. */
+/**
+ * Returns the fault to inject now and its description for the report (`what`), or undefined if it has no
+ * target.
+ */
 export function resolveFault(
   { kind, target, direction }: PlannedFault,
   members: readonly string[],

@@ -40,8 +40,9 @@ export interface CheckReport {
     readonly configurations: number;
   };
   readonly faults: readonly InjectedFault[];
-  /** The longest time without any successful operation, and the faults that were active then. */
+  /** The longest time without any successful operation, and in `during` the fault that was active then. */
   readonly longestUnavailability: { readonly ms: number; readonly atMs: number; readonly during: string };
+  /** The parts of the history on which the checker gave up. */
   readonly undecided: readonly string[];
   /** The violated property. `story` is the timeline of the operations involved. */
   readonly violation: Pick<Finding, 'property' | 'message' | 'story'> | undefined;
@@ -64,6 +65,7 @@ export function buildCheckReport(results: {
   const { recorder, judgement, seed, startedAtMs, durationMs, faults, picture, notMended } = results;
   const { finding, undecided, configurations } = judgement;
   const seconds = durationMs / 1000;
+  // `recorder.revisions` has one entry for each completed linearizable operation.
   const latencies = recorder.revisions
     .map((entry) => entry.returnedAtMs - entry.calledAtMs)
     .sort((a, b) => a - b);

@@ -195,6 +195,7 @@ export class ConsistencyCheck {
   #startClients(stop: AbortSignal): Promise<void>[] {
     const { request, members } = this.#dependencies;
     const recorder = this.#recorder;
+    // Each client pauses for up to 6 ms between operations. The clients compete for four keys (registers).
     const workload: Workload = { ...workloadDefault, prefix: this.#prefix, thinkMsMax: 6, registers: 4 };
     const dependencies = { world: this.#world, recorder, workload, shouldStop: () => stop.aborted };
     const startClient = (name: string, pinnedMember?: ComponentSpec) =>

@@ -38,6 +38,7 @@ export class CheckoutFiles {
   async writeTopologyFile(text: string): Promise<void> {
     const { disk } = this.#host.world;
     await this.write(this.#topologyFile, text);
+    // COMPOSE_FILE selects the topology file by port prefix, so a file must exist for every prefix.
     for (const path of portPrefixes.map(topologyFileOf))
       if (!(await disk.exists(`${this.#checkout}/${path}`))) await this.write(path, emptyTopologyFile);
     if (this.#shellComposeFiles() !== '') return;

@@ -84,6 +84,7 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
   const { name, index, description } = instance;
   const { hasDataVolume, capabilities, envVariables } = description.container;
   const machineNumber = machineOf(instance);
+  // `own` holds per-instance settings. `program` is a user's executable that replaces kubelab's component.
   const program = layout.topology.own?.[name]?.program;
   const volumes = [`pki-${name}:/pki:ro`, ...(hasDataVolume ? [`${name}:/data`] : [])];
   if (program !== undefined) volumes.push(`./${program.path}:${mountedPathOf(program)}:ro`);

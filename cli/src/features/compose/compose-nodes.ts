@@ -101,7 +101,8 @@ export function fieldsOnMachine(
     entrypoint: [...machineWrapper, ...admissionEntrypoint(name)],
     volumes: [...volumes, ...(kindsWithDisks.includes(description.kind) ? ['disks:/disks'] : [])],
     // Compose derives a dependency with `restart: true` from this, so `docker compose restart` waits for the
-    // machine. An entry in `depends_on` would replace it, and Compose 1.29 rejects `restart` there.
+    // machine. An entry in `depends_on` would replace that dependency, and Compose 1.29 rejects `restart`
+    // there.
     network_mode: `service:${machineName(nodeNumber)}`,
     // A change of these variables recreates the machine. The label makes Compose 1.29 recreate this container
     // too. Otherwise it would refer to the old machine's network and could never start again.

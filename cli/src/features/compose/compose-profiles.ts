@@ -8,7 +8,8 @@ const loopbackPortMapping = (port: number, variable: string) => [
 
 /**
  * The optional third-party services of the generated docker-compose.yml. Each starts only if its Compose
- * profile is enabled.
+ * profile is enabled. The YAML anchor `*confined` drops all capabilities, and `*completed` waits for a
+ * service to exit successfully.
  */
 export const profileServices: readonly ComposeService[] = [
   {

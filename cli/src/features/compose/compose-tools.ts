@@ -105,8 +105,10 @@ function configurablePortFlags(topology: Topology): string[] {
   );
 }
 
+/** Returns the mount of the volume that holds a component's certificate and key. */
 export const identityVolume = (name: string): string => `pki-${name}:/identities/${name}`;
 
+/** The flag `--reshapes` lets the supervisor add and remove components at runtime. */
 function buildSupervisorService(topology: Topology, topologyEnv: EnvVariables): ComposeService {
   const { host: name, port } = supervisorContainerAddress;
   return {

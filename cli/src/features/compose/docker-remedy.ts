@@ -20,7 +20,7 @@ export async function withDockerRemedy(
   const isRpcError = error instanceof ApiError || error instanceof StoreError || error instanceof WireError;
   if (!isRpcError && !(error instanceof UsageError)) return error;
   const { message } = error;
-  // Most errors name the component that failed, but errors of wire calls may name only its address.
+  // Most errors name the component that failed, but errors of RPC calls may name only its address.
   const mayBeCause = ({ name }: Pick<ComponentStatus, 'name'>) => isRpcError || message.includes(name);
   const knownCluster = await selectCluster(host.world, dataDirectory);
   if (knownCluster?.cluster.containers !== true || message.includes('docker compose')) return error;

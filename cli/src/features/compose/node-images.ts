@@ -62,6 +62,8 @@ function createRemoteImageManager(client: WireClient): ImageManager {
         { head, payload: noBytes },
         { deadlineMs: operationTimeoutMs },
       );
+      // The kubelet requests the image's files one at a time, and finally sends the names of the loaded
+      // images.
       for await (const message of stream) {
         const { read: requestedPath, names } = propertiesOf(message.head);
         if (names !== undefined) return listOf(names).map(String);

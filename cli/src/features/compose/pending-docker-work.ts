@@ -18,6 +18,7 @@ export const hostComposeMountPath = '/out/compose';
 
 export const pendingWorkPath = (hostFolder: string): string => `${hostFolder}/unfinished.json`;
 
+/** `fromMachine` is true if this command runs on the Docker host instead of in a container. */
 export async function hasPendingWork(
   { disk }: World,
   { containers, fromMachine, dataDirectory }: ClusterOptions,
@@ -33,6 +34,7 @@ export async function readPendingWork(
 ): Promise<PendingDockerWork | undefined> {
   const path = pendingWorkPath(hostFolder);
   if (!(await disk.exists(path))) return undefined;
+  // The file's format version is 1.
   const { start, remove } = decodeDocument(path, await disk.readFile(path), 1);
   const parseServiceNames = (list: unknown) => String(list).match(/[a-z][a-z-]*-\d+/g) ?? [];
   return { start: parseServiceNames(start), remove: parseServiceNames(remove) };

@@ -22,7 +22,10 @@ const fileHeader = `# The differences between the compose file and the cluster a
 /** The topology file of a cluster with no added or removed components. */
 export const emptyTopologyFile = `${fileHeader}services: {}\n`;
 
-/** The services of components and machines that a topology file names. */
+/**
+ * The services that a topology file names: the components, and the machine-N containers that hold the nodes'
+ * networks.
+ */
 export interface TopologyServices {
   readonly active: readonly string[];
   /** Removed services stay in the file, so that Compose can remove their containers and volumes. */

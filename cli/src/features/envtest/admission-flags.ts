@@ -45,5 +45,6 @@ export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<stri
       requestedPlugins.includes(name) && !disabledPlugins.includes(name),
     ]),
   );
+  // kubelab implements `--allow-privileged=false` as an extra admission plugin.
   return plugins.set('DenyPrivileged', !flags.getBoolean('allow-privileged', false));
 }

@@ -9,7 +9,7 @@ import { type ApiserverDependencies, startStandaloneApiserver } from './standalo
 import { openEnvtestStore } from './store.adapter.js';
 import { readEnvtestVariables } from './variables.js';
 
-/** Long, so that envtest's own start timeout, which users can raise, expires first. */
+/** This timeout is long, so that envtest's own start timeout, which users can raise, expires first. */
 const readyTimeoutMs = 600_000;
 
 interface Invocation {
@@ -63,6 +63,8 @@ async function startWithComponents(
 ): Promise<Server> {
   const { startClusterWithOverrides } = await import('kubelab/adapted-cluster');
   const { config, logLevel, certificate, clientCaPem } = dependencies.settings;
+  // `extraObjects` selects which of kubelab's own objects the apiserver creates. The other components need
+  // their RBAC roles.
   return startClusterWithOverrides(
     { ...components, logLevel, readyTimeoutMs, port: config.secureListen.port },
     {

@@ -30,6 +30,8 @@ export async function startStandaloneApiserver(
   const world = { ...realWorld, network: createInProcessNetwork(realWorld.timers) };
   // The certificate serves as its own CA, because without any CA Node.js would trust its built-in public CAs.
   const tls = { ...certificate, caPem: certificate.certPem, identity: identityOf(certificate.certPem) };
+  // `secureTls` is for the HTTPS API. `tls` and `listen` are for kubelab's internal protocol, which stays
+  // inside this process here.
   const config: ApiserverConfig = {
     ...settings.config,
     name: instanceName,

@@ -32,6 +32,7 @@ export async function openEnvtestStore(
     config.tls,
   );
   const [url = ''] = servers;
+  // Only a single server without TLS (`plain`) can be the stub.
   const directory =
     'plain' in storeConfig && servers.length === 1 ? await fetchDataDirectory(url) : undefined;
   if (directory !== undefined) return openPersistentStore(world, config, directory);

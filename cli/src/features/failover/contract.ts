@@ -41,7 +41,7 @@ export const nodeFaults: readonly string[] = ['drain', 'power-off', 'isolation']
 /** Decides which strict rule applies. Only `api`, `unresponsive` and `node` last until healed. */
 export type FaultKind = 'planned' | 'api' | 'crash' | 'unresponsive' | 'node';
 
-/** The strict rules (rules/judge.ts). */
+/** The pass criteria of a strict test, which also uses Kubernetes' timeouts (rules/judge.ts). */
 export type RuleName = 'no-errors' | 'recovers' | 'stays-up' | 'keeps-data' | 'completes' | 'decided';
 
 export interface Violation {
@@ -89,6 +89,7 @@ interface CommonCase extends Expectations {
   readonly observationMs: number;
 }
 
+/** A test case that injects one of the built-in faults in `suiteFaults`. */
 export interface SuiteCase extends CommonCase {
   readonly name: SuiteFault;
   readonly workloads: readonly [ObjectName, ...ObjectName[]];
@@ -102,6 +103,7 @@ export interface SuiteCase extends CommonCase {
   readonly durationMs: number;
 }
 
+/** A test case that runs the user's own scenario steps. */
 export interface StepsCase extends ScenarioFile, CommonCase {
   readonly name: 'steps';
 }
@@ -161,7 +163,7 @@ export interface FaultPeriod extends Period {
   readonly detectedMs?: number | undefined;
 }
 
-/** What the client saw from the first fault on. Writes count from the client's start. */
+/** The client's results from the first fault on. Writes count from the client's start. */
 export interface ClientMetrics {
   readonly succeeded: number;
   readonly failed: number;
@@ -176,7 +178,10 @@ export interface ClientMetrics {
   readonly lostWrites: number | null;
   /** The first few lost values, as examples. */
   readonly lostValues: readonly string[];
-  /** In the final read: extra copies, values whose write failed, and values that were never written. */
+  /**
+   * This field and the next two count anomalies in the client's final read: extra copies, values whose write
+   * failed, and values that were never written.
+   */
   readonly duplicateValues: number | null;
   readonly refusedValues: number | null;
   readonly unwrittenValues: number | null;
@@ -184,6 +189,7 @@ export interface ClientMetrics {
   readonly errors: readonly { readonly message: string; readonly count: number }[];
 }
 
+/** One interval of the timeline of client operations. */
 export interface Bucket extends Period {
   readonly succeeded: number;
   readonly errors: number;
@@ -203,6 +209,7 @@ export interface CaseResult extends Period {
   readonly notes: readonly string[];
   readonly limits: Limits;
   readonly faults: readonly FaultPeriod[];
+  /** The client's metrics, or null if none were measured. */
   readonly figures: ClientMetrics | null;
   readonly timeline: readonly Bucket[];
   /** The end of the client's output, without its successes. */

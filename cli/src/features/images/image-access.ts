@@ -114,7 +114,8 @@ function requireImageStore({ runtime, containers, containerRuntimeEndpoint }: Cl
 
 /**
  * Whether the built-in image in this folder takes precedence over a pulled image of the same name. That is
- * true for an OCI layout, and for an image.json that does not set `standIn`.
+ * true for an OCI layout, and for an image.json that does not set `standIn`, which marks a substitute for the
+ * real image.
  */
 export async function shadowsPulledImage({ disk }: World, folder: string): Promise<boolean> {
   if (await disk.exists(`${folder}/oci-layout`)) return true;

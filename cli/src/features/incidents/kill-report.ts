@@ -46,6 +46,7 @@ export async function latestKillReport(
 }
 
 function buildKillReport(incident: Incident, kill: IncidentStep): KillReport {
+  // A handover describes one killed instance: which peer took over its role, and when it was ready again.
   const handovers = incident.subjects.flatMap((subject) => {
     const exitSteps = exitStepsOf(incident, componentOf(subject) ?? '');
     const exitStep = exitSteps.find(({ causes }) => causes.some(({ step }) => step === kill.number));

@@ -39,8 +39,8 @@ export function restartText(victim: string, elapsedText: string): string {
 }
 
 /**
- * Reads the incident of the victim's first exit after `previousExitAtMs`. Throws NoHistoryError if none
- * appears.
+ * Returns a function that reads the incident for the killed component's first exit after `previousExitAtMs`.
+ * Throws NoHistoryError if none appears.
  */
 export function createIncidentReader(
   queryHistory: QueryHistory,

@@ -16,7 +16,8 @@ export function chooseAdvertiseAddress(
   if (flag === 'none') return undefined;
   const octetPattern = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
   const firstOctet = Number(new RegExp(`^${octetPattern}(\\.${octetPattern}){3}$`).exec(flag)?.[1]);
-  // Endpoints of Services must not have link-local addresses.
+  // The address becomes a Service endpoint, so it must not be multicast (224 and above), loopback or
+  // link-local.
   if (firstOctet > 0 && firstOctet < 224 && firstOctet !== 127 && !flag.startsWith('169.254.')) return flag;
   throw new UsageError(
     `--advertise-address must be an IPv4 address at which other machines reach this one, or none, not '${flag}'`,

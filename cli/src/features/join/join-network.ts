@@ -24,6 +24,10 @@ export interface JoinNetwork {
 
 const upperHalf = (range: string) => `${range.split('.', 2).join('.')}.128.0/17`;
 
+/**
+ * Returns the addresses of a cluster whose components run as host processes. `address` is the advertised IP
+ * address.
+ */
 export function processJoinNetwork(cluster: ClusterOptions, address: string): JoinNetwork {
   const { serviceCidr, dnsService } = networkOf(cluster);
   // Always uses the namespace runtime's range, because other machines cannot use loopback addresses.
@@ -33,7 +37,7 @@ export function processJoinNetwork(cluster: ClusterOptions, address: string): Jo
   return { endpoint, podRange, joinedPodRange: upperHalf(podRange), serviceCidr, dnsService, gateway };
 }
 
-/** `endpoint` is the address of endpoint-0 in the containers' network. */
+/** `endpoint` is the address of the apiservers' load balancer (endpoint-0) in the Docker network. */
 export function containerJoinNetwork(endpoint: string): JoinNetwork {
   const { clusterCidr: podRange, serviceCidr, dnsService, loadBalancerCidr } = containerRanges;
   const composePodRange = podRange.replace('/16', '/17');

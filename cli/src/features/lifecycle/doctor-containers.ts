@@ -21,6 +21,7 @@ export function containerFindings(
     unreadyComponents.length === 0
       ? 'are all ready'
       : `not ready: ${unreadyComponents.map(({ name }) => name).join(', ')}`;
+  // `needsDocker` is a text that tells the user how to repair the component with Docker.
   const advice = unreadyComponents.map(
     ({ name, needsDocker }) => needsDocker ?? `docker compose logs ${name}`,
   );

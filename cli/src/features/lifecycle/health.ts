@@ -15,6 +15,10 @@ const timeoutMs = 3_000;
 const failureTimeoutMs = 800;
 const listedNamesMax = 4;
 
+/**
+ * A component's status. `role` is empty if the component did not respond, and `mayBeBusy` says that overload
+ * may be the reason. `needsDocker` is advice for a container that has to be repaired with Docker.
+ */
 type Component = Pick<
   ComponentStatus,
   'name' | 'kind' | 'role' | 'ready' | 'state' | 'mayBeBusy' | 'needsDocker'
@@ -136,6 +140,7 @@ export function assessHealth(
       text: apiResponds ? 'is ready' : 'is ready, but did not list its Services in time',
     };
   if (!apiResponds) return notServing('no apiserver completed a read in time');
+  // The `endpoint` component is the load balancer in front of the apiservers.
   const [endpoint] = ofKind('endpoint');
   if (endpoint?.role === '')
     return notServing(`${endpoint.name}, which has this address, is ${endpoint.state}`);

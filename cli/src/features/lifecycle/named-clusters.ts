@@ -84,6 +84,7 @@ export async function describeCluster(
   if (cluster === undefined) return undefined;
   if (cluster === 'damaged') return { name, state: 'damaged', dataDirectory };
   const tls = await loadOperatorTls(host.world, dataDirectory);
+  // With `byHand`, the user starts the components manually, so there is no supervisor.
   const isUp = cluster.byHand
     ? (await findComponentProcesses(dataDirectory)).length > 0
     : tls !== undefined && (await isSupervisorRunning(host.world, { cluster, tls }));

@@ -17,7 +17,7 @@ function remedyOf(component: ComponentStatus, components: readonly ComponentStat
     const reason = typeof change.waitsFor === 'string' ? `; waiting: ${change.waitsFor}` : '';
     return `${name} is ${change.phase === 'replacing' ? 'being replaced' : change.phase}: ${change.step}${reason}`;
   }
-  // A supervisor of an earlier release does not send `certificateExpired`.
+  // A supervisor of an earlier release does not send the certificate's expiry time.
   if (typeof certificateExpired === 'string')
     return `the certificate of ${name} expired at ${certificateExpired}, so connections to it fail; run 'kubelab renew ${name}'`;
   if (kind !== 'etcd-raft') return undefined;

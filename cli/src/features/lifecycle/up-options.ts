@@ -31,6 +31,7 @@ export interface UpFlags extends TuningFlags, TopologyFlags {
    * Set in the child process of `up --detach`. The parent has checked the machine, and passes on its choices.
    */
   readonly prepared?: boolean;
+  /** Selects whether the cluster runs directly on the machine or in an isolated network. */
   readonly placement?: Placement;
   readonly kubernetesVersion?: string;
   readonly config?: string;
@@ -64,6 +65,7 @@ export async function clusterOf(
   const { world } = host;
   requireSupportedOs(host);
   const previousOptions = await readCluster(world, dataDirectory);
+  // With `byHand`, the user starts the components manually, so `kubelab up` does not apply.
   if (previousOptions?.byHand) throw new NoSupervisor(previousOptions);
   const requestedOptions = {
     port: flags.port ?? previousOptions?.port ?? (await initialPort(host, dataDirectory)),

@@ -75,7 +75,8 @@ function buildSourceFilter(
     throw new UsageError(`the pods of ${target} belong to its Jobs: specify one as job/NAME, or use -l`, 2);
   if (kind !== undefined && !workloadKinds.includes(kind))
     throw new UsageError(`${target} controls no pods; select them by their labels, as in -l app=${name}`, 2);
-  // An unknown word may be a custom kind. No apiserver is queried, so that logs work while the API is down.
+  // An unknown kind may be a custom resource. No apiserver is queried, so that logs work while the API is
+  // down.
   return { ...namespacedFilter, owner: `${(kind ?? kindName).toLowerCase()}/${name}` };
 }
 

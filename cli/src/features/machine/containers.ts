@@ -1,5 +1,6 @@
 // Determines whether and how this machine can run pods as containers. A "self-test" starts one test
-// container.
+// container. The "placement" is where the cluster runs: in the host network (`machine`), in its own network
+// namespace, or in a user namespace.
 
 import { dirname } from 'node:path';
 import { findOciRuntimes, missingPrograms, ociRuntimeAdvice, unmetRequirements } from '@kubelab/kubelet';
@@ -77,8 +78,8 @@ export function selfTestRecordOf(dataDirectory: string): SelfTestRecord {
 }
 
 /**
- * Copies the successes between two records for the same file system, unless the machine has changed. A new
- * cluster then starts without a self-test.
+ * Copies the successful self-test results between two cache files for the same file system, unless the
+ * machine has changed. A new cluster then starts without a self-test.
  */
 export async function copySelfTests(
   host: CommandHost,

@@ -90,6 +90,8 @@ async function examineContainers(
     const inspectNetwork = async (pid: number) => {
       outboundProblem = await startOutboundNetwork(pid, candidate.placement);
     };
+    // The placement `machine` uses the host network. Other placements have an isolated network, whose
+    // outbound access is checked too.
     const extraChecks =
       candidate.placement === 'machine' ? { terminal: true } : { terminal: true, inspectNetwork };
     const result = await selfTest(host, folder, candidate, capabilities === undefined ? extraChecks : {});

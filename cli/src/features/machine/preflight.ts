@@ -162,8 +162,8 @@ export async function reserveSubnet(
 
 /**
  * Throws if nodes of another cluster have addresses in the range of this cluster's pods. The kubelets could
- * not start, and the kube-proxies would replace rules of the other cluster. Only needed for the namespace
- * runtime with the placement `machine`.
+ * not start, and the kube-proxies would replace rules of the other cluster. Only needed if pods run as
+ * containers and the cluster uses the host network.
  */
 export async function requireUnusedPodRange(world: World, cluster: ClusterOptions): Promise<void> {
   const { podRange } = networkOf(cluster);

@@ -1,5 +1,6 @@
 // Searches for an OCI runtime and a placement with which containers start on this machine. The placement says
-// whether the cluster runs in the host network, in its own network namespace, or in a user namespace.
+// whether the cluster runs in the host network (`machine`), in its own network namespace, or in a user
+// namespace.
 
 import type { OciRuntimeName, Placement } from '@kubelab/supervisor/cluster';
 

@@ -11,7 +11,10 @@ import { isRecord } from '@kubelab/world/helpers';
 
 const formatVersion = 1;
 
-/** Maps a placement and runtime, such as `machine crun`, to its error message, or to '' after a success. */
+/**
+ * Maps a tested network mode and OCI runtime, such as `machine crun` (crun in the host network), to its error
+ * message, or to '' after a success.
+ */
 export type Outcomes = Map<string, string>;
 
 /**

@@ -21,7 +21,7 @@ import type { RuntimeCandidate } from './runtime-search.js';
  */
 const timeoutMs = 45_000;
 const reasonCharactersMax = 400;
-/** How long to wait for the lock. Another command may try all runtimes in two placements. */
+/** How long to wait for the lock. Another kubelab command may run many self-tests in a row. */
 const lockWaitMs = 60_000;
 
 /** Either a one-line reason for the failure, or the detected node capabilities. */
@@ -37,9 +37,10 @@ export interface ExtraChecks {
 }
 
 /**
- * Starts a container and runs a command in it, with the privileges that a cluster of this placement has. The
- * test always runs in new namespaces, even for the placement `machine`, so it leaves no processes, mounts or
- * interfaces behind. `folder` must be on the cluster's file system. Only a lock remains in it afterwards.
+ * Starts a container and runs a command in it, with the privileges that a cluster has in
+ * `candidate.placement`: the host network, its own network namespace, or a user namespace. The test always
+ * runs in new namespaces, even for the host network, so it leaves no processes, mounts or interfaces behind.
+ * `folder` must be on the cluster's file system. Only a lock remains in it afterwards.
  */
 export async function selfTest(
   host: CommandHost,
@@ -73,6 +74,7 @@ async function spawnSelfTest(
   { terminal = false, inspectNetwork }: ExtraChecks,
 ): Promise<SelfTestResult> {
   const outputPath = `${dataDirectory}/output`;
+  // The internal command `kubelab prove` calls `runSelfTestChild`.
   const command = ['prove', ociRuntime, ...(terminal ? ['--terminal'] : [])];
   const options = { placement, dataDirectory, outputPath, command, ranges: [] };
   const { child, removeCgroup } = await startInNamespaces(host, options);

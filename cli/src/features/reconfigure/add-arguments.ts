@@ -23,7 +23,10 @@ interface AddArguments {
 
 const nodeOptions = ['cpu', 'memory', 'zone', 'label', 'taint'] as const;
 
-/** Returns the change that the arguments of `kubelab add` ask for. Throws UsageError. */
+/**
+ * Returns the change that the arguments of `kubelab add` ask for. Its `own` field has the settings of the new
+ * instance. Throws UsageError.
+ */
 export function parseAddArguments(
   host: Pick<CommandHost, 'resolvePath'>,
   { kindName, args, flags }: AddArguments,

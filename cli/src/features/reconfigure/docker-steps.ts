@@ -2,8 +2,9 @@
  * The Docker work of adding, removing or replacing a component in a Compose cluster
  * (docs/design/decisions/0005-shapes-in-compose.md).
  *
- * The command line runs in a container without Docker's socket. It writes steps to the file that the wrapper
- * names in KUBELAB_STEPS, and exits. The wrapper runs them, and then `kubelab finish`. Each line is a step:
+ * The command line runs in a container without Docker's socket. It writes steps to the file that the
+ * `./kubelab` wrapper script names in KUBELAB_STEPS, and exits. The wrapper runs them, and then `kubelab
+ * finish`. Each line is a step:
  *
  *   files VALUE          sets COMPOSE_FILE for the following steps
  *   compose ARGUMENTS    runs `docker compose`
@@ -147,6 +148,8 @@ export class DockerSteps {
     } catch (error) {
       // The change may have been stored although its response was lost.
       if (error instanceof NoSupervisor) await this.#waitForSupervisor(unresponsiveMsMax);
+      // `own` has the settings of each instance by name. An instance has a `phase` while it is being added,
+      // removed or replaced.
       const [previousSettings, { own: settings = {} }] = [
         this.#knownCluster.cluster.own,
         await this.#readStoredCluster(),

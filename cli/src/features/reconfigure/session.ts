@@ -56,6 +56,8 @@ export async function withChangeSession(
   work: (session: Session) => Promise<void>,
 ): Promise<number> {
   const clusterBeforeLock = await requireCluster(host.world, dataDirectory);
+  // `fromMachine` marks a Compose cluster that is accessed from the host. The `./kubelab` wrapper reruns the
+  // command in a container.
   if (clusterBeforeLock.cluster.fromMachine === true) {
     const { runViaWrapper } = await import('../compose/through-wrapper.js');
     // Check first: the Compose project is found by its ports, which another cluster may be using.
@@ -86,6 +88,10 @@ export function parseChangeState(text = ''): ChangeState | undefined {
   return action && stage && { action, stage, names };
 }
 
+/**
+ * Throws UsageError if the new instance's program is unusable or one of its ports is in use. `change.own` has
+ * the instance's settings.
+ */
 export async function checkAddition(known: KnownCluster, change: Change & { action: 'add' }) {
   const { cluster } = known;
   if (change.own.program !== undefined) await checkProgram(cluster, change.kind, change.own.program);
@@ -153,7 +159,7 @@ function logsAdvice(waitsFor: string): string {
 
 /** Removes a new component that cannot start. It would keep the cluster unready, even after a restart. */
 async function removeIfBroken(context: FollowContext, name: string): Promise<void> {
-  // A timeout is ignored: the next poll retries, and `follow` notices if the supervisor has exited.
+  // A timeout is ignored: the next poll retries, and `followChange` notices if the supervisor has exited.
   const { components = [] } = (await context.client.status().catch(() => undefined)) ?? {};
   const status = components.find((component) => component.name === name);
   if (status === undefined || status.ready || status.restarts < exitsMax || status.lastError === null) return;

@@ -27,6 +27,8 @@ export async function chooseTopology(
   previousOptions: ClusterOptions | undefined,
   { nodes, without = [], parsedConfig }: TopologyFlags,
 ): Promise<TopologyOptions> {
+  // `numbers` lists the instance numbers of each kind, such as the 2 of node-2. `own` has the settings of
+  // each instance by name.
   let topology: TopologyOptions = {
     nodes: previousOptions?.nodes ?? defaultNodes,
     ...(previousOptions?.members === undefined ? {} : { members: previousOptions.members }),

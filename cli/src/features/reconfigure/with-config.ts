@@ -36,6 +36,10 @@ export function withConfig<T extends TopologyOptions>(
   return withoutKinds(updatedCluster, config.without);
 }
 
+/**
+ * Resizes one component kind to `desiredInstances`. An instance's number is the suffix of its name, such as
+ * the 2 of node-2, and `cluster.own` has each instance's settings.
+ */
 function withInstances<T extends TopologyOptions>(
   cluster: T,
   kind: string,

@@ -10,7 +10,7 @@ export const endpointDelayMsMax = 60_000;
 
 /**
  * Cluster settings that can be given both as an option of `kubelab up` and as an environment variable for
- * Docker Compose and Swarm. `helpText` is the help text, and `usual` is the default value.
+ * Docker Compose and Swarm. `value` is the placeholder for the option's argument in the help.
  */
 export const tunings = [
   {

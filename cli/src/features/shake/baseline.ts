@@ -20,7 +20,8 @@ function isRolloutHistory(difference: Difference): boolean {
 
 /**
  * The fault-free reference runs of `kubelab shake`. Each run of the operator with an injected fault is
- * compared against them.
+ * compared against them after each stage. A stage is a scenario step that changes objects, plus the waits
+ * after it, and is identified by its `step` number.
  */
 export class Baseline {
   readonly stages: readonly Stage[];

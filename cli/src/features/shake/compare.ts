@@ -1,5 +1,6 @@
 // For `kubelab shake`: compares the cluster's objects after an operator ran with a fault against the same
-// objects in fault-free runs. A "label" is an object name that is stable across runs.
+// objects in fault-free runs. Objects are identified by ids that are stable across runs. A stage is a
+// scenario step that changes objects, plus the waits after it.
 
 import type { Difference } from './contract.js';
 import { findRandomPrefixes } from './names.js';

@@ -19,7 +19,7 @@ export interface Stage {
 
 /** Identifies an object by its metadata at creation. Absent fields are empty strings. */
 export interface ObjectIdentity {
-  /** `secrets`, `deployments.apps` */
+  /** The resource with its API group, such as `secrets` or `deployments.apps`. */
   readonly resource: string;
   readonly namespace: string;
   readonly name: string;
@@ -69,7 +69,12 @@ export interface Trigger {
   readonly occurrence: number;
 }
 
-/** The fault kinds, ordered from the simplest to the most involved. */
+/**
+ * The fault kinds, ordered from the simplest to the most involved. The operator is killed while idle
+ * (`restart`), after a write (`kill`) or for a whole step (`down`). A write loses its response (`lose`) or is
+ * refused (`fail`). A watch drops events (`miss`) or falls behind (`lag`), or a list returns old data
+ * (`stale`).
+ */
 export const planKinds = ['restart', 'kill', 'lose', 'fail', 'down', 'miss', 'lag', 'stale'] as const;
 export type PlanKind = (typeof planKinds)[number];
 
@@ -94,7 +99,8 @@ export type Plan = { readonly step: number } & (
 
 export interface Difference {
   /**
-   * `rest`: the operator does not settle. `match`: two random values differ that are equal without faults.
+   * The category of the difference. `rest`: the operator does not settle. `match`: two random values differ
+   * that are equal without faults.
    */
   readonly in: 'rest' | 'existence' | 'creations' | 'deletions' | 'field' | 'match' | 'step';
   readonly object: string;

@@ -14,6 +14,10 @@ export interface Failure {
   readonly steps: readonly number[];
 }
 
+/**
+ * The values of a difference's `in` field, most severe first. `rest` means that the operator never settles,
+ * and `match` that two random values differ which should be equal.
+ */
 const categoriesBySeverity: readonly Difference['in'][] = [
   'rest',
   'existence',

@@ -25,7 +25,8 @@ export interface InjectorDependencies {
 
 /**
  * Injects the fault of one `kubelab shake` plan, by adding API faults to the apiserver or by killing the
- * operator. run.ts restarts the operator.
+ * operator. run.ts restarts the operator. A stage is a scenario step that changes objects, plus the waits
+ * after it.
  */
 export class Injector {
   readonly plan: Plan;
@@ -105,7 +106,7 @@ export class Injector {
     this.#dependencies.awaitedResources.add(anyRequest);
   }
 
-  /** Called between a write and its response. */
+  /** Called between a write and its response. Returns 'lose' if the response must be dropped. */
   async afterWrite(request: ObservedRequest, target: ObjectIdentity): Promise<'lose' | undefined> {
     if (!this.#reachesTrigger(actionOf(request), target) || this.plan.kind === 'fail') return undefined;
     if (this.plan.kind === 'kill') {

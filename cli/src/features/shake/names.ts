@@ -26,8 +26,8 @@ function keyWithoutSuffix(target: ObjectIdentity): string {
 }
 
 /**
- * Gives each object an identifier (a "label", unrelated to Kubernetes labels) that is the same in every run
- * of `kubelab shake`, even if object names are generated or random.
+ * Gives each object an id that is the same in every run of `kubelab shake`, even if object names are
+ * generated or random.
  */
 export class StableNames {
   readonly #stableKeys: ReadonlySet<string>;

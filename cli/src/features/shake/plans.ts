@@ -5,7 +5,8 @@ import { planText } from './plan-text.js';
 
 /**
  * Derives the fault plans that `kubelab shake` tries, from the operator's writes and watch events in the
- * fault-free runs. The result interleaves fault kinds and steps.
+ * fault-free runs. The result interleaves fault kinds and stages. A stage is a scenario step that changes
+ * objects, plus the waits after it. A plan's trigger is the write or watch event at which its fault starts.
  */
 export function derivePlans(baseline: Baseline): Plan[] {
   const candidatePlans = baseline.runs.flatMap(({ entries }) =>

@@ -9,8 +9,8 @@ import { resourceOf, type StoreChange } from './store-changes.js';
 /** A run with more entries is reported as never settling. */
 const entriesMax = 50_000;
 /**
- * A stage counts as never settling if one object changes `max` times, plus `perObject` times for each other
- * changed object.
+ * A stage (a scenario step and the waits after it) counts as never settling if one object changes `max`
+ * times, plus `perObject` times for each other changed object.
  */
 const repeatLimits = { max: 200, perObject: 10 } as const;
 /** A no-op write that repeats within this time is a busy loop. A slower repeat is a periodic resync. */
@@ -142,7 +142,8 @@ export class Recorder {
     const { uid, namespace = '', name, generateName = '', ownerReferences } = metadata;
     const known = this.#identitiesByUid.get(uid ?? '');
     if (known !== undefined) return known;
-    // Checks the name's form too, because StatefulSet pods have a generateName but fixed names.
+    // Checks the name's form too, because StatefulSet pods have a generateName but fixed names. A generated
+    // name has up to 58 characters of the prefix, and 5 random ones.
     const isGenerated = generateName !== '' && name.slice(0, -5) === generateName.slice(0, 58);
     const owner = this.#identitiesByUid.get(ownerReferences?.[0]?.uid ?? '');
     const identity = { resource, namespace, name, generateName: isGenerated ? generateName : '', owner };
@@ -157,7 +158,7 @@ export class Recorder {
     );
   }
 
-  /** Describes the busiest object of a stage that does not settle. */
+  /** Describes the busiest object of a stage that does not settle, as a difference in the category `rest`. */
   describeUnsettled(stableNames: StableNames): Difference {
     const [busiestObject] = [...this.#repeatsByObject.values()].sort((a, b) => b.count - a.count);
     const object = busiestObject === undefined ? '' : stableNames.label(busiestObject.target);

@@ -1,5 +1,6 @@
 // Performs one run of `kubelab shake`: starts a new cluster and the operator, runs the scenario with at most
-// one fault, and compares each stage's result with the fault-free baseline.
+// one fault, and compares each stage's result with the fault-free baseline. A stage is a scenario step that
+// changes objects, plus the waits after it.
 
 import { ApiError, leaseKind } from '@kubelab/api';
 import { type ClientObserver, createInProcessTransport } from '@kubelab/apiserver';
@@ -95,6 +96,9 @@ class ScenarioRun {
   readonly #pausesMs = new Map<number, number>();
   #lastCounts = { activity: 0, changes: 0 };
   #idleMs = 0;
+  /**
+   * The idle time since an object last changed. Unlike `#idleMs`, it is not reset by the operator's requests.
+   */
   #unchangedMs = 0;
   #faultActiveMs = 0;
   #exitCount = 0;
@@ -424,6 +428,7 @@ class ScenarioRun {
     await this.#operator.kill();
     if (this.#recorder.step === 0 && this.#injector === undefined)
       throw new UsageError(appendOperatorOutput(text, this.#operator.output), 2);
+    // The category `rest` means that the operator does not settle.
     throw new Differs([{ in: 'rest', object: '', path: '', text }]);
   }
 

@@ -1,5 +1,6 @@
 // The main loop of `kubelab shake`: records fault-free baseline runs, runs each fault plan, confirms the
-// failures, and shrinks them to the fewest steps.
+// failures, and shrinks them to the fewest steps. A stage is a scenario step that changes objects, plus the
+// waits after it.
 
 import { UsageError } from '@kubelab/terminal';
 import { counted } from '../../host/words.js';
@@ -128,6 +129,7 @@ class Search {
     this.#baseline = await this.#recordBaseline(stages);
     const failedBaselineRun = findFailedRun(this.#baseline);
     const [difference] = failedBaselineRun?.differences ?? [];
+    // A difference in the category `step` means that a scenario step failed.
     if (difference?.in === 'step')
       throw new UsageError(
         appendOperatorOutput(

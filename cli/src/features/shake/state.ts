@@ -26,13 +26,13 @@ const tokenVolumePattern = /kube-api-access-[a-z0-9]{5}/g;
 const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)$/;
 
 /**
- * The cluster's objects at the end of a `kubelab shake` stage, in a form that can be compared between runs.
- * Objects with the same label (see names.ts; not a Kubernetes label) form a group. Uids, generated names and
+ * The cluster's objects after one step of a `kubelab shake` scenario, in a form that can be compared between
+ * runs. Objects with the same id, such as `pods/default/web-*`, form a group. Uids, generated names and
  * addresses are replaced by placeholders that name the object they refer to, so a reference to the wrong
  * object, or to a deleted one, still differs.
  */
 export class State {
-  /** Labels of the groups that have changed after the cluster's start. Only those need to be compared. */
+  /** The ids of the groups that have changed after the cluster's start. Only those need to be compared. */
   readonly changedLabels = new Set<string>();
   readonly #groups = new Map<string, Group>();
   readonly #placeholders = new Map<string, string>();
@@ -136,7 +136,7 @@ function addressOf({ resource }: ObjectIdentity, object: KubeObject): unknown {
   return resource === 'services' ? valueAt(object, 'spec', 'clusterIP') : undefined;
 }
 
-/** In a label, a star stands for the random part of a name. */
+/** In an object id, a star stands for the random part of a name. */
 function isGenerated(label: string): boolean {
   return label.endsWith('*');
 }

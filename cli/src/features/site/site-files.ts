@@ -5,7 +5,10 @@ import { listExercises, readExerciseFile, readScenarioFile } from '@kubelab/chao
 import { UsageError } from '@kubelab/terminal';
 import { type Disk, readUserFile } from '@kubelab/world';
 
-/** Limit for all labs, exercises and manifests together, because every visitor downloads them. */
+/**
+ * Limit for all labs, exercises and manifests together, because every browser that opens the website
+ * downloads them.
+ */
 const filesBytesMax = 4 * 2 ** 20;
 
 export interface CustomFolders {

@@ -116,6 +116,7 @@ function addressOfService(
 ) {
   if (host.simulatedCluster !== undefined) return undefined;
   if (cluster.containers === true) return nodePortAddress(cluster, nodePort);
+  // The placement `machine` means that the cluster runs in the host network.
   if (placementOf(host, cluster) === 'machine') return { host: ip, port };
   return nodePort === undefined ? undefined : local(nodePort);
 }

@@ -30,6 +30,7 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
   // Hide successful connections to DNS, because the DNS server records each query separately.
   if (service === systemServices.dns && !hasFailed(connection) && hidesDns(filter)) return false;
   const [client = '', ...laterHops] = routeNamesOf(connection);
+  // A hop is the passage through one proxy, which `by` names.
   const proxies = hops.map(({ by }) => by);
   const addresses = hops.map(({ source }) => source.replace(/^\[|\]?:\d+$/g, ''));
   const backends = hops.flatMap(({ attempts }) => attempts.flatMap(({ name, address }) => [name, address]));
@@ -42,8 +43,8 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
 }
 
 /**
- * `--about` normally shows routine traffic. For a pod, the text output still hides successful DNS
- * connections, because they would crowd out the other traffic.
+ * `--about` normally also shows routine traffic, such as heartbeats and DNS lookups. For a pod, the text
+ * output still hides successful DNS connections, because they would crowd out the other traffic.
  */
 function hidesDns(filter: TraceFilter): boolean {
   const isTextAboutPod =

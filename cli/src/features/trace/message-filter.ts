@@ -11,7 +11,10 @@ export interface TraceFilter {
   readonly kind?: string | undefined;
   /** Only messages that name this object in a request, an etcd key or a watch event. */
   readonly about?: NamedObject | undefined;
-  /** Includes routine messages (routine-messages.ts). They are also included if `kind` or `about` is set. */
+  /**
+   * Includes routine messages, such as heartbeats (routine-messages.ts). They are also included if `kind` or
+   * `about` is set.
+   */
   readonly all: boolean;
   /** Shows new messages as they are sent. Otherwise, prints the stored messages once. */
   readonly follow: boolean;

@@ -72,7 +72,10 @@ export class KeyRevisionReader {
 /** One link in the chain of an object's revisions: a single write, or a series of heartbeat writes. */
 interface RevisionLink {
   readonly revision: number;
-  /** The revision that this write replaced; 0 for a creation. */
+  /**
+   * The revision that this write replaced; 0 for a creation. It is `renewal` if history-0 recorded no
+   * predecessor, which does not count as a gap.
+   */
   readonly previousRevision: number | 'unknown' | 'renewal';
   version: number | null;
   readonly record?: ChangeRecord;

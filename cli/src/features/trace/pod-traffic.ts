@@ -8,6 +8,10 @@ import { bytesText } from '@kubelab/world/helpers';
 /** A flow that is busy or stalled is printed again at this interval. */
 const repeatIntervalMs = 10_000;
 
+/**
+ * The state of a pod's sockets, of a fault, or of a flow (the connections from one client to one server
+ * port). `cut` means blocked by an injected fault.
+ */
 interface TrafficState {
   readonly state: 'listening' | 'open' | 'stalled' | 'cut' | 'closed' | 'healed' | 'not observed';
   /** The pod, or `CLIENT > SERVER:PORT`. */

@@ -54,6 +54,10 @@ export class RoutineMessages {
     return hidesRoutine(filter) && this.isRoutine(record);
   }
 
+  /**
+   * Extends `isRoutineMessage`, which judges a message on its own, by also considering the reads and writes
+   * from about the same time.
+   */
   isRoutine(record: MessageRecord): boolean {
     const { kind, timeMs } = record;
     if (isRoutineMessage(record)) return true;

@@ -39,7 +39,10 @@ export interface ApiState {
   readonly cacheAsOfMs?: number | undefined;
 }
 
-/** Resolves with the first value, without waiting for the other queries. Undefined if none has one. */
+/**
+ * Resolves with the first successful result, without waiting for the other queries. Resolves with undefined
+ * if all queries fail.
+ */
 export function firstSuccess<T>(
   results: readonly Promise<QueryValue<T> | MissingComponent>[],
 ): Promise<QueryValue<T> | undefined> {

@@ -42,6 +42,7 @@ export async function queryWhatIfDecision(
   session: WhySession,
   pod: KubeObject,
 ): Promise<DecisionRecord> {
+  // `lastKnown` is set while the API is down and only stale objects are available.
   const { lastKnown } = session.evidence;
   if (lastKnown)
     terminal.progress(

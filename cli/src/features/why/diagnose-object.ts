@@ -42,7 +42,10 @@ export interface Diagnosis {
   readonly withoutHistory?: string | undefined;
 }
 
-/** Diagnoses an object and its dependencies. `port` limits a Service to that port. */
+/**
+ * Diagnoses an object and its dependencies. `evidence` reads the cluster's objects and history. A finding's
+ * `links` are the chain of objects from the symptom to the cause. `port` limits a Service to that port.
+ */
 export async function diagnoseObject(
   evidence: LiveEvidence,
   target: Target,

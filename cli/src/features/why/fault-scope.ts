@@ -4,7 +4,7 @@ import { matchesAll, type Node, type Pod, parseLabelSelector } from '@kubelab/ap
 import type { FaultRecord, PodSet } from '@kubelab/chaos';
 
 /**
- * - `total`: the pod serves no clients
+ * - `total`: the fault prevents the pod from serving any client
  * - `partial`: the fault is aimed at the pod, but some of its connections may work
  * - `peer`: the pod is affected only indirectly, or only by delay or packet loss
  */

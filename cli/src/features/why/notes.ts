@@ -36,6 +36,7 @@ export function clusterNotes(
   { faults, components, gaps }: LiveEvidence,
   findings: readonly Finding[],
 ): string[] {
+  // A finding's `links` are the chain of objects from the symptom to the cause.
   const mentionedNames = new Set(
     findings
       .flatMap(({ links: problemLinks }) => problemLinks)

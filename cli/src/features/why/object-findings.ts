@@ -68,6 +68,10 @@ function mergeFindings(
     : [...objectFindings.filter(isBroken), ...mergedFindings];
 }
 
+/**
+ * If the object waits for a kind of component whose instances have all failed, appends that failure to the
+ * finding's chain of causes (`links`).
+ */
 function withComponentFailure(evidence: LiveEvidence, finding: Finding): Finding {
   const failure = finding.waitsFor && findKindFailure(evidence, finding.waitsFor);
   return failure ? { ...failure, links: [...finding.links, ...failure.links] } : finding;

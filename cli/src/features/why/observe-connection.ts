@@ -37,6 +37,7 @@ export async function observeConnection(
   service: string | undefined,
 ): Promise<ConnectionReport> {
   const from = (await evidence.list('Pod')).find((pod) => keyOf(pod) === report.from);
+  // `answers` has one result for each pod or address behind the destination.
   const answers: DestinationResult[] = [];
   for (const result of report.answers) {
     const problem = result.open
@@ -58,6 +59,7 @@ export async function observeConnection(
       : []),
   ];
   const isDnsMainProblem = isDnsBroken && !lacksProxy && report.problem === undefined;
+  // `lastKnown` is set while the API is down. Stale objects cannot prove that a connection is possible.
   const { lastKnown } = evidence;
   const isOpen = report.open && problems.length === 0 && answers.some(({ open }) => open);
   return {

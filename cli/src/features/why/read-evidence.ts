@@ -185,6 +185,7 @@ async function readActiveFaults(
   );
   if ('value' in result)
     return (result.value.head as { faults: FaultRecord[] }).faults.filter(({ state }) => state === 'active');
+  // If the user starts the components manually (`byHand`), it is normal that chaos-0 is not running.
   if (!cluster.byHand)
     gaps.push(`Active faults are unknown, because ${describeMissing([result]).join('; ')}`);
   return [];

@@ -133,7 +133,10 @@ export async function serviceDisruptions(
   return [...findings, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
 }
 
-/** Counts stalled connections on the client side, because a dead server reports nothing. */
+/**
+ * Counts stalled connections on the client side, because a dead server reports nothing. The empty namespace
+ * selects the sockets of all pods.
+ */
 async function countStalledConnections(
   evidence: LiveEvidence,
   service: Service,
@@ -157,6 +160,7 @@ async function countStalledConnections(
     .reduce((count, { stalled }) => count + stalled, 0);
 }
 
+/** Finds failures on the way from clients to the pods: kube-proxy, the load balancer and DNS. */
 function pathDisruptions(
   evidence: LiveEvidence,
   service: Service,

@@ -1,5 +1,6 @@
 // RBAC, node authorization and service account tokens. Each scenario runs on Kubernetes and on kubelab, and
-// the responses are compared. script.ts describes the step notation.
+// the responses are compared. script.ts describes the step notation. $NS is the namespace of the scenario.
+// `quiet` omits the body of a successful response. `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
 import { idleSpec, runScript } from './script.js';

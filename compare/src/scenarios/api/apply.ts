@@ -1,5 +1,5 @@
 // Server-side apply and `kubectl apply`. Each scenario runs on Kubernetes and on kubelab, and the responses
-// are compared. script.ts describes the step notation.
+// are compared. script.ts describes the step notation. MERGE, STRATEGIC, JSON and APPLY are patch types.
 
 import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';

@@ -1,5 +1,6 @@
 // Compares the audit events that Kubernetes and kubelab write for the same requests. script.ts describes the
-// step notation.
+// step notation. $NS is the namespace of the scenario. `quiet` omits the body of a successful response.
+// `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from './admission.js';

@@ -1,5 +1,6 @@
 // The table columns that `kubectl get` prints. Each scenario runs on Kubernetes and on kubelab, and the
-// responses are compared. script.ts describes the step notation.
+// responses are compared. script.ts describes the step notation. `table` requests a Table. `quiet` omits the
+// body of a successful response.
 
 import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';

@@ -1,5 +1,7 @@
 // Server-side apply of custom resources. Each scenario runs on Kubernetes and on kubelab, and the responses
-// are compared. script.ts describes the step notation.
+// are compared. script.ts describes the step notation. $NS is the namespace of the scenario. `quiet` omits
+// the body of a successful response. `settle` waits until objects stop changing. `divergence` names a
+// documented, intentional difference.
 
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdPrefix, crdsPath, thingsPath } from './custom.js';

@@ -1,5 +1,7 @@
 // CRDs and custom resources. Each scenario runs on Kubernetes and on kubelab, and the responses are compared.
-// script.ts describes the step notation.
+// script.ts describes the step notation. $NS is the namespace of the scenario. MERGE, STRATEGIC, JSON and
+// APPLY are patch types. `quiet` omits the body of a successful response. `settle` waits until objects stop
+// changing.
 
 import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';

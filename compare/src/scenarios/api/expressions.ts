@@ -53,6 +53,7 @@ const makeCelScenario = (name: string, steps: string): Scenario => ({
   },
 });
 
+/** `divergence` names an intentional difference that docs/reference/differences.md lists. */
 export const expressionScenarios: readonly Scenario[] = [
   makeCelScenario('api-cel-libraries', libraryExpressions),
   {

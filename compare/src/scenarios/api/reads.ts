@@ -1,5 +1,7 @@
 // Selectors, request paths, discovery, bootstrap objects and Service IP ranges. Each scenario runs on
-// Kubernetes and on kubelab, and the responses are compared. script.ts describes the step notation.
+// Kubernetes and on kubelab, and the responses are compared. script.ts describes the step notation. $NS is
+// the namespace of the scenario. `table` requests a Table. `quiet` omits the body of a successful response.
+// `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';

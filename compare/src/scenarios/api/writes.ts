@@ -1,5 +1,7 @@
 // Create, update, patch, delete, scale and binding requests. Each scenario runs on Kubernetes and on kubelab,
-// and the results are compared. script.ts describes the step notation.
+// and the results are compared. script.ts describes the step notation. $NS is the namespace of the scenario.
+// MERGE, STRATEGIC, JSON and APPLY are patch types. `quiet` omits the body of a successful response. `settle`
+// waits until objects stop changing. `divergence` names a documented, intentional difference.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';

@@ -1,5 +1,6 @@
 // CertificateSigningRequests and TLS Secrets. Each scenario runs on Kubernetes and on kubelab, and the
-// results are compared. ../api/script.ts describes the step notation.
+// results are compared. ../api/script.ts describes the step notation. $NS is the namespace of the scenario.
+// `quiet` omits the body of a successful response.
 
 import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '@kubelab/api';

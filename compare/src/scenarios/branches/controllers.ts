@@ -1,5 +1,7 @@
 // Edge cases of controllers. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
-// ../api/script.ts describes the step notation.
+// ../api/script.ts describes the step notation. $NS is the namespace of the scenario. `quiet` omits the body
+// of a successful response. `settle` waits until objects stop changing. `phase`, `condition` and `gone` wait
+// for an object to reach that state.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';

@@ -1,5 +1,7 @@
 // How controllers handle aggregated APIs and discovery failures. Each scenario runs on Kubernetes and on
-// kubelab, and the results are compared. ../api/script.ts describes the step notation.
+// kubelab, and the results are compared. ../api/script.ts describes the step notation. $NS is the namespace
+// of the scenario. `quiet` omits the body of a successful response. `condition` waits for a status condition,
+// and `gone` for a deletion.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeObject } from '@kubelab/api';

@@ -1,5 +1,7 @@
 // Edge cases of dynamic admission control (policies and webhooks). Each scenario runs on Kubernetes and on
-// kubelab, and the results are compared. ../api/script.ts describes the step notation.
+// kubelab, and the results are compared. ../api/script.ts describes the step notation. $NS is the namespace
+// of the scenario. $CLIENT is the test webhook's clientConfig. `quiet` omits the body of a successful
+// response. `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from '../api/admission.js';

@@ -1,5 +1,6 @@
 // Edge cases of the built-in admission plugins. Each scenario runs on Kubernetes and on kubelab, and the
-// results are compared. ../api/script.ts describes the step notation.
+// results are compared. ../api/script.ts describes the step notation. $NS is the namespace of the scenario.
+// `quiet` omits the body of a successful response. `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
@@ -34,6 +35,7 @@ const dryRunMirrorPod = (spec: string, container = '') =>
   `POST v1/pods?dryRun=All ${asNode} ${podYaml(`${spec}, nodeName: $NS`, container, mirrorPodMetadata)}`;
 const cpuLimit = (amount: number) => `resources: {limits: {cpu: ${amount}}}`;
 
+/** Makes the scenario run alone, because it changes cluster-wide state. */
 const asExclusive = (scenario: Scenario): Scenario => ({ ...scenario, exclusive: true });
 
 export const pluginScenarios: readonly Scenario[] = [

@@ -1,5 +1,8 @@
 // Edge cases of the create, update and delete rules of each kind (registry strategies). Each scenario runs on
-// Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
+// Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation. $NS
+// is the namespace of the scenario. MERGE, STRATEGIC, JSON and APPLY are patch types. `quiet` omits the body
+// of a successful response. `settle` waits until objects stop changing. `divergence` names a documented,
+// intentional difference.
 
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';

@@ -91,6 +91,10 @@ function capacityRequest(text: string, namespace: string): Request {
 const errorMessageOrCode = ({ code, body }: ApiResult) =>
   code >= 400 && isObject(body) ? body.message : code;
 
+/**
+ * Builds a scenario that sends each generated input as a dry run. `steps` only serves as the key for cached
+ * results.
+ */
 function generateScenario(
   name: string,
   generate: (random: Random) => string,

@@ -1,5 +1,6 @@
 // The controllers for tokens, role aggregation and certificates. Each scenario runs on Kubernetes and on
-// kubelab, and the results are compared.
+// kubelab, and the results are compared. `covers` lists the controllers under test. `snapshot` records the
+// objects and Events under a label. An `exclusive` scenario runs alone in the cluster.
 
 import type { CertificateSigningRequest, Secret } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';

@@ -1,5 +1,6 @@
 // Namespace lifecycle and resource quotas. Each scenario runs on Kubernetes and on kubelab, and the results
-// are compared.
+// are compared. `covers` lists the controllers under test. `snapshot` records the objects and Events under a
+// label. An `exclusive` scenario runs alone in the cluster.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';

@@ -1,5 +1,7 @@
 // Node lifecycle, pod CIDR allocation and taint-based eviction. Each scenario runs on Kubernetes and on
-// kubelab, and the results are compared.
+// kubelab, and the results are compared. `covers` lists the controllers under test. `snapshot` records the
+// objects and Events under a label. An `exclusive` scenario runs alone in the cluster. A `silent` node stops
+// renewing its Lease.
 
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';

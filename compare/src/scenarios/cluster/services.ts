@@ -1,5 +1,7 @@
 // Services, Endpoints and EndpointSlices. Each scenario runs on Kubernetes and on kubelab, and the results
-// are compared.
+// are compared. `covers` lists the controllers under test. `snapshot` records the objects and Events under a
+// label. An `exclusive` scenario runs alone in the cluster. `divergence` names a documented, intentional
+// difference.
 
 import type { Scenario } from '../../contract.js';
 import { appMetadata, inZone, makeManifest, makePod, makeService, withContainer } from './objects.js';

@@ -1,5 +1,6 @@
 // PV binding, reclaiming, protection, expansion and attachment. Each scenario runs on Kubernetes and on
-// kubelab, and the results are compared.
+// kubelab, and the results are compared. `covers` lists the controllers under test. `snapshot` records the
+// objects and Events under a label. An `exclusive` scenario runs alone in the cluster.
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario } from '../../contract.js';

@@ -6,6 +6,10 @@ import { valueAt } from '@kubelab/world/helpers';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { sendChanges } from '../requests/send-changes.js';
 
+/**
+ * `onlyPaths` lists the fields to vary automatically, and `extraValues` has further values to try, by field
+ * path.
+ */
 const makePodSample = (
   spec: string,
   onlyPaths: readonly string[],

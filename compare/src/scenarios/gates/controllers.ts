@@ -1,5 +1,5 @@
 // Controller and scheduler features that need a feature gate in Kubernetes 1.34. Each scenario runs on
-// Kubernetes and on kubelab, and the results are compared.
+// Kubernetes and on kubelab, and the results are compared. `covers` lists the controllers under test.
 
 import type { Scenario } from '../../contract.js';
 import { deviceTaintScenario } from '../scheduler/devices.js';

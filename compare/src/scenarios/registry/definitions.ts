@@ -1,5 +1,6 @@
 // Validation of CRDs and custom resources. Each scenario runs on Kubernetes and on kubelab, and the results
-// are compared. ../api/script.ts describes the step notation.
+// are compared. ../api/script.ts describes the step notation. $NS is the namespace of the scenario. `quiet`
+// omits the body of a successful response. `settle` waits until objects stop changing.
 
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';

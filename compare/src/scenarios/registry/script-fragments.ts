@@ -1,5 +1,6 @@
 // Script fragments that create and change the CRD of the test kind Thing. ../api/script.ts describes the step
-// notation.
+// notation. $NS is the namespace of the scenario. $CLIENT is the test webhook's clientConfig. `condition`,
+// `settle` and `gone` are steps that wait.
 
 import { crdPrefix, crdsPath } from '../api/custom.js';
 

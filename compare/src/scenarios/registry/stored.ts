@@ -22,7 +22,9 @@ const addRule = (path: string, expression: string) =>
 
 /**
  * Scenarios that change a CRD while it has stored custom resources. Each scenario runs on Kubernetes and on
- * kubelab, and the results are compared. ../api/script.ts describes the step notation.
+ * kubelab, and the results are compared. ../api/script.ts describes the step notation. $NS is the namespace
+ * of the scenario. MERGE, STRATEGIC, JSON and APPLY are patch types. `quiet` omits the body of a successful
+ * response.
  */
 export const storedScenarios: readonly Scenario[] = [
   webhookScenario(

@@ -1,5 +1,7 @@
 // Edge cases of API verbs and request options. Each scenario runs on Kubernetes and on kubelab, and the
-// results are compared. ../api/script.ts describes the step notation.
+// results are compared. ../api/script.ts describes the step notation. MERGE, STRATEGIC, JSON and APPLY are
+// patch types. `quiet` omits the body of a successful response. `divergence` names a documented, intentional
+// difference.
 
 import type { Scenario } from '../../contract.js';
 import { idleSpec, scriptedScenario } from '../api/script.js';

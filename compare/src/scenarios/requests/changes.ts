@@ -1,5 +1,5 @@
-// Generates single-field changes of sample objects (subjects), to compare the validation and defaulting of
-// Kubernetes and kubelab.
+// Generates single-field changes of sample objects, to compare the validation and defaulting of Kubernetes
+// and kubelab.
 
 import { deepEqual, type FieldType, isObject, objectType, versionHasField } from '@kubelab/api';
 import type { ParsedSample } from '@kubelab/e2e/samples';
@@ -80,9 +80,9 @@ function shouldChange(
 }
 
 /**
- * Returns the changes of each subject. A field is also set to the values that it has in other samples. This
+ * Returns the changes of each sample. A field is also set to the values that it has in other samples. This
  * tries other enum values, and combinations of mutually exclusive fields. To keep the number of requests low,
- * a subject's absent fields are set only in the first object of each type.
+ * a sample's absent fields are set only in the first object of each type.
  */
 export function generateChanges(subjects: readonly ParsedSample[]): Change[][] {
   const presentFields = subjects.flatMap(allFields).filter(({ value }) => value !== undefined);

@@ -2,7 +2,7 @@ import type { Scenario } from '../../contract.js';
 
 /**
  * Demonstrates the documented differences between kubelab and Kubernetes that the other scenarios in this
- * folder skip or mask.
+ * folder skip or mask. Each `divergence` names the matching row in docs/reference/differences.md.
  */
 export const divergenceScenarios: readonly Scenario[] = [
   {

@@ -30,9 +30,10 @@ const briefSamples = [
   ...scalingSamples,
   ...policySamples,
 ];
-/** A `--brief` run sends only every 23rd change, which is about 600 requests. */
+/** A `--brief` run sends only every 23rd single-field change, which is about 600 requests. */
 const briefStride = 23;
 
+/** An `exclusive` scenario runs while no other scenario does. */
 export const requestsScenarios: readonly Scenario[] = [
   ...Object.entries(sampleGroups).map(
     ([name, samples]): Scenario => ({

@@ -4,7 +4,10 @@
 import { deepEqual, isObject } from '@kubelab/api';
 import type { ApiResult } from '../../contract.js';
 
-/** Fields that the server chooses or other scenarios compare, and the hash of the client's certificate. */
+/**
+ * These fields are not compared. The server generates the metadata fields, and `spec.extra` contains a hash
+ * of the client's certificate.
+ */
 const ignoredPaths = /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields)$|^\.spec\.extra$/;
 const allocatedPaths = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
 
@@ -66,6 +69,7 @@ function summarizeError(status: unknown, { ignoresCauseOrder }: OutcomeContext):
   const { reason, message, details } = status;
   const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];
   if (reason !== 'Invalid' || causes.length === 0) return { reason, message: maskRandom(String(message)) };
+  // The message repeats all causes. That part is masked, because the causes are compared separately.
   const causeTexts = [...new Set(causes.map((cause) => `${cause.field}: ${cause.message}`))];
   const maskedCauses = causes.map((cause) =>
     maskRandom(`${cause.reason} ${cause.field}: ${maskKnownDifferences(String(cause.message))}`),

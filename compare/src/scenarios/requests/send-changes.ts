@@ -5,9 +5,10 @@ import type { Request, Session } from '../../contract.js';
 import { type Change, generateChanges } from './changes.js';
 import { flattenFields, summarizeResponse } from './outcome.js';
 
-/** A way to send a change as a dry run. */
+/** Describes how a single-field change is sent: as a dry-run create, update or status update. */
 interface Verb {
   readonly name: string;
+  /** Matches the paths of the response fields that are recorded for comparison. */
   readonly recordedPaths: RegExp;
   /** Whether the change is sent with this verb. */
   appliesTo(change: Change): boolean;
@@ -61,6 +62,7 @@ function buildDryRunPatch(path: string, body: readonly object[]): Request {
   return { method: 'PATCH', path: `${path}?dryRun=All`, headers, body };
 }
 
+/** Sends only `plausible` changes, whose new value is probably valid, to find immutable fields. */
 function makeUpdateVerb(path: string): Verb {
   return {
     name: 'update',

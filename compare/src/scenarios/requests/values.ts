@@ -31,6 +31,7 @@ export function edgeCaseValues(type: FieldType, currentValue: unknown): unknown[
 }
 
 function edgeCaseStrings(currentValue: unknown): string[] {
+  // A capitalized value is probably an enum member, so its length limit is not tested.
   if (typeof currentValue !== 'string' || /^[A-Z]/.test(currentValue)) return ['', malformedString, '/../%'];
   if (isIP(currentValue) !== 0) return ['', malformedString, ...edgeCaseIps];
   if (parseCidr(currentValue) !== undefined) return ['', malformedString, ...edgeCaseCidrs];

@@ -1,5 +1,6 @@
 // Scheduling with dynamic resource allocation. Each scenario runs on Kubernetes and on kubelab, and the
-// results are compared.
+// results are compared. An `exclusive` scenario runs alone and starts without nodes.
+// `session.snapshot(label)` records the scenario's objects and Events.
 
 import type { Scenario } from '../../contract.js';
 import { hostLabel, inZone, makeManifest, makePod, selectorIn, zoneLabel } from '../cluster/objects.js';
@@ -28,6 +29,7 @@ const opaque = { driver, parameters: { sharing: 'none' } };
 const deviceClass = makeManifest(apiVersion, 'DeviceClass', 'gpu', {
   spec: { ...celSelector(`device.driver == "${driver}"`), config: [{ opaque }] },
 });
+/** Omits FailedScheduling Events from a snapshot, because they vary between runs. */
 const ignoreFailedScheduling = { nondeterministic: ['Event:FailedScheduling'] };
 
 /** Returns a ResourceSlice of GPUs. Device N has N + 1 GiB of memory, and its `bus` attribute is N % 2. */
@@ -190,6 +192,7 @@ export const deviceTaintScenario: Scenario = {
       makeClaim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }),
     );
     await schedulePods(session, podWithClaim('plain'), podWithClaim('tolerant'));
+    // Evicted pods stay terminating, so that kubectl can still show their conditions.
     await session.kubelet.holdTermination(true);
     for (const effect of ['NoSchedule', 'NoExecute']) {
       await taintDevices(effect);

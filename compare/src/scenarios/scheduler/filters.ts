@@ -1,5 +1,6 @@
 // The scheduler's filter plugins and queue. Each scenario runs on Kubernetes and on kubelab, and the results
-// are compared.
+// are compared. An `exclusive` scenario runs alone and starts without nodes. `session.snapshot(label)`
+// records the scenario's objects and Events, except those listed as `nondeterministic`.
 
 import type { Scenario } from '../../contract.js';
 import {

@@ -1,4 +1,6 @@
-// Pod preemption. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+// Pod preemption. Each scenario runs on Kubernetes and on kubelab, and the results are compared. An
+// `exclusive` scenario runs alone and starts without nodes. `session.snapshot(label)` records the scenario's
+// objects and Events.
 
 import type { Scenario, Session } from '../../contract.js';
 import { appMetadata, makeManifest, makePod, withCapacity, withRequests } from '../cluster/objects.js';

@@ -1,5 +1,6 @@
 // The scheduler's score plugins. Each scenario runs on Kubernetes and on kubelab, and the results are
-// compared.
+// compared. An `exclusive` scenario runs alone and starts without nodes. The final snapshot records the node
+// that each pod was bound to.
 
 import type { Scenario } from '../../contract.js';
 import {
@@ -30,6 +31,7 @@ export const scoreScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a', withCapacity({ cpu: '4', memory: '19Gi' }));
       await session.kubelet.addNode('b', withCapacity({ cpu: '13', memory: '5Gi' }));
       await session.kubelet.addNode('c', withCapacity({ cpu: '7', memory: '8Gi' }));
+      // Each row holds one pod's requests: [CPUs, GiB of memory].
       const cpuAndMemoryRequests = [
         [1, 4],
         [3, 1],

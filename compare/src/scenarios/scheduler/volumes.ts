@@ -1,5 +1,6 @@
 // The scheduler's volume plugins. Each scenario runs on Kubernetes and on kubelab, and the results are
-// compared.
+// compared. An `exclusive` scenario runs alone and starts without nodes. `session.snapshot(label)` records
+// the scenario's objects and Events.
 
 import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
@@ -21,6 +22,7 @@ import {
   untilRunning,
 } from '../cluster/steps.js';
 
+// The factories use the StorageClass `fast`, and prefix PV names with `fast-`.
 const { driver, makeStorageClass, makePvc, makePv } = storageFactories('fast');
 const delayedBinding = { volumeBindingMode: 'WaitForFirstConsumer' };
 const selectedNodeAnnotation = 'volume.kubernetes.io/selected-node';
@@ -159,6 +161,7 @@ export const volumeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await addDriverAndNodes(session);
+      // In a PV's zone label, `__` separates several zones.
       const labelsByName = {
         several: { [zoneLabel]: 'b__c' },
         far: { [zoneLabel]: 'c' },

@@ -30,13 +30,16 @@ const releaseSecret = (
   status: string,
 ) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
       metadata: {name: sh.helm.release.v1.web.v${version}, labels: {owner: helm, status: ${status}}}}`;
+/** Begins a server-side apply step for the Deployment `web`. The script appends `=<field manager>`. */
 const applyWebAs = 'APPLY apps/v1/deployments/web?fieldManager';
 const duplicateEnv = 'env: [{name: A, value: a}, {name: A, value: b}]';
 const bothProtocols = 'ports: [{name: tcp, port: 53}, {name: udp, port: 53, protocol: UDP}]';
 
 /**
  * The requests of Helm and of GitOps tools, with the kind of manifests that charts render. Each scenario runs
- * on Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
+ * on Kubernetes and on kubelab, and the results are compared. Each script line is a step (see
+ * ../api/script.ts): `$NS` is the namespace, `ready` makes the pods ready, `settle` waits until no object
+ * changes, and MERGE, STRATEGIC and JSON are patches.
  */
 export const chartScenarios: readonly Scenario[] = [
   scriptedScenario(

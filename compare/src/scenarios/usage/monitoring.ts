@@ -31,7 +31,11 @@ const metricNames = [
 ];
 const admissionApi = 'admissionregistration.k8s.io/v1';
 
-/** Generates requests first, because many metrics appear only once they have a value. */
+/**
+ * Generates requests first, because many metrics appear only once they have a value. Each script line is a
+ * step (see ../api/script.ts): `$NS` is the namespace, and `quiet` omits a successful response's body from
+ * the comparison.
+ */
 const warmUpScenario = webhookScenario(
   'monitoring',
   () => ({ allowed: true }),

@@ -3,6 +3,7 @@ import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { scriptedScenario } from '../api/script.js';
 import { header, podTemplate, webSelector } from './script-fragments.js';
 
+/** Returns a CRD for the test kind Thing. */
 const crdYaml = (schema: string) =>
   `{${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
 const installCrd = (schema: string) => `POST ${crdsPath} quiet ${crdYaml(schema)}
@@ -26,7 +27,9 @@ const acceptMetadata = 'accept:application/json;as=PartialObjectMetadata';
 
 /**
  * The requests that controller-runtime and client-go send for an operator. Each scenario runs on Kubernetes
- * and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
+ * and on kubelab, and the results are compared. Each script line is a step (see ../api/script.ts): `$NS` is
+ * the namespace, `settle` waits until no object changes, `quiet` omits a successful response's body, and
+ * MERGE, STRATEGIC and JSON are patches.
  */
 export const operatorScenarios: readonly Scenario[] = [
   {

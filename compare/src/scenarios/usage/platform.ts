@@ -7,13 +7,15 @@ const networkingApi = 'networking.k8s.io/v1';
 const applyTwice = (path: string, body: string) => `APPLY ${path}?fieldManager=helm ${body}
     settle
     APPLY ${path}?fieldManager=helm ${body}`;
+/** Server-generated metadata, as a manifest has it when it is restored from a backup. */
 const exportedMetadata =
   "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}";
 const asOperator = 'impersonate-user:system:serviceaccount:$NS:default';
 
 /**
  * Typical tasks of a platform team: node agents, backups, policies, RBAC and Ingresses. Each scenario runs on
- * Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
+ * Kubernetes and on kubelab, and the results are compared. Each script line is a step (see ../api/script.ts):
+ * `$NS` is the namespace, `ready` makes the pods ready, and `settle` waits until no object changes.
  */
 export const platformScenarios: readonly Scenario[] = [
   scriptedScenario(

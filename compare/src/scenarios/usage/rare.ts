@@ -22,7 +22,8 @@ const eventYaml = `{${header('events.k8s.io/v1', 'Event', 'a')}, eventTime: '209
 
 /**
  * Requests that few clients send. Each scenario runs on Kubernetes and on kubelab, and the results are
- * compared. ../api/script.ts describes the step notation.
+ * compared. Each script line is a step (see ../api/script.ts): `$NS` is the namespace, `settle` waits until
+ * no object changes, and `quiet` omits a successful response's body. Thing is a custom resource for tests.
  */
 export const rareScenarios: readonly Scenario[] = [
   scriptedScenario(

@@ -7,7 +7,8 @@ const asRobot = '--as=system:serviceaccount:$NS:robot';
 
 /**
  * Typical kubectl sessions from tutorials. Each scenario runs on Kubernetes and on kubelab, and the results
- * are compared. ../api/script.ts describes the step notation.
+ * are compared. Each script line is a step (see ../api/script.ts): `$NS` is the namespace, and `settle` waits
+ * until no object changes. Pods with the image `unready` become ready only at a `ready` step.
  */
 export const userScenarios: readonly Scenario[] = [
   scriptedScenario(

@@ -46,6 +46,10 @@ export function webhookScenario(name: string, respond: Respond, steps: string): 
   return { name, steps, run };
 }
 
+/**
+ * Returns script steps that register a webhook for the scenario's namespace, `$NS`. The two `settle` steps
+ * give the apiserver time to load the configuration.
+ */
 export const registerWebhook = (type: string, rule: string) =>
   `create {${header('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, '$NS')}, webhooks: [{name: a.example.com,
       clientConfig: $CLIENT, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30, namespaceSelector:

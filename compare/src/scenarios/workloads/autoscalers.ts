@@ -26,7 +26,10 @@ const serviceMetric = (target: object) => ({
   },
 });
 
-/** Records the first decision of an autoscaler whose pods request 100m of CPU. */
+/**
+ * For each case, creates a ReplicaSet whose pods request 100m of CPU, and records the first scaling decision
+ * of its autoscaler.
+ */
 async function recordFirstDecisions(
   session: Session,
   cases: readonly (readonly [name: string, replicas: number, metrics: object[], behavior?: object])[],
@@ -146,6 +149,8 @@ export const autoscalerScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.kubelet.addNode('a');
       const noStabilization = { scaleDown: { stabilizationWindowSeconds: 0 } };
+      // Each row is [name, initial replicas, metrics, behavior]. The fake adapter reports about 155m of CPU
+      // and 100Mi of memory for each of a workload's first two pods.
       await withMetrics(session, () =>
         recordFirstDecisions(session, [
           ['rate', 1, [cpuMetric(10)]],

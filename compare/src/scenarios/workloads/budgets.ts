@@ -1,5 +1,6 @@
 // PodDisruptionBudgets and evictions. Each scenario runs on Kubernetes and on kubelab, and the results are
-// compared. The fake kubelet keeps a pod unready or pending if its image has that name.
+// compared. The fake kubelet puts a pod with the image `unready`, `pending` or `succeeded` in that state.
+// After `holdTermination(true)`, deleted pods stay terminating.
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeBudget, makeDeployment, makeJob, makePod, makeStatefulSet, makeTemplate } from './manifests.js';

@@ -1,5 +1,6 @@
 // The DaemonSet controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
-// The fake kubelet keeps a pod unready or pending if its image has that name.
+// The fake kubelet keeps a pod with the image `unready` in that state. An `exclusive` scenario runs alone and
+// starts without nodes. A `divergence` names a documented difference from Kubernetes.
 
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeDaemonSet, makeTemplate } from './manifests.js';

@@ -1,5 +1,6 @@
 // The Deployment controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
-// The fake kubelet keeps a pod unready or pending if its image has that name.
+// The fake kubelet keeps a pod with the image `unready` or `pending` in that state. `session.snapshot(label)`
+// records the scenario's objects and Events.
 
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeDeployment, makeReplicaSet, makeTemplate, serviceAccount } from './manifests.js';
@@ -278,6 +279,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await untilCount(session, 'replicasets', 1);
       await session.settle();
       session.record('Events', (await session.list('events')).length);
+      // A name has at most 253 characters, and the ReplicaSet's hash suffix takes up to 11 of them.
       session.record(
         'prefix',
         (await session.list('replicasets'))[0]?.metadata.name.startsWith('w'.repeat(242)),

@@ -1,5 +1,6 @@
 // Owner references and cascading deletion. Each scenario runs on Kubernetes and on kubelab, and the results
-// are compared.
+// are compared. `session.snapshot(label)` records the scenario's objects and Events. A pod with the image
+// `unready` stays unready until the scenario marks it ready.
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeConfigMap, makeDeployment, makeTemplate } from './manifests.js';

@@ -1,4 +1,6 @@
 // The Job controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+// `session.snapshot(label)` records the scenario's objects and Events. After `holdTermination(true)`, deleted
+// pods stay terminating.
 
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeJob, makeJobTemplate, makePod } from './manifests.js';
@@ -100,6 +102,7 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await startJob(session, 4, indexedSpec(4));
+      // The two numbers are the exit code and the pod's completion index.
       await exitPod(session, 0, 0);
       await exitPod(session, 0, 3);
       await untilStatus(session, webJob, { succeeded: 2 });

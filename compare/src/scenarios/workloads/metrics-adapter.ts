@@ -16,6 +16,7 @@ const metricsApis = [
  * test missing metrics.
  */
 async function buildResponse(session: Session, { pathname, searchParams }: URL): Promise<object | undefined> {
+  // The path is /apis/<group>/<version>, optionally followed by /namespaces/<namespace>/<resource>.
   const [, , group, version, ...resourceSegments] = pathname.split('/');
   const kind = metricsApis.find((api) => api.group === group)?.kind;
   if (kind === undefined) return undefined;

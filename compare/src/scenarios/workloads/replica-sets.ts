@@ -1,5 +1,6 @@
 // ReplicaSets and ReplicationControllers. Each scenario runs on Kubernetes and on kubelab, and the results
-// are compared. The fake kubelet keeps a pod unready or pending if its image has that name.
+// are compared. The fake kubelet puts a pod with the image `unready`, `pending` or `succeeded` in that state.
+// `session.snapshot(label)` records the scenario's objects and Events.
 
 import type { Scenario } from '../../contract.js';
 import { labels, makePod, makeReplicaSet, makeReplicationController, makeTemplate } from './manifests.js';
@@ -73,6 +74,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
     name: 'replicaset-many-events',
     covers: ['replicaset'],
     run: async (session) => {
+      // Creating 28 pods exceeds the Event recorder's burst limit of 25 Events per object.
       await session.create(
         makeReplicaSet({ replicas: 28, template: makeTemplate('web:1', { schedulerName: 'none' }) }),
       );

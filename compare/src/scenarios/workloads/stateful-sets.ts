@@ -1,5 +1,6 @@
 // The StatefulSet controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
-// The fake kubelet keeps a pod unready or pending if its image has that name.
+// The fake kubelet keeps a pod with the image `unready` in that state. `session.snapshot(label)` records the
+// scenario's objects and Events.
 
 import type { Scenario, Session } from '../../contract.js';
 import { makePod, makeStatefulSet, makeTemplate, serviceAccount } from './manifests.js';

@@ -1,4 +1,5 @@
-// Steps that the workload comparison scenarios share.
+// Steps that the workload comparison scenarios share. A `target` names an object, as in `deployments/web`.
+// `session.settle()` waits until the scenario's objects stop changing.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject, type Job, type OwnerReference, type Pod } from '@kubelab/api';

@@ -1,4 +1,5 @@
 // A client that sends one request at a time. With WRITES, it writes to store.mjs and reads the values back.
+// The failover test reads each request's result from the log lines that begin with "kubelab".
 import { Agent } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,6 +7,7 @@ import { request } from './request.mjs';
 
 const { HOST = 'web', TIMEOUT_MS = 2000, CONNECT, WRITES, KUBELAB_RUN } = process.env;
 
+/** Returns an agent that never reconnects after its first working connection, to imitate a flawed client. */
 function singleConnection() {
   const agent = new Agent({ keepAlive: true });
   let hasConnected = false;

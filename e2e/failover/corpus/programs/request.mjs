@@ -1,3 +1,5 @@
+// The HTTP client of the sample applications in failover tests.
+
 import dns from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
@@ -5,7 +7,10 @@ import { text } from 'node:stream/consumers';
 
 const addresses = new Map();
 
-/** All hosts are Services with a fixed address. A lookup for each request would queue up in the thread pool. */
+/**
+ * Resolves each host only once, because concurrent DNS lookups would queue up in the thread pool. This is
+ * safe because all hosts are Services with a fixed IP.
+ */
 function lookup(host, options, done) {
   if (addresses.has(host)) return void setImmediate(done, null, ...addresses.get(host));
   dns.lookup(host, options, (error, ...result) => {
@@ -14,7 +19,10 @@ function lookup(host, options, done) {
   });
 }
 
-/** Returns the body. By default, each request has a new connection. A timeout of 0 waits forever. */
+/**
+ * Sends a request and returns the response body. By default, each request has a new connection. A timeout of
+ * 0 waits forever.
+ */
 export async function request(url, timeoutMs, options = {}) {
   const signal = timeoutMs > 0 ? AbortSignal.timeout(timeoutMs) : undefined;
   const transport = url.startsWith('https:') ? https : http;

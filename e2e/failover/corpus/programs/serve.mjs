@@ -1,6 +1,9 @@
 import { createServer } from 'node:http';
 
-/** Responds with the result of `handle`, or with 503. SIGTERM closes the listener, and lets requests finish. */
+/**
+ * Starts the HTTP server of a sample application in failover tests. The server responds with the result of
+ * `handle`, or with 503 if `handle` throws. SIGTERM closes the listener, and lets requests finish.
+ */
 export function serve(handle) {
   const server = createServer(async (request, response) => {
     try {

@@ -1,4 +1,5 @@
-// A stateless HTTP server.
+// A sample HTTP server for failover tests. Environment variables add slow starts, slow responses,
+// dependencies, or a lock file that prevents a restart after a crash.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from './request.mjs';

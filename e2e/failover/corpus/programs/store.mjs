@@ -1,5 +1,7 @@
-// A set of values that only grows. It acknowledges a value once two members have it in memory, or once a single
-// instance has it in DATA_FILE. A member that starts copies the values of the others.
+// A sample replicated store for failover tests, which holds an append-only set of values. It acknowledges a
+// value once two members have it in memory, or once a single instance has it in DATA_FILE. A member that
+// starts copies the values of its peers. Two variables add deliberate flaws: ONLY_COPY names the single
+// member that stores all values, and REPLICATION_DELAY_MS makes replication asynchronous.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from './request.mjs';

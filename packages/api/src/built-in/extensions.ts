@@ -17,6 +17,7 @@ import { apiServiceValidator } from '../validate/extension/api-service.js';
 import { definitionValidator, definitionWarner } from '../validate/extension/definition-fields.js';
 import type { BuiltInKind } from './contract.js';
 
+/** Creates a column that only Kubernetes versions with the `DefinitionColumns` feature show. */
 function definitionColumn(
   name: string,
   cell: (object: CustomResourceDefinition) => Cell,

@@ -187,6 +187,7 @@ class Checker {
   #checkCall(expr: Expr & { readonly node: 'call' }): Type {
     const { at, name, args, target } = expr;
     const { functions } = this.#declarations;
+    // `_?._` is the optional field selection `a.?b`.
     if (name === '_?._') {
       const [operand, field] = args;
       const fieldName = field?.node === 'const' ? String(field.value) : '';
@@ -266,6 +267,7 @@ class Checker {
   }
 
   #checkFold(fold: Fold): Type {
+    // A fold is a comprehension: the loop into which macros such as `all` and `map` expand.
     const range = this.bindings.resolve(this.typeOf(fold.range));
     const accumulator = this.typeOf(fold.init);
     this.#locals.push([fold.accumulator, accumulator]);

@@ -105,7 +105,8 @@ const matchCost = (text: number, pattern: number) =>
 
 /**
  * The rule for regex matching. Normally the second argument is the pattern. A function with a built-in
- * pattern passes `patternSize`, and its second argument is the string to match.
+ * pattern passes `patternSize`, and its second argument is the string to match. The estimate assumes that a
+ * built-in pattern has 60 characters.
  */
 export function patternCost(patternSize?: (args: readonly Value[]) => number): CostRule {
   return {
@@ -220,6 +221,7 @@ export const replaceCost: CostRule = {
   actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * costPerCharacter),
   estimate: (args) => {
     const [text, searchSize, replacementSize] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
+    // `count` is the number of replacements, and `kept` is the number of original characters that remain.
     const max =
       searchSize.min === 0
         ? { count: saturate(text.max + 1), kept: text.max }

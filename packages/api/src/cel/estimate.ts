@@ -225,6 +225,9 @@ class Estimator {
   }
 }
 
+/**
+ * Whether the comprehension (a `Fold` node) only binds a variable, as `cel.bind()` does, instead of looping.
+ */
 function isBinding({ range, condition, accumulator }: Fold): boolean {
   return (
     range.node === 'list' &&

@@ -16,7 +16,8 @@ import {
 } from './values.js';
 
 /**
- * The cost limit was exceeded. Unlike other errors, no operator ignores it. The message is that of cel-go.
+ * The cost limit was exceeded. `&&` and `||` can absorb other errors, but never this error. The message is
+ * that of cel-go.
  */
 export class BudgetError extends Error {
   override readonly name = 'BudgetError';
@@ -46,12 +47,15 @@ export class Evaluation {
 /** Evaluates one subexpression. */
 export type Evaluator = (evaluation: Evaluation) => Value;
 
-/** What cel-go charges for creating a list, a map and a struct. */
+/** The costs that cel-go charges for creating a list, a map and a struct. */
 const listCost = 10;
 const mapCost = 30;
 const structCost = 40;
 
-/** Translates a checked expression to functions, which evaluate it and count the cost in cel-go's units. */
+/**
+ * Compiles a type-checked CEL expression into nested functions, which evaluate it and count the cost in
+ * cel-go's units. As in cel-go, this step is called planning.
+ */
 export function plan(checkedExpr: CheckedExpr): Evaluator {
   return new Planner(checkedExpr).evaluatorFor(checkedExpr.expr);
 }
@@ -237,6 +241,7 @@ class Planner {
   }
 
   #planFold(fold: Fold): Evaluator {
+    // A fold is a comprehension: the loop into which macros such as `all` and `map` expand.
     const { variable, variable2, accumulator } = fold;
     const range = this.evaluatorFor(fold.range);
     const init = this.evaluatorFor(fold.init);

@@ -41,7 +41,7 @@ const stringPattern = new RegExp(
 const symbolPattern = /==|!=|<=|>=|&&|\|\||[[\]{}().,?:+\-*/%<>!]/y;
 const intMax = 2n ** 63n;
 
-/** Splits an expression into tokens. The last one has the type `end`. */
+/** Splits a CEL expression into tokens. The last token has the type `end`. */
 export function tokenize(source: string): Token[] {
   const tokens: Token[] = [];
   let at = 0;

@@ -27,7 +27,10 @@ export function expandMacro(call: MacroCall): Expr | undefined {
   return Object.hasOwn(macros, key) ? macros[key]?.({ ...call, target }) : undefined;
 }
 
-/** Creates nodes at the position of a macro. */
+/**
+ * Returns constructors for syntax tree nodes at a macro's position. `fold` creates a comprehension (a loop),
+ * and `result` refers to its accumulator.
+ */
 function createNodeFactory(position: number) {
   const call = (name: string, ...args: Expr[]): Expr => ({
     node: 'call',

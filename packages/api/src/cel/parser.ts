@@ -249,7 +249,7 @@ class Parser {
     return { value: this.#parseExpr(), isOptional };
   }
 
-  /** Parses elements up to `end`, with an optional comma after the last one. */
+  /** Parses elements up to `closingSymbol`, with an optional trailing comma. */
   #parseItems<T>(closingSymbol: string, parseItem: () => T): T[] {
     const items: T[] = [];
     while (!this.#isAtSymbol(closingSymbol)) {

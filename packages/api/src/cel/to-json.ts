@@ -23,7 +23,8 @@ export function toJson(value: Value): unknown {
     return value;
   }
   if (typeof value === 'string') {
-    // Each character counts toward the size limit, because a list can refer to one long string many times.
+    // `countVisitedValues` throws when the evaluation's size limit is exceeded. Each character counts toward
+    // that limit, because a list can refer to one long string many times.
     countVisitedValues(value.length);
     return value;
   }

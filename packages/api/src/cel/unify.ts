@@ -5,8 +5,8 @@ const wildcardKinds = new Set(['dyn', 'error']);
 const nullableKinds = new Set(['opaque', 'struct', 'timestamp', 'duration']);
 
 /**
- * The types that were found for type parameters while an expression is checked. The rules are those of
- * cel-go's checker, so that the same expressions are accepted.
+ * The types that were found for type parameters while a CEL expression is type-checked. The rules are those
+ * of cel-go's checker, so that the same expressions are accepted.
  */
 export class TypeBindings {
   #bindings = new Map<string, Type>();

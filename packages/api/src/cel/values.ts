@@ -360,6 +360,7 @@ const durationNanosMax = 2n ** 63n - 1n;
 /** Parses Go's notation, such as `1h30m` or `-1.5s`. */
 export function parseDuration(text: string): Duration {
   const nanos = parseDurationNanos(text);
+  // The parser returns an error message if the text is invalid.
   if (typeof nanos === 'string') throw new EvaluationError(nanos);
   return new Duration(nanos);
 }

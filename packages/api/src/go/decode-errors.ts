@@ -55,8 +55,10 @@ export class MismatchError extends Error {
   }
 
   addField(typeName: string, field: Field): void {
+    // Only the innermost field determines the struct name and the expected type.
     if (this.#path.unshift(field.name) > 1) return;
     this.#structName = typeName.slice(typeName.lastIndexOf('.') + 1);
+    // Each row of `namedGoTypes` is a space-separated list of `field=GoType` entries.
     const entry = namedGoTypes[shortType(typeName)]
       ?.split(' ')
       .find((text) => text.startsWith(`${field.name}=`));

@@ -72,7 +72,10 @@ const forgivingRules: readonly Rule[] = [
   ...kubernetesRules,
 ];
 
-/** Returns a path for each `{...}`, and for each text between them. Throws JsonPathError. */
+/**
+ * Returns a path for each `{...}`. Literal text outside the braces becomes a path with one constant step.
+ * Throws JsonPathError.
+ */
 export function parseTemplate(text: string, isForgiving: boolean): Path[] {
   if (text.length > templateLengthMax) fail(`the template has more than ${templateLengthMax} characters`);
   const paths: Path[] = [];

@@ -22,8 +22,8 @@ export function parseJsonPathTemplate(text: string): (value: unknown) => unknown
 
 /**
  * Parses one path without its braces. Returns undefined if it is invalid. The returned function never throws.
- * After an evaluation error, the `kubernetes` dialect returns no values, while the `forgiving` dialect skips
- * only the value that caused the error.
+ * After an evaluation error, the `kubernetes` dialect returns no values, while the `forgiving` dialect, which
+ * kubelab's scenario files use, skips only the value that caused the error.
  */
 export function parseJsonPath(
   text: string,

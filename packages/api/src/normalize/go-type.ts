@@ -5,7 +5,7 @@ import { type Field, type FieldType, objectType } from '../schema.js';
 export interface GoField extends Field {
   /** The field has `omitempty` and is not a pointer, so '', 0 and false are omitted. */
   readonly omitsZero: boolean;
-  /** What Go writes when the field is not set: its zero value, null, or nothing (undefined). */
+  /** The value that Go writes when the field is not set: its zero value, null, or nothing (undefined). */
   readonly unset: 'zero' | 'null' | undefined;
   /** The type of the objects that the field contains, directly or in a list or map. */
   readonly inner: string | undefined;

@@ -38,8 +38,8 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
 }
 
 /**
- * Where a type contains ResourceLists: 'resources' if the value itself is a ResourceList, or else the fields
- * to descend into.
+ * Describes where a type contains ResourceLists: 'resources' if the value itself is a ResourceList, or else
+ * the fields to descend into.
  */
 type TraversalPlan = 'resources' | readonly { readonly name: string; readonly plan: TraversalPlan }[];
 

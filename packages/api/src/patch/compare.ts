@@ -54,7 +54,10 @@ interface BeforeAndAfter {
   readonly newValue: unknown;
 }
 
-/** The changes below one object, map or list. */
+/**
+ * Collects the changes below one object, map or list. An "element" is one step of a FieldsV1 path, such as
+ * `f:spec` or `k:{"name":"web"}`.
+ */
 class Comparison implements Changes {
   readonly changed: Record<string, FieldSet> = {};
   readonly removed: Record<string, FieldSet> = {};

@@ -97,7 +97,10 @@ function addObjectFields(
   return set;
 }
 
-/** Whether a value has one owner as a whole. `field` is undefined for items of lists and entries of maps. */
+/**
+ * Whether managedFields tracks the value as a whole, instead of tracking its parts. `field` is undefined for
+ * items of lists and entries of maps.
+ */
 export function isLeaf(type: FieldType, field: Field | undefined, value: unknown): boolean {
   if (type.is === 'scalar' || field?.listType === 'atomic') return true;
   if (type.is === 'list') return field?.listType === undefined || !Array.isArray(value);

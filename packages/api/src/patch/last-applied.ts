@@ -38,6 +38,10 @@ function parseAnnotation(text: string | undefined): Record<string, unknown> | un
   }
 }
 
+/**
+ * Rewrites the annotation of `result`, if it has one, from `intent`: the partial object that the client sent
+ * with server-side apply.
+ */
 export function updateLastApplied(result: KubeObject, intent: KubeObject): void {
   const { annotations } = result.metadata;
   if (annotations === undefined || lastAppliedText(result) === undefined) return;

@@ -9,7 +9,10 @@ interface RemovalOptions {
   readonly ownedByOthers: FieldSet;
   /** The fields that the current apply sets. */
   readonly intentFields: FieldSet;
-  /** The subset of `owned` that managers own through an apply, not an update. Defaults to the whole set. */
+  /**
+   * The subset of `ownedByOthers` that managers own through an apply, not an update. Defaults to the whole
+   * set.
+   */
   readonly appliedByOthers?: FieldSet;
   /** In a custom resource, an owned field that loses its last member becomes null. */
   readonly isCustom?: boolean;
@@ -18,9 +21,9 @@ interface RemovalOptions {
 /**
  * For server-side apply: removes the fields that a manager applied earlier and now omits. Shorter paths are
  * removed first, while items still have the keys that identify them. A container is kept if any manager owns
- * it or something in it. An abandoned item of a list is removed even if other managers own some of its
- * fields. A map entry is removed too, unless another manager applied one of its fields: stored managedFields
- * may list those fields without the entry itself.
+ * it or something in it. A list item that the manager now omits is removed even if other managers own some of
+ * its fields. A map entry is removed too, unless another manager applied one of its fields: stored
+ * managedFields may list those fields without the entry itself.
  */
 export function removePaths(
   typeName: string,
@@ -33,6 +36,7 @@ export function removePaths(
   const isOwned = (containerPath: readonly string[]) => subtree(retainedFields, containerPath) !== undefined;
   const removal: Removal = { typeName, itemCache: new Map(), memberCounts: new Map(), isOwned, isCustom };
   for (const path of memberPaths(abandonedFields).sort((a, b) => a.length - b.length)) {
+    // Paths use the FieldsV1 notation: `f:` starts a field name, and `k:` starts the key of a list item.
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(appliedByOthers, path) ?? subtree(intentFields, path)) !== undefined;
     const shouldKeep = isOwned(path)

@@ -46,7 +46,7 @@ export function readinessGatesText(pod: Pod): string {
   return gates.length === 0 ? noneText : `${passedGates.length}/${gates.length}`;
 }
 
-/** Marks the row of a pod that has terminated. */
+/** Returns the Table row condition `Completed` for a pod that has succeeded or failed. */
 export function podRowConditions({ status }: Pod): object[] | undefined {
   const reason = status?.phase;
   if (reason !== 'Succeeded' && reason !== 'Failed') return undefined;

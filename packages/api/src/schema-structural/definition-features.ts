@@ -201,6 +201,7 @@ function* ruleErrors(schema: Schema, path: string): Iterable<FieldError> {
       yield notSupported(`${field}.reason`, reason, supportedReasons);
     if (isBlank(fieldPath) || hasLineBreaks(fieldPath))
       yield invalid(`${field}.fieldPath`, fieldPath, isBlank(fieldPath) ? blankMessage : lineBreakMessage);
+    // The result has a `fault` message if the path does not resolve in the schema.
     if ('fault' in resolveFieldPath(schema, fieldPath))
       yield invalid(`${field}.fieldPath`, fieldPath, 'must be a valid path');
   }

@@ -10,9 +10,9 @@ import { prune } from './prune.js';
 import { schemaValueErrors } from './value.js';
 
 /**
- * Checks a schema in a CustomResourceDefinition: its features, its structure, and its defaults
- * and extensions (Kubernetes' documentation, "Specifying a structural schema"). `path` is the
- * schema's position in the definition.
+ * Checks a schema in a CustomResourceDefinition: its use of OpenAPI keywords, its structure, and its defaults
+ * and extensions (Kubernetes' documentation, "Specifying a structural schema"). `path` is the schema's
+ * position in the definition.
  */
 export function definitionSchemaErrors(schema: Schema, path: string, hasStatus = false): FieldError[] {
   const subschemas = allSchemas(schema);

@@ -85,6 +85,10 @@ function simplePathError(field: string, path = ''): FieldError | undefined {
     : fieldErrors.invalid(field, path, 'must be a simple json path starting with .');
 }
 
+/**
+ * Each row has a field of the scale subresource, the pattern of its valid values, and the wording for the
+ * error message.
+ */
 const scaleRoots = [
   ['specReplicasPath', /^\.spec\./, '.spec'],
   ['statusReplicasPath', /^\.status\./, '.status'],

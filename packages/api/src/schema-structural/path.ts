@@ -15,7 +15,10 @@ export function parseFieldPath(text: string): string[] | undefined {
   return fieldNames.length === 0 ? undefined : fieldNames;
 }
 
-/** Finds the schema of a field, and its path as errors show it: `.a.b['c']` may become `a[b].c`. */
+/**
+ * Finds the schema of a field, and its path as errors show it: `.a.b['c']` may become `a[b].c`. If the path
+ * is invalid, `fault` holds the error message.
+ */
 export function resolveFieldPath(
   root: Schema,
   text: string,

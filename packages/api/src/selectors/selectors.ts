@@ -134,6 +134,7 @@ function splitTerms(text: string): string[] {
 function unescapeValue(value: string): string {
   return value.replace(/\\.?|=/gs, (sequence) => {
     if (/^\\[,=\\]$/.test(sequence)) return sequence.slice(1);
+    // Kubernetes prints the character code of `=`, which is 61.
     const detail =
       sequence === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${sequence}`;
     throw statusErrors.badRequest(`invalid field selector: ${detail}`);

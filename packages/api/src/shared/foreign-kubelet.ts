@@ -1,8 +1,8 @@
 import type { Node } from '../generated/types.js';
 
 /**
- * Whether the node's status comes from a kubelet that is not kubelab's. Such a kubelet does not serve
- * kubelab's wire protocol.
+ * Whether the node's status comes from a kubelet that is not kubelab's, such as the upstream Kubernetes
+ * kubelet. Such a kubelet does not serve kubelab's wire protocol.
  */
 export function hasForeignKubelet({ status }: Node): boolean {
   const version = status?.nodeInfo?.kubeletVersion ?? '';

@@ -50,7 +50,7 @@ const claimDevicesMax = 32;
 
 const isResourceClaim = (kind: KindInfo) => qualifiedResource(kind) === 'resourceclaims.resource.k8s.io';
 
-/** Whether a resource of a quota applies to a kind. */
+/** Whether objects of the kind count toward a quota resource name, such as `requests.cpu`. */
 export function quotaAppliesToKind(resource: string, kind: KindInfo): boolean {
   // Quotas ignore Events.
   if (resource === countResourceName(kind)) return !/^count\/events(\.events\.k8s\.io)?$/.test(resource);

@@ -2,7 +2,8 @@ import type { KubeObject } from '../contract.js';
 import type { DaemonSetStatus, Deployment, StatefulSetSpec, StatefulSetStatus } from '../generated/types.js';
 
 /**
- * What a rollout is still waiting for. `unobserved` means that the controller has not seen the latest spec.
+ * The stage at which a rollout is waiting. `unobserved` means that the controller has not seen the latest
+ * spec.
  */
 export type RolloutStage = 'unobserved' | 'updating' | 'terminating' | 'unavailable' | 'complete';
 
@@ -60,7 +61,7 @@ export function rolloutStage(workload: KubeObject): RolloutStage {
   return available < (kind === 'DaemonSet' ? desired : updated) ? 'unavailable' : 'complete';
 }
 
-/** The rollout is complete, and a scale-down has finished too. */
+/** Whether the rollout is complete and any scale-down has finished too. */
 export function isDeploymentSettled(deployment: Deployment): boolean {
   const { spec, status } = deployment;
   return rolloutStage(deployment) === 'complete' && (status?.replicas ?? 0) === (spec?.replicas ?? 1);

@@ -3,8 +3,8 @@ import { oldestVersion } from '../version.js';
 
 /*
  * Encodes and decodes the value of the etcd key `/kubelab/format`, which apiservers write and a restore
- * reads. It records the storage format version of all other keys. Format 2 adds the version of Kubernetes,
- * and is written only above 1.34.
+ * reads. It records the storage format version of all other keys. Format 2 adds the cluster's Kubernetes
+ * minor version, and is written only if that version is newer than 1.34.
  */
 
 const latestFormat = 2;

@@ -23,7 +23,7 @@ const noItems: readonly never[] = [];
  * report errors on that field's cursor:
  *
  *     port.ifSet('name')?.checkFormat(dnsLabel);   // only if it is set
- *     port.requireField('protocol')?.oneOf(protocols); // "Required value" if it is not
+ *     port.requireField('protocol')?.checkEnum(protocols); // "Required value" if it is not
  *
  * Paths and types are computed only when an error is reported, so validating a correct object is fast.
  */
@@ -211,7 +211,7 @@ export class Cursor<T> {
   }
 
   /**
-   * Checks the string against a format. Returns whether the value is valid, as do oneOf(), unique(),
+   * Checks the string against a format. Returns whether the value is valid, as do checkEnum(), checkUnique(),
    * maxItems() and maxBytes().
    */
   checkFormat(format: Format): boolean {

@@ -67,7 +67,7 @@ export const wildcardDomain = regexFormat(
   253,
 );
 
-/** A DNS search domain, which may contain underscores (KEP-4427). */
+/** Validates a DNS search domain, which may contain underscores (KEP-4427). */
 export const searchDomain = regexFormat(
   '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*',
   `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', ${alphanumericEndsText}`,
@@ -93,7 +93,7 @@ export const labelValue = regexFormat(
   63,
 );
 
-/** A name with an optional domain, such as the key of a label. */
+/** Validates a name with an optional domain, such as the key of a label. */
 export const qualifiedName: Format = (key) => {
   const slash = key.indexOf('/');
   const name = key.slice(slash + 1);
@@ -119,7 +119,7 @@ const configKeyCharacters = regexFormat(
   253,
 );
 
-/** A key of a ConfigMap or Secret, which may become the name of a file. */
+/** Validates a key of a ConfigMap or Secret, which may become the name of a file. */
 export const configKey: Format = (key) => {
   if (key === '.' || key === '..') return [`must not be '${key}'`];
   return key.startsWith('..')
@@ -135,14 +135,14 @@ const portNameRules: readonly (readonly [RegExp, string])[] = [
   [/^(?!-)(?!.*-$)/, 'must not begin or end with a hyphen'],
 ];
 
-/** IANA_SVC_NAME of RFC 6335, in lower case. */
+/** Requires an IANA_SVC_NAME of RFC 6335, in lower case. */
 export const portName: Format = (name) =>
   portNameRules.filter(([regex]) => !regex.test(name)).map(([, detail]) => detail);
 
 export const withoutBacksteps: Format = (path) =>
   /(^|\/)\.\.(\/|$)/.test(path) ? ["must not contain '..'"] : [];
 
-/** A relative path without `..` segments. */
+/** Requires a relative path without `..` segments. */
 export const descendingPath: Format = (path) =>
   path.startsWith('/') ? ['must be a relative path', ...withoutBacksteps(path)] : withoutBacksteps(path);
 

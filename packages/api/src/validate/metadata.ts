@@ -99,6 +99,7 @@ export function checkConditions(conditions: Cursor<Condition[]>): void {
 /** The metadata of a PVC template or ResourceClaim template may contain only labels and annotations. */
 export function checkTemplateMetadata(metadata: Cursor<ObjectMeta>): void {
   checkLabelsAndAnnotations(metadata);
+  // Kubernetes spells the field `uid` as `uID` in this error path.
   for (const name of Object.keys(metadata.fields))
     if (name !== 'labels' && name !== 'annotations')
       metadata.reportedAt(metadata, `.${name.replace('uid', 'uID')}`).forbidden('cannot be set');

@@ -1,4 +1,5 @@
-// Validates resource names and quantities, such as the requests and limits of containers.
+// Validates resource names and quantities, such as the requests and limits of containers. A `Format`, such as
+// `qualifiedName`, returns a string's error messages, so an empty result means that the string is valid.
 
 import type { ResourceRequirements } from '../generated/types.js';
 import { getField } from '../json/json.js';

@@ -1,3 +1,6 @@
+// Validates label selectors and node selectors. A `Cursor` is a value with its field path, and its methods
+// report errors at that path.
+
 import type {
   LabelSelector,
   LabelSelectorRequirement,

@@ -20,6 +20,7 @@ export function stableHash(value: unknown, collisionCount = 0): string {
   for (const byte of new TextEncoder().encode(`${canonicalKey(value)}#${collisionCount}`)) {
     hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
   }
+  // Each decimal digit becomes a letter of `alphabet`. 48 is the character code of "0".
   return [...String(hash)].map((digit) => alphabet[(digit.charCodeAt(0) - 48) * 2 + 1]).join('');
 }
 

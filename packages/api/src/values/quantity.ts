@@ -8,7 +8,7 @@ export interface Quantity {
 
 const quantityPattern =
   /^([+-]?)(\d*(?:\.\d*)?)(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?0*\d{1,2}))?$/;
-/** Longer texts are rejected. */
+/** A quantity string that is longer than this is invalid. */
 const textLengthMax = 64;
 const nanosPerUnit = 1_000_000_000n;
 /** Larger amounts with a binary suffix are reduced to 2^63 - 1 units. */
@@ -53,6 +53,7 @@ function parseUncached(input: string): Quantity | undefined {
     return undefined;
   const mantissa = BigInt(`${integerPart === '' ? '0' : integerPart}${fraction}`);
   const isBinary = binarySuffixes.includes(suffix);
+  // Adding 9 to the power of ten converts units to billionths.
   const power =
     (exponent === undefined ? (decimalExponents[suffix] ?? 0) : Number(exponent)) - fraction.length + 9;
   const multiplier = isBinary ? 1024n ** BigInt(binarySuffixes.indexOf(suffix) + 1) : 1n;

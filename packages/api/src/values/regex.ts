@@ -24,6 +24,7 @@ let cachedSize = 0;
  * `ab`, as in POSIX.
  */
 export function compilePattern(source: string, { prefersLongest = false } = {}): Pattern {
+  // The prefix separates longest-match (L) from first-match (F) patterns in the cache.
   const key = (prefersLongest ? 'L' : 'F') + source;
   const cacheEntry = cache.get(key);
   if (cacheEntry !== undefined) return cacheEntry.pattern;

@@ -27,6 +27,8 @@ function finalizerWarnings({ metadata }: KubeObject, old: KubeObject | undefined
   const adviceFor = (name: string) =>
     `prefer a domain-qualified finalizer name ${name.includes('.') ? 'including a path (/) ' : ''}` +
     'to avoid accidental conflicts with other finalizer writers';
+  // `qualifiedFinalizer` returns error messages, so the filter keeps the new finalizers that are not
+  // domain-qualified.
   return (metadata.finalizers ?? [])
     .filter((name) => !oldFinalizers.has(name) && qualifiedFinalizer(name).length > 0)
     .sort()

@@ -13,6 +13,8 @@ const futureRejectionText = 'will be considered invalid in a future Kubernetes r
 export function ipWarnings(address: Cursor<string>): string[] {
   const [text, canonicalText] = [address.text, standardIp(address.text)];
   if (text === canonicalText) return [];
+  // `isIP` returns 4, 6 or 0 (invalid). The results differ for IPv4 with leading zeros and for IPv4-mapped
+  // addresses.
   return isIP(text) === isIP(canonicalText)
     ? [`${address.path}: IPv6 address "${text}" should be in RFC 5952 canonical format ("${canonicalText}")`]
     : [`${address.path}: non-standard IP address "${text}" ${futureRejectionText}: use "${canonicalText}"`];

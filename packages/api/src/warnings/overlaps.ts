@@ -5,7 +5,7 @@ const filesMax = 200;
 
 interface VolumeFile {
   readonly path: string;
-  /** The source in a projected volume. */
+  /** For a projected volume, describes where the file comes from, such as `ConfigMap "settings"`. */
   readonly source?: string;
 }
 

@@ -100,7 +100,7 @@ function* profileWarnings(
   if (seccompAnnotation && !securityContext?.seccompProfile)
     yield `${seccompAnnotation.path}: ${seccompText}`;
   // The apiserver copies a new pod's AppArmor annotation to the container's appArmorProfile, so that field is
-  // checked only in templates.
+  // checked only in templates. A Pod has an empty field path, and a template does not.
   const profile =
     (pod.path === '' ? undefined : securityContext?.appArmorProfile) ??
     pod.fields.spec?.securityContext?.appArmorProfile;

@@ -34,7 +34,7 @@ export class YamlEditor {
     return Object.hasOwn(this.#fields, key) ? this.#fields[key] : undefined;
   }
 
-  /** Returns no items if the field is not a list. */
+  /** Returns the items of a list field, or an empty array if the field is not a list. */
   items(key: string): readonly unknown[] {
     const value = this.get(key);
     return Array.isArray(value) ? value : [];
@@ -100,6 +100,8 @@ function parsesTo(text: string, expectedContent: unknown): boolean {
 }
 
 function withField(outline: YamlOutline, key: string, value: string | readonly unknown[]): string {
+  // `maskedSource` is the first document with its scalars and comments blanked out, so its punctuation is all
+  // syntax.
   const { source, maskedSource, root } = outline;
   if (root === undefined)
     return insertAt(

@@ -22,7 +22,7 @@ export type YamlNode = YamlScalar | YamlList | YamlMap;
 interface YamlScalar {
   readonly is: 'scalar';
   readonly line: number;
-  /** The value that the scalar has in a manifest. */
+  /** The parsed value, as Kubernetes reads it in a manifest (YAML 1.1). */
   readonly value: unknown;
   /** The spelling of a value that is a string in YAML 1.2 but not in 1.1, such as `on`, `y` or `1_000`. */
   readonly word: string | undefined;
@@ -121,7 +121,7 @@ class NodeReader {
   #readScalar(event: ScalarEvent): YamlScalar {
     const { style, valueStart, valueEnd } = event;
     const isBlock = style === SCALAR_STYLE_LITERAL_BLOCK || style === SCALAR_STYLE_FOLDED_BLOCK;
-    // The line of a block is that of its `|` or `>`.
+    // A block scalar is reported at the line of its header, which precedes its content.
     const line = this.#advanceTo(isBlock ? valueStart - 1 : valueStart);
     const value = this.#parseResult.scalarValues[this.#scalarIndex];
     this.#scalarIndex += 1;

@@ -48,7 +48,7 @@ export class YamlOutline {
       root?.type === EVENT_MAPPING ? this.collectionAt({ start: root.start, end: source.length }) : undefined;
   }
 
-  /** Returns the value of a field of the root, without its anchor. A missing value is an empty span. */
+  /** Returns the span of a top-level field's value, without its anchor. A missing value is an empty span. */
   valueSpan(key: string): Span | undefined {
     for (const { start, end } of this.root?.entries ?? []) {
       const [keyAndAnchor = '', name = ''] =
@@ -60,7 +60,7 @@ export class YamlOutline {
     return undefined;
   }
 
-  /** Returns the entries of the list or map at this place. */
+  /** Returns the entries of the list or map that `span` covers. */
   collectionAt(span: Span): Collection {
     const isFlow = /[[{]/.test(this.maskedSource.charAt(span.start));
     const entries = isFlow ? this.#flowEntries(span) : this.#blockEntries(span);

@@ -65,7 +65,10 @@ const unknownTags = ['!', 'tag:'].flatMap((prefix) => [
 
 const scalarTags = [strTag, nullCoreTag, boolYaml11Tag, integerTag, floatCoreTag, mergeTag, binaryTag];
 
-/** Returns the values of all documents. For `duplicates`, see parseYaml. */
+/**
+ * Returns the values of all documents. If `duplicates` is given, repeated keys are allowed, and a message
+ * about the first repeated key is added to that list.
+ */
 export function parseDocuments(text: string, duplicates?: string[]): unknown[] {
   return constructValues(parseEventsLeniently(text), scalarTags, duplicates);
 }
@@ -200,7 +203,7 @@ function lineOf({ mark }: YAMLException): number {
   return (mark?.line ?? 0) + 1;
 }
 
-/** Translates errors to the texts of go-yaml, which clients may know. */
+/** Rewords a js-yaml error as go-yaml reports it, because clients may match on the message. */
 function toUserFileError(error: YAMLException, key = ''): UserFileError {
   const { reason } = error;
   if (reason.startsWith('nesting exceeded')) return tooDeepError(lineOf(error));

@@ -7,8 +7,8 @@ import { firstDocument, parseDocuments, tooDeepReason } from './yaml-parser.js';
 /**
  * Parses the first YAML document, which may be JSON. Like in Kubernetes, further documents are ignored.
  * Throws ApiError 400 with the line of the error, and 413 if the text is longer than `lengthMax` and not
- * JSON. If `duplicates` is given, repeated keys are allowed: the last value counts, and the first
- * repeated key is added to that list.
+ * JSON. If `duplicates` is given, repeated keys are allowed: the last value counts, and a message about the
+ * first repeated key is added to that list.
  */
 export function parseYaml(
   text: string,

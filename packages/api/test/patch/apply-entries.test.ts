@@ -1,7 +1,7 @@
 import t from 'tap';
 import { applyIntent, configMapKind, defineSchemaTypes } from '../../src/index.js';
 
-t.test('an omitted map stays only if another manager has applied one of its fields', async (t) => {
+t.test('in server-side apply, an omitted map stays only if another manager has applied one of its fields', async (t) => {
   t.teardown(defineSchemaTypes('free', { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }));
   const kind = { ...configMapKind, schema: 'free' };
   const context = { kind, manager: 'a', subresource: '', nowMs: 0, force: false };

@@ -13,7 +13,9 @@ import {
 
 /**
  * Server-side apply test cases for scalar fields, maps and structs, run by apply-table.test.ts. The first
- * argument of each step is the field manager. The kind is ConfigMap unless a case names another.
+ * argument of each step is the field manager. The kind is ConfigMap unless a case names another. `owners`
+ * maps "manager operation" to the field paths that it owns at the end. `conflicts` lists the expected
+ * conflicts as "manager path".
  */
 export const leafRows: readonly ApplyCase[] = [
   {

@@ -16,7 +16,8 @@ const pathB = '.spec.containers[name="b"]';
 
 /**
  * Server-side apply test cases for lists, run by apply-table.test.ts. The first argument of each step is the
- * field manager. The kind is ConfigMap unless a case names another.
+ * field manager. The kind is ConfigMap unless a case names another. `owners` maps "manager operation" to the
+ * field paths that it owns at the end. `conflicts` lists the expected conflicts as "manager path".
  */
 export const listRows: readonly ApplyCase[] = [
   {

@@ -1,6 +1,10 @@
 import t from 'tap';
 import { applyIntent, decodeIntent, type KubeObject, deploymentKind as kind } from '../../src/index.js';
 
+/**
+ * Runs a server-side apply of a Deployment with this spec, and returns the merged object. The "intent" is the
+ * applied configuration.
+ */
 function apply(manager: string, liveObject: KubeObject | undefined, spec: object): KubeObject {
   const sent = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' }, spec };
   const context = { kind, manager, sent, subresource: '', nowMs: 0, force: false };

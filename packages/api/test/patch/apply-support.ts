@@ -23,6 +23,9 @@ interface ApplyOptions {
   readonly force?: boolean;
 }
 
+/**
+ * Simulates a server-side apply of `body`. `live` is the stored object, or undefined if the apply creates it.
+ */
 export function apply(
   kind: KindInfo,
   manager: string,

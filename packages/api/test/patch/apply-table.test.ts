@@ -24,7 +24,10 @@ import {
   withFinalizers,
 } from './apply-steps.js';
 
-/** Order of list items: in the stored object, in what another manager applies, and in the result. */
+/**
+ * Each row lists item names in order: those of the stored list, those that another manager applies, and those
+ * of the merged list.
+ */
 const orderCases: readonly (readonly [live: string, intent: string, result: string])[] = [
   ['a b', 'a', 'a b'],
   ['a b', 'b', 'a b'],

@@ -1,3 +1,6 @@
+// Tests server-side apply. `apply` and `update` take the kind, the field manager, the stored object
+// (undefined for a create) and the request body.
+
 import t from 'tap';
 import { configMapKind, deploymentKind, type KubeObject, podKind, serviceKind } from '../../src/index.js';
 import { apiErrorOf } from '../support.js';
@@ -107,6 +110,7 @@ t.test('changing the field of another manager is a conflict that names manager a
 });
 
 t.test('a conflict with an update shows its API version, and paths show the keys of items', async (t) => {
+  // The replica count is derived from the image, so that the two writes below conflict in both fields.
   const deploymentWithImage = (image: string) =>
     deployment({ replicas: image.length, ...templateWith({ name: 'c', image }) });
   const live = update(deploymentKind, 'kubectl', undefined, deploymentWithImage('i'));

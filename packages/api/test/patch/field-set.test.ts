@@ -1,3 +1,5 @@
+// Tests `FieldSet`, the tree of field paths that managedFields entries store in the FieldsV1 format.
+
 import t from 'tap';
 import { podKind } from '../../src/index.js';
 import { compareObjects } from '../../src/patch/compare.js';

@@ -4,7 +4,7 @@ import { apiErrorOf } from '../support.js';
 
 type Operation = Readonly<Record<string, unknown>>;
 
-/** A document, an RFC 6902 patch, and the result. A number is the expected error code. */
+/** A test case for an RFC 6902 patch. The result 422 means that the patch must fail with that HTTP status. */
 type Row = readonly [name: string, document: unknown, patch: readonly Operation[], result: unknown];
 
 const add = (path: string, value: unknown): Operation => ({ op: 'add', path, value });

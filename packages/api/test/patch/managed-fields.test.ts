@@ -1,3 +1,7 @@
+// Tests managedFields tracking. `apply` and `update` take the kind, the field manager, the stored object
+// (undefined for a create) and the request body. A number passed to `update` or `writeContext` is the time of
+// the write in minutes.
+
 import t from 'tap';
 import {
   applyIntent,
@@ -20,7 +24,7 @@ import {
   writeContext,
 } from './apply-support.js';
 
-t.test('fields without a manager belong to before-first-apply', async (t) => {
+t.test('fields without a manager are assigned to the manager "before-first-apply"', async (t) => {
   const { object: live } = decodeObject(configMapKind, configMapWith({ a: '1' }));
   t.match(
     catchConflict(() => apply(configMapKind, 'one', live, configMapWith({ a: '2' }))).message,
@@ -54,7 +58,7 @@ t.test('each subresource has a separate managedFields entry', async (t) => {
   );
 });
 
-t.test('managedFields have at most ten updates: the oldest become ancient-changes', async (t) => {
+t.test('beyond ten Update entries, the oldest are merged into the manager "ancient-changes"', async (t) => {
   let live = update(configMapKind, 'm00', undefined, configMapWith({ k00: '' }));
   const data: Record<string, string> = { k00: '' };
   for (let at = 1; at < 15; at += 1) {

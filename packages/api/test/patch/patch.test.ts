@@ -12,8 +12,8 @@ interface Row {
 }
 
 /**
- * RFC 6902, appendix A, in the same order. A.13 (duplicate names) is missing, because the JSON
- * parser detects it: duplicateFields.
+ * RFC 6902, appendix A, in the same order. A.13 (duplicate names) is missing, because duplicate keys are
+ * detected earlier, when the JSON is parsed.
  */
 const appendixA: readonly Row[] = [
   {
@@ -257,6 +257,7 @@ t.test('a patch cannot nest a document too deeply', async (t) => {
   const buildNestedObject = (levels: number): object =>
     levels === 0 ? {} : { a: buildNestedObject(levels - 1) };
   const deepestPath = '/a'.repeat(90);
+  // Each move puts a 90-level object at the bottom of the next object, which exceeds the limit of 100 levels.
   const nestingMoves = Array.from({ length: 90 }, (_, at) => ({
     op: 'move',
     from: `/${at}`,

@@ -4,6 +4,10 @@ import { apiErrorOf } from '../support.js';
 
 const patchPodSpec = (spec: object, patch: object) =>
   strategicMergePatch(podKind.schema, { spec }, { spec: patch }).spec;
+/**
+ * Applies an invalid strategic merge patch to a pod, and returns the HTTP status code followed by the error
+ * message.
+ */
 const patchError = (
   patch: unknown,
   target: object = { metadata: { labels: {} }, spec: { containers: [] } },

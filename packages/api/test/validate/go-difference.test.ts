@@ -1,3 +1,6 @@
+// Tests `goDifference`, which produces the unified diff that Kubernetes appends to errors about immutable
+// fields.
+
 import t from 'tap';
 import { goDifference } from '../../src/go/difference.js';
 

@@ -26,7 +26,10 @@ const kindOf = (kindName: string) => {
   return kind;
 };
 
-/** A kind, the old object, the new object, and the expected errors. */
+/**
+ * Each case has a resource name as kubectl accepts it, the old object, the new object, and the expected
+ * errors.
+ */
 const updateCases: readonly (readonly [
   kind: string,
   before: object,

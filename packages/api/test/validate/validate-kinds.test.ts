@@ -418,7 +418,7 @@ t.test("validation of a Service's ports, type, external name and cluster IPs", a
   t.strictSame(
     serviceErrors(specWithIpFamilies, specWithIpFamilies),
     [],
-    'an ExternalName Service may keep the ipFamilies of an earlier release',
+    'an ExternalName Service may keep the ipFamilies that an earlier kubelab release stored',
   );
   const specWithClusterIp = { ports: [{ port: 1 }], clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.9'] };
   t.strictSame(
@@ -480,6 +480,7 @@ t.test('a Secret has the keys that its type requires', async (t) => {
 });
 
 t.test('the data of immutable ConfigMaps and Secrets cannot be changed', async (t) => {
+  // The data is base64, so that the same object is valid for both kinds.
   const immutableObject = { immutable: true, data: { a: 'eA==' } };
   const text = 'Forbidden: field is immutable when `immutable` is set';
   for (const kind of [configMapKind, secretKind]) {

@@ -48,6 +48,7 @@ t.test('CIDR helpers convert between addresses and indexes, and check subnet con
   t.equal(addressInCidr(outerCidr, 65_535), '10.96.255.255');
   t.equal(addressInCidr(outerCidr, 65_536), undefined);
   t.equal(addressInCidr(ipv6Cidr, 255), 'fd00::ff');
+  // The addresses below are 10.96.1.2, which is in the range, and 10.97.0.0, which is not.
   t.equal(indexInCidr(outerCidr, { version: 4, bits: 0x0a60_0102n }), 258);
   t.equal(indexInCidr(outerCidr, { version: 4, bits: 0x0a61_0000n }), undefined);
   t.equal(indexInCidr(ipv6Cidr, { version: 4, bits: 0x0a60_0102n }), undefined);

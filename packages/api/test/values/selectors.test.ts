@@ -126,6 +126,7 @@ t.test('an object must match both the labels and the expressions of a selector',
 t.test('a field selector compares fields as strings, and treats an absent field as empty', async (t) => {
   const pod = { metadata: { name: 'x' }, spec: { nodeName: 'n' }, status: {} };
   t.equal(matchesFields(parseFieldSelector('metadata.name=x,spec.nodeName!=m'), pod), true);
+  // The last argument of `matchesFields` below marks the object as a custom resource.
   const customResource = { status: { successful: true } };
   t.equal(
     matchesFields(parseFieldSelector('status.successful=true,status.replicas='), customResource, true),

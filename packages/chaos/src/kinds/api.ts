@@ -23,7 +23,7 @@ const resourcePattern = /^[a-z][-a-z0-9]*(\.[-a-z0-9]+)*(\/([a-z]+|\*))?$/;
 
 /**
  * The `api` fault type: the apiservers fail or delay matching requests, lose their responses, or serve stale
- * data.
+ * data. Among the command-line options, 'whole' marks an integer and 'list' a comma-separated list.
  */
 export const apiFaultType: FaultType<ApiFault> = {
   kind: 'api',
@@ -171,6 +171,8 @@ function parseApiFault(fields: FieldReader): ApiFault {
       fields.pathOf('resource'),
       `${resource} is exempt from faults, so that they can always be healed`,
     );
+  // The pattern detects a subresource. An effect that cannot apply to updates applies only to lists and
+  // watches.
   if (/\/[a-z]/.test(resource) && !possibleVerbs(effect).includes('update'))
     throw new FaultError(
       fields.pathOf('resource'),
@@ -221,7 +223,10 @@ function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault,
   return verbs === undefined ? {} : { verbs };
 }
 
-/** `API for user ann (update widgets in shop): requests fail with 409, 3 times` */
+/**
+ * Describes the fault in one line, such as `API for user ann (update widgets in shop): requests fail with
+ * 409, 3 times`
+ */
 function describeApiFault(fault: ApiFault): string {
   const { verbs, resource, name, namespace, skip = 0, count } = fault;
   const parts = [verbs?.join(', '), resource, name && `named ${name}`, namespace && `in ${namespace}`];

@@ -11,6 +11,10 @@ export interface CertificateFault extends WithDuration {
   readonly target: string;
 }
 
+/**
+ * Defines this fault for the chaos engine, the CLI and the dashboard. `healableInstances` resolves the
+ * target, and refuses an instance that is needed to heal the fault.
+ */
 export const certificateFaultType: FaultType<CertificateFault> = {
   kind: 'certificate',
   parse: (fields) => ({ kind: 'certificate', target: fields.readTarget('target') }),

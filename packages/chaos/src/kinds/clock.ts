@@ -15,6 +15,11 @@ export interface ClockFault extends WithDuration {
   readonly skewMs: number;
 }
 
+/**
+ * Defines this fault for the chaos engine, the CLI and the dashboard. `healableInstances` resolves the
+ * target, and refuses an instance that is needed to heal the fault. `durationSchema` appends sample values
+ * after "Examples:".
+ */
 export const clockFaultType: FaultType<ClockFault> = {
   kind: 'clock',
   parse(fields) {

@@ -12,6 +12,11 @@ export interface DiskFault extends WithDuration, DiskDisturbance {
   readonly target: string;
 }
 
+/**
+ * Defines this fault for the chaos engine, the CLI and the dashboard. `healableInstances` resolves the
+ * target, and refuses an instance that is needed to heal the fault. `durationSchema` appends sample values
+ * after "Examples:".
+ */
 export const diskFaultType: FaultType<DiskFault> = {
   kind: 'disk',
   parse(fields) {

@@ -21,6 +21,10 @@ const responseDescriptions: Readonly<Record<NonNullable<DnsFault['answer']>, str
   wrong: 'a wrong address',
 };
 
+/**
+ * Defines this fault for the chaos engine, the CLI and the dashboard. `healableInstances` resolves the
+ * target, and refuses an instance that is needed to heal the fault.
+ */
 export const dnsFaultType: FaultType<DnsFault> = {
   kind: 'dns',
   parse(fields) {

@@ -17,7 +17,7 @@ import {
 import type { NetworkCut } from '../node-fault.js';
 import { requireValidTarget, selectsPods } from '../placement-target.js';
 
-/** Each selected node or pod keeps running, but no traffic enters or leaves it. */
+/** A fault under which each selected node or pod keeps running, but no traffic enters or leaves it. */
 export interface IsolateFault extends WithDuration {
   readonly kind: 'isolate';
   readonly target: string;
@@ -39,6 +39,7 @@ export const isolateFaultType: FaultType<IsolateFault> = {
     `isolate ${target}${from === 'api' ? ' from the API' : ''}${oneWay === true ? ' (outgoing only)' : ''}`,
   lookups: ({ target, from }) => ({ targets: [target], needsNodeFacts: true, services: from && [from] }),
   effects(fault, cluster) {
+    // A cut tells a kubelet to drop packets. Without `peers`, it applies to all addresses.
     const cut: NetworkCut = {
       action: 'cut',
       direction: fault.oneWay === true ? 'out' : 'both',

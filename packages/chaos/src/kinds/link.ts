@@ -22,6 +22,10 @@ export interface LinkFault extends WithDuration, LinkDisturbance {
   readonly messages?: readonly string[];
 }
 
+/**
+ * Defines this fault for the chaos engine, the CLI and the dashboard. `durationSchema` appends sample values
+ * after "Examples:".
+ */
 export const linkFaultType: FaultType<LinkFault> = {
   kind: 'link',
   parse(fields) {

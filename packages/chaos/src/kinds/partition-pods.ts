@@ -79,6 +79,8 @@ function hasAllOfKind(instances: readonly string[], kind: string, cluster: Targe
 
 function rangesOf(instances: readonly string[], cluster: TargetResolver): string[] {
   return nodesAmong(instances).flatMap((node) => {
+    // The result is the kubelet's report about its node, or an error message if the node could not be
+    // queried.
     const facts = requireLookupResults(cluster).nodeFacts(node);
     return typeof facts === 'string' ? [] : facts.ranges;
   });

@@ -71,6 +71,7 @@ export const partitionFaultType: FaultType<PartitionFault> = {
     const resolvedGroups = resolveGroups(fault, cluster);
     const nodes = wholeNode ? nodesAmong(resolvedGroups.flat()) : [];
     if (nodes.length > 0 && groups.flat().some((name) => name === '*' || isPlacementTarget(name))) {
+      // This throws if a node cannot drop packets.
       for (const node of nodes) requireCapability(cluster, node, 'cut');
     }
     const candidateLinks = resolvedGroups.flatMap((group, index) =>
@@ -141,6 +142,10 @@ export const partitionFaultType: FaultType<PartitionFault> = {
   },
 };
 
+/**
+ * Whether the target selects by placement, such as `zone=a` or `node-of/role=primary`, instead of naming a
+ * component.
+ */
 const isPlacementTarget = (name: string) => parsePlacementTarget(name) !== undefined;
 
 /** Groups are written as `a,b / c` or `a,b c`. */
@@ -180,7 +185,8 @@ function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: T
     );
     const nodes = wholeNode ? nodesAmong(members) : [];
     const nodeComponents = takeUnassigned(nodes.flatMap((node) => componentsOnNodeNetwork(cluster, node)));
-    // A kube-proxy on a shared network stays outside the partition.
+    // A kube-proxy on a shared network must stay outside the partition. This call marks it as assigned, so
+    // that `*` does not select it.
     takeUnassigned(nodes.flatMap((node) => componentsOnNode(cluster, node)));
     return [...members, ...nodeComponents];
   });

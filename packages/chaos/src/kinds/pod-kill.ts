@@ -12,6 +12,10 @@ export interface PodKillFault extends WithDuration, PodSelection {
 const describePods = ({ namespace, name, selector }: PodKillFault) =>
   `${namespace}/${name ?? selector ?? ''}`;
 
+/**
+ * Defines this fault for the chaos engine, the CLI and the dashboard. The `api` fault shares some of these
+ * fields, so their descriptions cover both kinds. The option type 'whole' means an integer.
+ */
 export const podKillFaultType: FaultType<PodKillFault> = {
   kind: 'podKill',
   isInstant: true,

@@ -1,5 +1,5 @@
-// The three pod network fault types: podPartition, podDelay and podLink. kube-proxy converts each such fault
-// to a `LinkSegment` and applies it.
+// The three pod network fault types: podPartition, podDelay and podLink. Each kube-proxy applies these faults
+// to the traffic between two sets of pods.
 import { ArgumentError, type FaultOptions } from '../arguments.js';
 import { linkSegmentOf } from '../composition.js';
 import type { FaultType } from '../fault-type.js';

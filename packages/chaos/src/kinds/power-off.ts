@@ -31,7 +31,11 @@ export const powerOffFaultType: FaultType<PowerOffFault> = {
   lookups: ({ target }) => ({ targets: [target], needsNodeFacts: true }),
   effects({ target }, cluster) {
     const nodes = resolveInstances(cluster, target);
+    // This collects the nodes' address ranges, and throws if a node cannot drop packets (the capability
+    // `cut`).
     const ranges = nodes.flatMap((node) => requireCapability(cluster, node, 'cut').ranges);
+    // In each effect, `at` names the affected component. `silencedBy` names the kubelet that must cut the
+    // network before that component is killed.
     const effectsOnNode = (node: string): Effect[] => [
       { kind: 'node', at: node, fault: { action: 'powerOff' } },
       ...nodeControllerCuts(cluster, node),

@@ -78,6 +78,8 @@ export const processFaultType = (kind: ProcessFault['kind']): FaultType<ProcessF
             fields.pathOf('target'),
             acceptsPodTargets ? ['components', 'nodes', 'pods'] : ['components', 'nodes'],
           );
+    // A placement target, such as `zone=a` or `node-of/role=primary`, always affects whole nodes if it
+    // selects nodes.
     const isWholeNode =
       fields.readFlag('wholeNode') || (parsePlacementTarget(target) !== undefined && selectsNodes(target));
     if (isWholeNode && !selectsNodes(target))
@@ -143,7 +145,10 @@ function pauseWarnings(node: string, cluster: TargetResolver): string[] {
   ];
 }
 
-/** Returns the effects on one component instance. With `wholeNode`, they also cover the node's kube-proxy. */
+/**
+ * Returns the effects on one component instance. With `wholeNode`, they also cover the node's kube-proxy. In
+ * an effect, `at` names the instance, and the kind `asleep` means paused.
+ */
 function instanceEffects(
   name: string,
   { kind, target, wholeNode = false }: ProcessFault,

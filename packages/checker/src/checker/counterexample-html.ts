@@ -3,7 +3,7 @@ import type { HistoryEntry, Model } from './model.js';
 
 /**
  * Sizes in CSS pixels. Times are drawn in order, not to scale: each distinct timestamp gets one column. A
- * shrunk history has few timestamps.
+ * counterexample is minimized, so it has few timestamps.
  */
 const rowHeight = 64;
 const barHeight = 22;
@@ -19,8 +19,12 @@ interface Bar {
   readonly startColumn: number;
   /** Column of the return, or the last column when the response was lost. */
   readonly endColumn: number;
-  /** The position in the order found, from 1. It is 0 if the operation was not placed. */
+  /**
+   * The operation's position, from 1, in the longest valid sequential order that the checker found. It is 0
+   * if the operation is not in that order.
+   */
   readonly orderPosition: number;
+  /** Whether this is the operation that the checker could not add to that order. */
   readonly isUnplaceable: boolean;
 }
 

@@ -11,16 +11,19 @@ import { shrinkCandidates } from './shrink.js';
 /** A non-linearizable history, shrunk to as few operations as the checker could manage. */
 export interface Counterexample<State, Operation> {
   readonly model: Model<State, Operation>;
+  /** The key, set or group of keys whose operations are not linearizable. */
   readonly partition: string;
   readonly history: readonly HistoryEntry<Operation>[];
+  /** The longest valid sequential order that the checker found. */
   readonly order: Order<State, Operation>;
   /** Number of operations in the partition's history before it was shrunk. */
   readonly originalOperationCount: number;
 }
 
 /**
- * Limits of shrinking: the number of searches, and the configurations in each. When the searches are used up,
- * the smallest history found so far is returned.
+ * Shrinking repeats the linearizability search on ever smaller histories. These limit the number of searches,
+ * and the search states (configurations) that each may visit. When the searches are used up, the smallest
+ * history found so far is returned.
  */
 const searchesMax = 3_000;
 const shrinkConfigurationsMax = 100_000;

@@ -1,9 +1,10 @@
 import type { HistoryEntry, Model } from './model.js';
 
 /**
- * Searches for an order of the operations that explains all responses. This is Wing and Gong's algorithm
- * with Lowe's cache of visited configurations ("Testing for linearizability", 2017). Like Porcupine, it
- * checks each partition separately.
+ * Searches for an order of the operations that explains all responses. This is Wing and Gong's algorithm with
+ * Lowe's cache of visited configurations ("Testing for linearizability", 2017). Like Porcupine, it checks
+ * each partition (an independent key or group of keys) separately. A configuration is a search state: the set
+ * of operations ordered so far, and the resulting model state.
  *
  * The calls and returns of a history form a linked list. An operation that gets a place in the order is
  * removed from the list, and is put back when the search backtracks. Every operation called before the first

@@ -27,8 +27,8 @@ export interface Model<State, Operation> {
   /** Two states have the same key exactly when they are equal. */
   stateKey(state: State): string;
   /**
-   * Operations of different partitions do not affect each other. Linearizability is local (Herlihy and Wing
-   * 1990), so each partition is checked separately.
+   * Returns the operation's partition, such as its key. Operations of different partitions do not affect each
+   * other. Linearizability is local (Herlihy and Wing 1990), so each partition is checked separately.
    */
   partitionOf(operation: Operation): string;
   /** False for operations that only read. */

@@ -6,7 +6,7 @@ export interface RevisionEntry {
   readonly calledAtMs: number;
   readonly returnedAtMs: number;
   readonly revision: number;
-  /** Whether the operation changed the store. If so, no other operation has the same revision. */
+  /** Whether the operation changed the store. If so, no other write has the same revision. */
   readonly changed: boolean;
 }
 

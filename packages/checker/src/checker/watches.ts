@@ -18,7 +18,7 @@ export interface WatchOptions {
 /**
  * The events that one watch delivered, including those after reconnects. Checks that revisions are in order,
  * that no key comes twice in one revision, and that no event follows after its revision was reported
- * complete. checkWatches() finds missing events, because that takes the whole history.
+ * complete. Missing events are detected later by `checkWatches`, which has the whole history.
  */
 export class WatchRecord {
   readonly options: WatchOptions;

@@ -21,6 +21,7 @@ import type { Recorder } from './recorder.js';
 
 /** A violation of one of the store's consistency guarantees. */
 export interface Finding {
+  /** The name of the violated guarantee, such as `linearizability`. */
   readonly property: string;
   readonly message: string;
   /** The counterexample as lines of text. */
@@ -31,8 +32,9 @@ export interface Finding {
 
 export interface HistoryCheckResult {
   readonly finding: Finding | undefined;
-  /** Partitions whose search reached the limit of configurations. */
+  /** The keys or key groups for which the linearizability search gave up at its size limit. */
   readonly undecided: readonly string[];
+  /** The number of search states that the linearizability checks visited. */
   readonly configurations: number;
 }
 

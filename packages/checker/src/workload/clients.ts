@@ -20,6 +20,7 @@ const decoder = new TextDecoder();
 export interface Workload {
   /** All keys of the workload begin with this. */
   readonly prefix: string;
+  /** The number of registers: single keys that clients read, write and compare-and-swap. */
   readonly registers: number;
   /**
    * `elements` is the number of different elements in a set. After `operationsPerGroup` operations, clients
@@ -253,7 +254,10 @@ class WorkloadClient {
     await this.#readRange(`${workload.prefix}register/`, true, true);
   }
 
-  /** Values by key, or undefined when the call failed. */
+  /**
+   * Reads a key or a prefix, and records the read. Returns the values by key, or undefined when the call
+   * failed.
+   */
   async #readRange(
     key: string,
     serializable: boolean,

@@ -40,6 +40,7 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   const options = { deadlineMs };
   const grantedAtMs = now();
   const grantResult = await attemptCall(recorder, store.leaseGrant({ id, ttl: ttlSeconds }, options));
+  // `attemptCall` returns the string 'refused' or 'unknown' if the call got no successful response.
   if (typeof grantResult === 'string') return;
   const lease: LeaseRecord = {
     name: `lease ${leaseNumber} of ${name}`,

@@ -15,8 +15,8 @@ import {
 const decoder = new TextDecoder();
 
 /**
- * Records the operations of all workload clients and the store's responses. `judge` then checks this history
- * for consistency.
+ * Records the operations of all workload clients and the store's responses. `checkHistory` then checks this
+ * history for consistency.
  */
 export class Recorder {
   readonly registerHistory: HistoryEntry<RegisterOperation>[] = [];

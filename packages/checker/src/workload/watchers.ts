@@ -100,6 +100,7 @@ async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord)
           revision: kv.modRevision,
         }),
       );
+      // A fragment carries only part of a revision's events, so only the previous revision is complete.
       record.recordResponse(fragment === true ? header.revision - 1 : header.revision, watchedEvents);
     }
   } catch (error) {

@@ -16,11 +16,17 @@ export interface HttpsServer {
   readonly toConnectionError: (error: NodeJS.ErrnoException, wasSent: boolean) => Error;
 }
 
-/** Longer than the apiserver's own limit of one minute, so that its response arrives first. */
+/**
+ * The timeout exceeds the apiserver's limit of one minute, so that the apiserver's timeout response arrives
+ * first.
+ */
 export const requestTimeoutMs = 70_000;
 /** As in client-go. */
 const handshakeTimeoutMs = 10_000;
-/** As in client-go. A watch whose server has vanished ends when the TCP keep-alive probes fail. */
+/**
+ * The idle time before TCP keep-alive probes start, as in client-go. A watch whose server has vanished ends
+ * when the TCP keep-alive probes fail.
+ */
 const keepAliveMs = 30_000;
 
 /**

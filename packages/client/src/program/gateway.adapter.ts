@@ -10,7 +10,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { parseRequestUrl, refuseUpgrade, serveHttpSafely, type TlsMaterial } from '@kubelab/world';
 import type { ApiRequest, ApiTransport } from '../transport.js';
 
-/** Above the apiserver's limit, so that an oversized body gets the apiserver's usual error. */
+/** This limit is above the apiserver's, so that an oversized body gets the apiserver's usual error. */
 const bodyBytesMax = 4 * 2 ** 20;
 const connectionsMax = 2_000;
 /** Longer than Go keeps an idle connection (90 s), so that no request races with the server closing it. */

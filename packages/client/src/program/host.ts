@@ -1,3 +1,6 @@
+// Runs an external program, such as the real kube-scheduler, in place of a kubelab component. "The host" is
+// this process, which starts the program and forwards its API requests.
+
 import { basename } from 'node:path';
 import { printable } from '@kubelab/telemetry';
 import type { TlsMaterial } from '@kubelab/world';
@@ -9,7 +12,10 @@ import { ObservedLease, type ObservedLeaseOptions } from './observed-lease.js';
 
 /** A program that fails at its start usually does so within this time. */
 const startupGraceMs = 1_000;
-/** A custom program that makes no request counts as ready after this time. */
+/**
+ * A program that is not an upstream Kubernetes binary and makes no API request counts as ready after this
+ * time.
+ */
 const readyWithoutRequestsMs = 5_000;
 /** The number of output lines kept to explain the program's exit, and the maximum length of each. */
 const lastLinesMax = 8;
@@ -44,7 +50,7 @@ export interface HostOptions extends ObservedLeaseOptions {
   readonly kubernetesFlags: Readonly<Record<string, string>>;
 }
 
-/** The parts of a running component that depend on the program. */
+/** A handle to the running program, from which the component reports its role, readiness and failure. */
 export interface HostedProgram {
   readonly program: {
     readonly name: string;
@@ -97,6 +103,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
   const lease = new ObservedLease(options);
   const traces = new InferredTraces(telemetry.tracer, world.clock, name);
   const { transport, calls } = observeTransport(options.transport, lease, traces);
+  // The program authenticates to the gateway with this random 43-character bearer token.
   const token = world.random.id(43);
   const gateway = await serveGateway({ transport, tls, log, token });
   await world.disk.makeDirectory(program.directory, { private: true });
@@ -153,7 +160,10 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
   };
 }
 
-/** Returns a transport that shows all traffic to `lease` and `traces`. */
+/**
+ * Returns a transport that passes responses to `lease`, to track leadership, and watch events to `traces`, to
+ * infer trace context.
+ */
 function observeTransport(innerTransport: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
   const calls = { anySent: false, anySucceeded: false };
   const prepareRequest = (request: ApiRequest): ApiRequest => {

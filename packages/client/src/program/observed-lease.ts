@@ -15,8 +15,9 @@ export interface ObservedLeaseOptions {
   readonly transport: ApiTransport;
   /** The name of the Lease. */
   readonly lease: string;
-  /** The name of the instance, and the address at which standbys watch it. */
+  /** The name of this component instance, such as `scheduler-0`. */
   readonly name: string;
+  /** The address to which standbys connect to detect that this process has exited. */
   readonly address: Address;
   /** Called whenever the program becomes the leader. The signal aborts when the program stops leading. */
   readonly lead?: ((signal: AbortSignal) => Promise<void>) | undefined;

@@ -41,7 +41,9 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
   const header = plan.allocate(new Uint8Array(headerBytes));
   const buffer = plan.allocate(new Uint8Array(bufferBytes));
+  // A 16-byte netlink header, with the length and the type in its first word, followed by the status.
   const endMessage = plan.allocateWords(endMessageBytes + relayEndType * 2 ** 32, 0, 0);
+  // An object with an `address` stands for the value at that address when the plan runs.
   const requestBytes = { address: header };
   const status = { address: endMessage + 16 };
   const socket = plan.variable();

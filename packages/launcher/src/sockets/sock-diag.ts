@@ -37,7 +37,7 @@ export interface KernelSocket extends SocketPair {
 }
 
 export const netlinkHeaderBytes = 16;
-/** The responses to more lookups could overflow the buffer of a netlink socket. */
+/** With more lookups in one request, the responses could overflow the buffer of a netlink socket. */
 export const lookupsPerRequestMax = 64;
 
 const AF = { INET: 2, INET6: 10 };
@@ -104,6 +104,7 @@ export function tcpLookupRequest({ local, remote }: SocketPair): Buffer {
 export function decodeSocket(body: Buffer): KernelSocket {
   const addressAt = body[0] === AF.INET ? ipv4At : ipv6At;
   const tcpInfo = tcpInfoOf(body);
+  // The kernel counts the peer's FIN as one received byte.
   const finBytes = body[1] === TCP.CLOSE_WAIT ? 1 : 0;
   return {
     local: { address: addressAt(body, 8), port: body.readUInt16BE(4) },

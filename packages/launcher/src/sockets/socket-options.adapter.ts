@@ -50,6 +50,7 @@ export function setSocketOptions(changes: readonly SocketChange[]): void {
   }
 }
 
+/** Returns the list of setsockopt calls that the child process, kubelab's launcher executable, performs. */
 function optionsPlan(architecture: Architecture, changes: readonly SocketChange[]): Uint8Array {
   const plan = new Plan(architecture);
   for (const [index, { options }] of changes.entries()) {

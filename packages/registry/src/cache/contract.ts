@@ -1,7 +1,7 @@
 /**
  * The image cache preserves image layers across temporary clusters. A CLI command opens the cache and
  * connects the cluster's ImageStore to it. Every process that uses that store then restores and saves
- * entries.
+ * entries. A "run" is one execution of such a command.
  *
  * - Never stale: keys are derived from content digests. The cache has no image names, manifests, file times
  *   or credentials, so every run still reads its image archives and queries the registries.
@@ -29,7 +29,7 @@ export interface CacheSettings {
   readonly bytesMax: number;
 }
 
-/** The content of `cache.json` in an image store. */
+/** Connects an image store to the cache. It is saved as `cache.json` in the store. */
 export interface CacheBinding {
   /** Contains a folder for each EntryKind. */
   readonly root: string;
@@ -54,7 +54,7 @@ export interface CacheEntries {
   touch(key: EntryKey): Promise<boolean>;
 }
 
-/** The cache, from the beginning to the end of a run. */
+/** The handle of an open cache, which the CLI command holds until its run ends. */
 export interface OpenCache {
   readonly binding: CacheBinding;
   /**

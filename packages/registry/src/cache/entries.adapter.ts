@@ -5,7 +5,10 @@ import type { CacheBinding, CacheEntries, EntryKey } from './contract.js';
 
 /** The file in each cache entry that holds the entry's size in bytes. */
 export const sizeFile = 'size';
-/** The file in the scratch folder that holds the most recent cache error. */
+/**
+ * The file that holds the most recent cache error. It is in the scratch folder, a temporary folder of the CLI
+ * command that opened the cache.
+ */
 export const warningFile = 'warning';
 
 /**
@@ -44,14 +47,14 @@ export function cacheEntries(binding: CacheBinding): CacheEntries {
         await writeFile(`${folder}/${sizeFile}`, String(sizeBytes));
         await rename(folder, `${root}/${key}`);
       } catch (error) {
-        // Another run may have saved the same entry meanwhile.
+        // Another process may have saved the same entry meanwhile.
         if (!(await touch(key))) await warn(`a layer was not cached: ${messageOf(error)}`);
       }
     },
   };
 }
 
-/** Moves a folder of the cache to the scratch folder, unless a concurrent run has already removed it. */
+/** Moves a folder of the cache to the scratch folder, unless another process has already removed it. */
 export async function discard({ root, scratch }: CacheBinding, path: string): Promise<void> {
   await rename(`${root}/${path}`, `${scratch}/old-${randomUUID()}`).catch(ignoreMissing);
 }

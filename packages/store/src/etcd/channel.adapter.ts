@@ -27,6 +27,7 @@ export class GrpcError extends Error implements GrpcStatus {
   }
 }
 
+/** The options of one gRPC call to etcd. `deadlineMs` is a duration, counted from the start of the call. */
 export interface CallOptions {
   readonly deadlineMs: number;
   readonly signal?: AbortSignal | undefined;

@@ -63,8 +63,8 @@ interface RetryOptions extends StoreCallOptions {
   /** The call may change something: it is repeated only if it was certainly not executed. */
   readonly write: boolean;
   /**
-   * Default true; see CallOptions. False for calls that a member serves from its local state, such as
-   * serializable reads.
+   * Whether a member without a leader must refuse the call. It is true by default, and false for calls that a
+   * member serves from its local state, such as serializable reads.
    */
   readonly requireLeader?: boolean;
 }
@@ -223,6 +223,7 @@ class EtcdStore implements Store {
         // A timeout with the "etcdserver" prefix is a response from the member. Any other timeout means that
         // no response arrived.
         const isHung = failure.code === 'timeout' && !failure.message.startsWith('etcdserver');
+        // The argument is the time of the member's response, or undefined if there was none.
         endRequest(isHung || failure.code === 'unavailable' ? undefined : clock.monotonicMs());
         if (signal?.aborted === true || this.#closed || !mayRetry(failure, false)) throw failure;
         if (isHung && deadlineMs >= firstAttemptTimeoutMs) this.#endpoints.reportHung(endpoint);

@@ -14,8 +14,9 @@ import { StoreError } from '../contract.js';
 import type * as m from './messages.js';
 
 /**
- * Converts between etcd's messages and the objects of contract.ts. Keys and values, ranges and headers are
- * the same in both and need no conversion.
+ * Converts between etcd's messages and the store's types in contract.ts: `to...` functions return store
+ * types, and `from...` functions return etcd messages. Keys and values, ranges and headers are the same in
+ * both and need no conversion.
  */
 
 const emptyHeader: ResponseHeader = {

@@ -146,8 +146,9 @@ export class EtcdWatch implements StoreWatch {
   }
 
   /**
-   * Handles a progress response. Its revision can be trusted if the response has a watch ID, or if the server
-   * sends progress only after all earlier events. Otherwise ProgressCheck must confirm the revision.
+   * Handles a progress response. Its revision can be trusted if the response is addressed to this watch (its
+   * watch ID is not -1), or if the server sends progress only after all earlier events. Otherwise
+   * ProgressCheck must confirm the revision.
    */
   async #handleProgress(
     response: Message<typeof m.watchResponse>,

@@ -30,9 +30,9 @@ export interface Attempt {
   readonly address: string;
   readonly node?: string | undefined;
   readonly result: AttemptResult;
-  /** Since the start of the hop. */
+  /** The time from the start of the hop until the attempt's result. */
   readonly afterMs: number;
-  /** The verdict of the NetworkPolicies, as a sentence. Absent if none was needed. */
+  /** The verdict of the NetworkPolicies, as a sentence. Absent if no policy was evaluated. */
   readonly policy?: string | undefined;
 }
 
@@ -111,7 +111,7 @@ export interface Connection
   readonly questions: readonly DnsQuery[];
   /** From the client to the pod. */
   readonly hops: readonly [Hop, ...Hop[]];
-  /** An earlier Connection had the same id, and was `open`. */
+  /** True if this record replaces an earlier `open` record with the same id. */
   readonly isUpdate: boolean;
 }
 

@@ -24,8 +24,8 @@ interface PortCount {
 
 /**
  * Counts new connections to Services by outcome, for the history service. Once a second, it writes a
- * `connections` line to the journal for each Service port that was used. No timer runs while there are no
- * connections.
+ * `connections` line to the journal (the queue that the history service reads) for each Service port that was
+ * used. No timer runs while there are no connections.
  */
 export class ConnectionCounter {
   readonly #timers: Timers;

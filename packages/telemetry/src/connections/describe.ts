@@ -1,5 +1,6 @@
 // Classifies traced connections and describes them in text for users. A hop is one proxy's part of a
-// connection.
+// connection. Its `by` field names the proxy, and the role `endpoint` is the load balancer in front of the
+// API servers.
 
 import { type Attempt, type Connection, type Hop, systemServices } from './contract.js';
 

@@ -24,9 +24,9 @@ type HopRecord = MessageRecord & { readonly hop: Hop };
 export type ConnectionRecord = MessageRecord & { readonly connection: Connection };
 
 /**
- * Reconstructs end-to-end connections from the hops that each proxy records separately. Two hops belong
- * together if the upstream socket of the first hop is the source socket of the second. Times are those of the
- * caller's monotonic clock.
+ * Reconstructs end-to-end connections from hops. A hop is one proxy's record of its part of a connection. Two
+ * hops belong together if the upstream socket of the first hop is the source socket of the second. Times are
+ * those of the caller's monotonic clock.
  */
 export class ConnectionJoiner {
   readonly #pendingHops = new Map<string, { readonly record: HopRecord; readonly receivedAtMs: number }>();
@@ -42,6 +42,7 @@ export class ConnectionJoiner {
    */
   add(record: MessageRecord, nowMs: number): boolean {
     const { hop, source } = record;
+    // Only the records of DNS queries have a `source`.
     if (source !== undefined) this.#addQuery(record, source);
     if (hop === undefined) return false;
     const receivedAtMs =
@@ -98,6 +99,7 @@ export class ConnectionJoiner {
   /** Returns undefined if another hop reports the connection. */
   #buildConnection(hops: Connection['hops']): Connection | undefined {
     const hop = lastHop({ hops });
+    // `abandoned` lists the sockets of attempts that the previous proxy gave up.
     if (hops.at(-2)?.abandoned?.includes(hop.source)) return undefined;
     const { id, startMs, durationMs, sentBytes, receivedBytes, outcome, reason } = hop;
     const resultFields = { durationMs, sentBytes, receivedBytes, outcome, reason };

@@ -8,7 +8,10 @@ import { describeAttempt, hasFailed } from './describe.js';
  * client is streaming this component's messages.
  */
 const perSecondMax = { watched: 1_000, unwatched: 20, underLoad: 1 };
-/** Without a watcher, this many denials and as many failures per second are recorded beyond those limits. */
+/**
+ * Without a watcher, this many failed connections per second are recorded in addition to `perSecondMax`.
+ * Denied connections have a separate quota of the same size.
+ */
 const failuresPerSecondMax = 20;
 /**
  * Recording a connection costs about as much as proxying it. After `connections` connections within one

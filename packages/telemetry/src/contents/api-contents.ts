@@ -32,7 +32,10 @@ export interface ApiRequestHead {
   readonly headers: Fields;
 }
 
-/** Reads the head of `api.request` or `api.stream`. */
+/**
+ * Parses the header of an `api.request` or `api.stream` message, with which kubelab's wire protocol carries
+ * an HTTP request.
+ */
 export function parseRequestHead(head: unknown): ApiRequestHead {
   const { method, path, query, headers } = propertiesOf(head);
   return {

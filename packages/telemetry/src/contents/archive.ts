@@ -6,8 +6,9 @@ import { purposeOf } from './purposes.js';
 const listsMax = 2_000;
 const writesMax = 2_000;
 /**
- * How many characters of message content are stored for each retention rank. Beyond a limit, the content of
- * the oldest messages is dropped.
+ * How many characters of message content are stored for each rank. A rank is a message's importance, from
+ * `routine` (such as heartbeats) to `decisive` (the most important). Beyond a limit, the content of the
+ * oldest messages is dropped.
  */
 const charactersMax: Readonly<Record<Rank, number>> = {
   routine: 2 ** 20,
@@ -74,7 +75,8 @@ export class MessageArchive {
     setBounded(this.#messageLists, listsMax, key, list);
     if (content === undefined) return message;
     this.#contents[rank].add(message.id, content, charactersMax[rank]);
-    // All other contents are only parsed when they are opened.
+    // Content that describes writes is parsed now, to index the writes by revision. Other content is parsed
+    // only when its message is opened.
     if (content.startsWith('{"writes"'))
       for (const write of this.#contentOf(message)?.writes ?? [])
         setBounded(this.#writesByRevision, writesMax, write.revision, write);

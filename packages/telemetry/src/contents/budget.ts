@@ -9,7 +9,10 @@ const refillBytes = 32 * 1024;
  * parsed.
  */
 const costRange = { bytesMin: 512, bytesMax: 512 * 1024 };
-/** Messages of each rank are decoded only while more than this many bytes of the budget remain. */
+/**
+ * A rank is a message's importance, from `routine` (lowest) to `decisive` (highest). Messages of each rank
+ * are decoded only while more than this many bytes of the budget remain.
+ */
 const reservedBytes: Readonly<Record<Rank, number>> = {
   routine: 2 * 2 ** 20,
   ordinary: 2 ** 20,
@@ -54,7 +57,7 @@ function serializeContent(readContent: ReadContent): string {
     const content = readContent();
     if (content === undefined) return neverCapturedPlaceholder;
     const { body, request, writes, revisions } = content;
-    // The archive expects `writes` as the first field.
+    // `MessageArchive` expects `writes` as the first field.
     return JSON.stringify({
       writes,
       body: truncateBody(body),

@@ -3,7 +3,7 @@ import type { MessageRecord } from '../contract.js';
 /** Matches the subjects of periodic background messages between components. */
 const routineSubjectPattern = new RegExp(
   [
-    // Leases: as a path of the API, a key of the store and the subject of a watch event.
+    // The next three patterns match a Lease's API path, its etcd key and its watch events.
     '^/apis/coordination\\.k8s\\.io/v1/.*leases(/|$)',
     '^/registry/coordination\\.k8s\\.io/leases/\\S+$',
     '^Lease/',
@@ -15,8 +15,8 @@ const routineSubjectPattern = new RegExp(
 );
 
 /**
- * Returns what a message is about: a path of the API, a key of the store, or `Pod/web-0`. Requests over HTTPS
- * have their path in the kind: `GET /api/v1/pods`.
+ * Returns what a message is about: an API path, an etcd key, or an object such as `Pod/web-0`. Requests over
+ * HTTPS have their path in the kind: `GET /api/v1/pods`.
  */
 export function subjectOf({ kind, key }: Pick<MessageRecord, 'kind' | 'key'>): string {
   return key === '' ? (/^[A-Z]+ (\/\S*)/.exec(kind)?.[1] ?? '') : key;

@@ -2,8 +2,9 @@ import type { MessageRecord } from '../contract.js';
 import { subjectOf } from './message-ranks.js';
 
 /**
- * The explanations shown to a user who inspects a message between components. The first pattern that matches
- * `KIND SUBJECT` applies.
+ * The explanations shown to a user who inspects a message between components. Each pattern is tested against
+ * the message's kind and subject, such as `POST /api/v1/pods`, and the first match applies. `^P` stands for
+ * POST, PUT and PATCH.
  */
 const purposes: readonly (readonly [RegExp, string])[] = [
   [
@@ -90,6 +91,7 @@ const purposes: readonly (readonly [RegExp, string])[] = [
 /** Returns one sentence that explains what this kind of message is for. */
 export function purposeOf(record: MessageRecord): string {
   const kindAndSubject = `${record.kind} ${subjectOf(record)}`;
+  // A record with a `hop` describes a proxied application connection, which gets the default text.
   const matchingPurpose =
     record.hop === undefined ? purposes.find(([pattern]) => pattern.test(kindAndSubject)) : undefined;
   return matchingPurpose?.[1] ?? 'A proxy passes on the traffic of a client, or updates its rules for that.';

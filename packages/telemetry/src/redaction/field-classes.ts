@@ -6,7 +6,7 @@ export type FieldPath = readonly string[];
  * - `variable`: the value of an environment variable or an HTTP header
  * - `setting`: a value of a ConfigMap
  * - `freeText`: arbitrary text from users and tools, such as a command or a whole manifest
- * - `message`: a component's sentence, which may quote a program
+ * - `message`: a status or Event message, which may quote a container's output
  */
 type FieldClass = 'structure' | 'variable' | 'setting' | 'freeText' | 'message';
 

@@ -17,8 +17,9 @@ export interface Resource {
 }
 
 /**
- * Only these resources show their values. All others show names of fields and the object's identity: Secrets,
- * TokenReviews, CertificateSigningRequests, custom resources, and any resource that is added later.
+ * Only these resources show their values. All others show only field names and the object's identity. This
+ * applies to Secrets, TokenReviews, CertificateSigningRequests, custom resources, and any resource that is
+ * added later.
  */
 const visibleResources = new Map(
   Object.entries({

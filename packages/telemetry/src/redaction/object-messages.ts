@@ -17,7 +17,10 @@ const creationReasons = /^(Failed|CreateContainer(Config)?Error)$/;
 const podSpecErrors =
   /^(Error: )?((configmap|secret) "[^"]*" not found|couldn't find key |couldn't parse env file|environment variable key |missing value for |container('s| has) runAs|failed to mount image volume|Failed to pull image|\w*Image\w*$)/;
 
-/** Returns a copy of a Pod, or of an Event about that pod, with redacted messages. */
+/**
+ * Returns a copy of a Pod, or of an Event about that pod, with credentials masked in its `message` fields.
+ * `source` has the pod and its known Secret values.
+ */
 export function redactMessages<T extends object>(object: T, source: OutputSource): T {
   if ('status' in object) return { ...object, status: redactNested(object.status, 'status', source) };
   const message = valueAt(object, 'message');

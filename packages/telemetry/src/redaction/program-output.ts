@@ -3,7 +3,10 @@ import { listAt, type OutputSource, podContainers, podCredentials } from './pod-
 import { ValueIndex } from './value-index.js';
 import { findValues } from './value-search.js';
 
-/** Beyond these sizes, output is treated as if the pod's credentials were unknown. */
+/**
+ * Beyond these sizes, output is not searched for credentials. Everything except `systemPhrases` is hidden
+ * instead.
+ */
 const outputLengthMax = 16_384;
 const credentialsLengthMax = 262_144;
 

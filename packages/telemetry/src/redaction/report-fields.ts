@@ -13,6 +13,7 @@ export function isHiddenInReports(kind: string, field: string, values: readonly 
   if (kind === 'Secret' || field.startsWith('binaryData.')) return true;
   const valueTexts = values.map((value = '') => (typeof value === 'string' ? value : JSON.stringify(value)));
   const path = field.replace(/\[[^\]]*\]/g, '').split('.');
+  // The class `structure` covers names, numbers, labels and references, as opposed to free text.
   if (classifyField(path) === 'structure' && !/\.(value|path|url)$/.test(field)) {
     return valueTexts.some((text) => redactText(text) !== text);
   }

@@ -27,8 +27,8 @@ const redactionHintPattern = new RegExp(
 );
 
 /**
- * Returns the JSON of an object as the history stores it. Only credentials are removed, because diagnosis
- * compares the other values. For an Event about a pod, `involvedPod` is that pod.
+ * Returns the JSON of an object as the history service stores it. Only credentials are removed, because
+ * diagnosis compares the other values. For an Event about a pod, `involvedPod` is that pod.
  */
 export function withoutCredentials(
   { group, resource }: Resource,
@@ -46,7 +46,7 @@ export function withoutCredentials(
   return JSON.stringify(redactValue(object, [], ''));
 }
 
-/** Returns a value of a ConfigMap or a variable as the history stores it. */
+/** Masks credentials in the value of a ConfigMap key or an environment variable. */
 export function redactSetting(name: string, value: string): string {
   const embedsCredentialVariable =
     value.includes('"value"') &&

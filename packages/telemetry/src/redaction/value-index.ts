@@ -1,6 +1,9 @@
 import { decodeLayers, unknownCharacter } from './escapes.js';
 
-/** Programs and kubelets truncate and wrap text, so any piece of a value with this many bytes is masked. */
+/**
+ * Programs and kubelets truncate and wrap text, so every substring of a secret with this many bytes, called a
+ * piece, is masked.
+ */
 export const pieceLength = 8;
 /**
  * The shortest prefix or suffix of a secret that is masked. Anything shorter cannot be distinguished from

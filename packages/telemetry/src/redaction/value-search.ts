@@ -87,8 +87,8 @@ class SecretSearch {
   }
 
   /**
-   * A short prefix of a secret matches only if a word boundary follows it, and a short suffix only if a word
-   * boundary precedes it.
+   * Any `pieceLength` consecutive bytes of a secret match. A shorter prefix of a secret matches only if a
+   * word boundary follows it, and a short suffix only if a word boundary precedes it.
    */
   #isMatch(matchedBytes: string, text: string, { start, end }: Range): boolean {
     const { shortValues, prefixes, suffixes } = this.#index;

@@ -23,8 +23,9 @@ function unroutedCidrs({ network, settings: { clusterCidr } }: Site): string | u
 }
 
 /**
- * How the apiserver component is run: its instance count, identity, ports and flags. ../contract.ts documents
- * the fields.
+ * Describes how the apiserver component runs as a process or a container, and how the dashboard shows it
+ * (`appearance`). The `wire` port serves kubelab's RPC protocol between components. ../contract.ts documents
+ * all fields.
  */
 export const apiserver = defineComponent({
   kind: 'apiserver',

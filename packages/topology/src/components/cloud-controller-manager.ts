@@ -2,8 +2,9 @@ import { addressList, defineComponent } from '../define-component.js';
 import { ingressNodePorts } from '../node-ports.js';
 
 /**
- * How the cloud-controller-manager component is run: its instance count, identity, ports and flags.
- * ../contract.ts documents the fields.
+ * Describes how the cloud-controller-manager component runs as a process or a container, and how the
+ * dashboard shows it (`appearance`). The `wire` port serves kubelab's RPC protocol between components. A
+ * container with the address 'machine' shares a node's network. ../contract.ts documents all fields.
  */
 export const cloudControllerManager = defineComponent({
   kind: 'cloud-controller-manager',

@@ -2,8 +2,9 @@ import { addressList, defineComponent } from '../define-component.js';
 import { programFlags } from '../program.js';
 
 /**
- * How the controller-manager component is run: its instance count, identity, ports and flags. ../contract.ts
- * documents the fields.
+ * Describes how the controller-manager component runs as a process or a container, and how the dashboard
+ * shows it (`appearance`). The `wire` port serves kubelab's RPC protocol between components. ../contract.ts
+ * documents all fields.
  */
 export const controllerManager = defineComponent({
   kind: 'controller-manager',

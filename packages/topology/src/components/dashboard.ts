@@ -2,8 +2,9 @@ import { addressList, defineComponent, memberList } from '../define-component.js
 import { groups } from '../groups.js';
 
 /**
- * How the dashboard component is run: its instance count, identity, ports and flags. ../contract.ts documents
- * the fields.
+ * Describes how the dashboard component runs as a process or a container, and how the dashboard shows it
+ * (`appearance`). The `wire` port serves kubelab's RPC protocol between components. ../contract.ts documents
+ * all fields.
  */
 export const dashboard = defineComponent({
   kind: 'dashboard',

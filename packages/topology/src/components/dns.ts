@@ -1,8 +1,9 @@
 import { addressList, defineComponent, memberList } from '../define-component.js';
 
 /**
- * How the dns component is run: its instance count, identity, ports and flags. ../contract.ts documents the
- * fields.
+ * Describes how the dns component runs as a process or a container, and how the dashboard shows it
+ * (`appearance`). The `wire` port serves kubelab's RPC protocol between components. ../contract.ts documents
+ * all fields.
  */
 export const dns = defineComponent({
   kind: 'dns',

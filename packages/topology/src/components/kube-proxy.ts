@@ -1,8 +1,9 @@
 import { addressList, defineComponent } from '../define-component.js';
 
 /**
- * How the kube-proxy component is run: its instance count, identity, ports and flags. ../contract.ts
- * documents the fields.
+ * Describes how the kube-proxy component runs as a process or a container, and how the dashboard shows it
+ * (`appearance`). The `wire` port serves kubelab's RPC protocol between components. A container with the
+ * address 'machine' shares a node's network. ../contract.ts documents all fields.
  */
 export const kubeProxy = defineComponent({
   kind: 'kube-proxy',

@@ -16,8 +16,9 @@ function formatNodeLabels(labels: Readonly<Record<string, string>> = {}): string
 }
 
 /**
- * How the kubelet component is run: its instance count, identity, ports and flags. ../contract.ts documents
- * the fields.
+ * Describes how the kubelet component runs as a process or a container, and how the dashboard shows it
+ * (`appearance`). The `wire` port serves kubelab's RPC protocol between components. A container with the
+ * address 'machine' shares a node's network. ../contract.ts documents all fields.
  */
 export const kubelet = defineComponent({
   kind: 'kubelet',

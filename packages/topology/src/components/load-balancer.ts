@@ -4,8 +4,9 @@ import { kubeProxy } from './kube-proxy.js';
 import { kubelet } from './kubelet.js';
 
 /**
- * How the load-balancer component is run: its instance count, identity, ports and flags. ../contract.ts
- * documents the fields.
+ * Describes how the load-balancer component runs as a process or a container, and how the dashboard shows it
+ * (`appearance`). The `wire` port serves kubelab's RPC protocol between components. ../contract.ts documents
+ * all fields.
  */
 export const loadBalancer = defineComponent({
   kind: 'load-balancer',

@@ -58,6 +58,7 @@ export class SpdyClient {
   async open(headers: Headers): Promise<ClientStream> {
     if (this.#closed) throw new SpdyError('the connection has ended');
     const id = this.#nextId;
+    // In SPDY, the streams that a client opens have odd IDs.
     this.#nextId += 2;
     const inbox = new Inbox();
     this.#inboxes.set(id, inbox);

@@ -21,7 +21,7 @@ const queryTimeoutMs = 700;
  * after this time.
  */
 const shortTimeoutMs = 100;
-/** Further unresponsive names get the normal timeout. */
+/** The size limit of `unresponsiveNames`. Names that do not fit get the normal timeout. */
 const unresponsiveNamesMax = 256;
 const unresponsiveNames = new Set<string>();
 

@@ -69,6 +69,8 @@ export async function lockFolder(
     server.close();
     const code = codeOf(error);
     if (error instanceof DiskError || !unsupportedCodes.has(String(code))) throw error;
+    // This file system cannot lock. The caller continues without a lock, and gets the error code in the
+    // result.
     return { unsupported: String(code), release: () => Promise.resolve() };
   } finally {
     await rm(`${directory}/${tempName}`, { force: true });

@@ -51,6 +51,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
         address: listener.address,
         close: async () => {
           if (listeners.get(key) === listener) listeners.delete(key);
+          // The close codes are WebSocket's: 1001 is "going away", and 1009 is "message too big".
           for (const end of [...listener.serverEnds]) end.close(1001, 'the listener closed');
         },
       };
@@ -174,7 +175,7 @@ class ConnectionEnd implements Connection {
     if (this.#handlers !== undefined) this.#scheduleDelivery();
   }
 
-  /** The other end's inbox is empty again. */
+  /** Called when the other end has delivered all messages in its inbox. */
   notifyDrained(): void {
     if (!this.#closeReported) this.#handlers?.drain();
   }

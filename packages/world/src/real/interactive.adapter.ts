@@ -11,7 +11,10 @@ import {
 import type { ExitStatus, InteractiveProcess, Processes, Signal, TerminalSize } from '../world.js';
 import { type ChildPipes, openPipes } from './pipes.adapter.js';
 
-/** The terminal's name arrives on this descriptor, which is closed before the command runs. */
+/**
+ * In a terminal, the child first reports its pid and the terminal's path on this descriptor. It closes the
+ * descriptor before the command runs.
+ */
 const reportDescriptor = 3;
 const reportBytesMax = 4_096;
 const systemPath = '/usr/local/bin:/usr/bin:/bin';

@@ -125,7 +125,10 @@ const networkErrorCodes: Readonly<Record<string, NetworkErrorCode>> = {
   EADDRNOTAVAIL: 'addressNotAvailable',
 };
 
-/** The wording of Go's TLS library, so that users can search for the same error as in Kubernetes. */
+/**
+ * The message uses the wording of Go's TLS library, so that users can search for the same error as in
+ * Kubernetes.
+ */
 const expiredText = 'tls: failed to verify certificate: x509: certificate has expired or is not yet valid';
 
 function toNetworkError(error: unknown, action: string): NetworkError {

@@ -12,7 +12,7 @@ import type {
 } from '../world.js';
 import { startInteractive } from './interactive.adapter.js';
 
-/** Signals a process, or with `group` the process group that it leads; false if it does not exist. */
+/** Signals a process, or with `toGroup` the process group that it leads; false if it does not exist. */
 function sendSignal(pid: number, signal: Signal, toGroup: boolean): boolean {
   try {
     return process.kill(toGroup ? -pid : pid, signal);
@@ -38,6 +38,7 @@ async function spawnChild(options: SpawnOptions): Promise<ChildProcess> {
   const outputFd = options.outputPath === undefined ? undefined : openSync(options.outputPath, 'a', 0o600);
   try {
     const sink = outputFd ?? 'ignore';
+    // With `lifeline`, stdin is a pipe that closes when this process exits, so the child can detect that.
     const child = spawn(options.command, options.args, {
       env: options.env,
       cwd: options.workingDirectory,
@@ -59,7 +60,8 @@ async function spawnChild(options: SpawnOptions): Promise<ChildProcess> {
 }
 
 /**
- * Passes the text that a child writes to file descriptor 3 to the callback, until the callback returns true.
+ * A notice is a text that the child writes to file descriptor 3. Passes each notice to the callback, until
+ * the callback returns true.
  */
 function readNotices(pipe: NodeChild['stdio'][3], onNotice: (text: string) => boolean): void {
   if (!(pipe instanceof Socket)) return;
@@ -120,6 +122,7 @@ function readBootId(): Promise<string> {
 
 /**
  * Reads the state letter and the start time (field 22 of /proc/PID/stat, in ticks since boot). See proc(5).
+ * `startToken` combines that time with the boot ID, to tell apart processes that had the same pid.
  */
 async function readProcStat(pid: number): Promise<{ state: string; startToken: string } | undefined> {
   try {

@@ -65,9 +65,9 @@ export class SimulatedDisk {
   }
 
   /**
-   * Flips a bit in the first half of a synced file below the folder. Small files, and zeros at a file's
-   * end, do not count. `selector` in [0, 1) chooses the file and the position. Returns the place, or
-   * undefined if there is no suitable file.
+   * Flips a bit in the first half of a synced file below the folder. Small files, and zeros at a file's end,
+   * do not count. `selector` in [0, 1) chooses the file and the position. Returns the path and the position,
+   * or undefined if there is no suitable file.
    */
   flipBit(
     folder: string,
@@ -94,6 +94,7 @@ export class SimulatedDisk {
     const { random } = this.#kernel;
     let content: Uint8Array = file.synced.slice();
     for (const { position, data } of file.dirty) {
+      // Of all writes, 40% are lost, 20% survive, 20% keep their first sectors, and 20% keep random sectors.
       const roll = random.next();
       if (roll < 0.4) continue;
       if (roll < 0.6) {

@@ -1,6 +1,9 @@
 import type { Random } from '../world.js';
 
-/** Functions of the simulation that its disk, network and processes use. Times are virtual milliseconds. */
+/**
+ * The simulation's clock, random numbers and event scheduler, as used by the simulated disk, network and
+ * processes. Times are virtual milliseconds.
+ */
 export interface Kernel {
   readonly nowMs: number;
   readonly random: Random;

@@ -201,6 +201,9 @@ class Pipe {
   }
 }
 
+/**
+ * One end of a simulated connection. It uses WebSocket's close codes, where 1006 means a broken connection.
+ */
 class ConnectionEnd implements Connection {
   readonly peer: Identity;
   readonly remote: string;

@@ -1,5 +1,6 @@
 import type { Random } from '../world.js';
 
+/** The letters and digits of nanoid's alphabet. */
 const idAlphabet = 'useandom26T198340PX75pxJACKVERYMINDBUSHWOLFGQZbfghjklqvwyzrict';
 
 /**
@@ -17,11 +18,13 @@ export class SeededRandom implements Random {
    * draws do not affect another host.
    */
   constructor(seed: number, streamName: string) {
+    // Hashes the stream's name with FNV-1a.
     let hash = 0x811c9dc5 ^ seed;
     for (const byte of new TextEncoder().encode(streamName)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
     this.#a = seed >>> 0;
     this.#b = hash;
     this.#c = (seed / 2 ** 32) >>> 0;
+    // Discards the first outputs, to mix the seed into the state.
     for (let round = 0; round < 15; round += 1) this.#nextUint32();
   }
 
@@ -49,6 +52,7 @@ export class SeededRandom implements Random {
 
   uuid(): string {
     const bytes = this.bytes(16);
+    // Sets the version (4) and variant bits of a UUID.
     bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
     bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
     return Buffer.from(bytes)

@@ -45,6 +45,7 @@ export class Simulation {
   readonly #hosts = new Map<string, Host>();
   #nowMs = 0;
   #eventCount = 0;
+  /** A running FNV-1a hash of all events. */
   #hash = 0x811c9dc5;
 
   constructor(options: SimulationOptions) {

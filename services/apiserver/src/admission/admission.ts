@@ -21,7 +21,7 @@ export class Admission {
   readonly #storage: Storage;
   readonly #observer: AdmissionObserver;
   readonly #phases: Readonly<Record<PluginMethod, (attributes: ReviewedAttributes) => Phase>>;
-  /** The plugins that add to a write's transaction. */
+  /** The plugins that add conditions or writes to the etcd transaction that stores an object. */
   readonly #reservingPlugins: readonly AdmissionPlugin[];
   readonly #mutex = new KeyedMutex();
 
@@ -39,6 +39,7 @@ export class Admission {
     );
   }
 
+  /** Whether a plugin can be skipped, because no object of the kind that configures it exists. */
   #isUnconfigured(configuredBy: KindInfo | undefined, kind: KindInfo): boolean {
     // The plugins for webhooks and policies also validate their configurations, so they must run even for the
     // first configuration, when the cache is still empty.
@@ -157,8 +158,8 @@ export function mergeCompanions(first: Companions, second: Companions): Companio
 }
 
 /**
- * Runs work with the same key one after the other. The number of waiting entries is limited by
- * the number of admitted requests.
+ * Runs work with the same key one after the other. The queue needs no limit, because the server already
+ * limits the requests in flight.
  */
 class KeyedMutex {
   readonly #lastByKey = new Map<string, Promise<unknown>>();

@@ -13,8 +13,12 @@ export interface Phase extends DurationRecorders {
 
 interface Step extends DurationRecorders {
   readonly plugin: AdmissionPlugin;
-  /** Copied from the plugin, because V8 reads fields faster from objects of one shape. */
+  /**
+   * True for webhooks and policies. This field and the next are copied from the plugin, because V8 reads
+   * fields faster from objects of one shape.
+   */
   readonly seesRequests: boolean;
+  /** The plugin is skipped while no object of this kind exists. */
   readonly configuredBy: KindInfo | undefined;
 }
 

@@ -74,6 +74,7 @@ export interface ApiServicesDependencies {
   readonly clientCaPem: string;
   readonly frontProxy: TlsMaterial;
   readonly apiObjects: ApiObjects;
+  /** The CRDs that this server serves. */
   readonly custom: CustomResources;
   readonly dial: ClusterDialer;
 }
@@ -86,7 +87,7 @@ export interface ApiServicesDependencies {
 export class ApiServices {
   readonly #dependencies: ApiServicesDependencies;
   readonly #queue: WorkQueue;
-  /** By the name of the APIService. */
+  /** The APIs of extension servers, keyed by APIService name. */
   readonly #extensions = new Map<string, Extension>();
   #unsubscribes: (() => void)[] = [];
   #synced = false;

@@ -48,7 +48,7 @@ export interface ExtensionRequest {
 
 export interface ExtensionResponse {
   readonly code: number;
-  /** Lower-case names. */
+  /** The header names are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   /** Read to the end or cancel with `return()`; otherwise the connection stays open. */
   readonly body: AsyncGenerator<{ readonly bytes: Uint8Array; readonly trace: undefined }>;
@@ -70,7 +70,7 @@ export class ExtensionServer {
     this.#agent.destroy();
   }
 
-  /** A signal for send() that aborts after this time. */
+  /** Returns an abort signal with which callers limit the duration of send(). */
   timeoutSignal(milliseconds: number): AbortSignal {
     return AbortSignal.timeout(milliseconds);
   }

@@ -24,10 +24,10 @@ const aggregatorUser = { name: 'system:kube-aggregator', groups: ['system:master
  * data read from that server.
  */
 export class Extension {
-  /** The latest state of the object. */
+  /** Replaced whenever the APIService is updated. */
   apiService: APIService;
   readonly server: ExtensionServer;
-  /** In the form of aggregated discovery. Undefined until the server has responded. */
+  /** The server's resources, in the aggregated discovery format. Undefined until the server has responded. */
   resources: readonly object[] | undefined;
   documents: ExtensionDocuments | undefined;
   #documentsReadAtMs: number | undefined;

@@ -1,3 +1,6 @@
+// When the apiserver forwards a request to an extension server, it acts as an authenticating proxy (front
+// proxy). This file has the credentials and identity headers for that role.
+
 import { X509Certificate } from 'node:crypto';
 import { FlagError } from '@kubelab/component';
 import { loadTls } from '@kubelab/pki/files';

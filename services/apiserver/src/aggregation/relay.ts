@@ -6,7 +6,7 @@ import { queryStringOf } from '../request/request-info.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
 import { hasHeaderSafeNames, identityHeaders } from './front-proxy.js';
 
-/** Responses up to this length are passed on as a whole, so that no client needs to read a stream. */
+/** Responses up to this length are buffered instead of streamed to the client. */
 const bufferedBytesMax = 128 * 1024;
 
 /** Hop-by-hop headers and credentials, which are not forwarded. */

@@ -77,7 +77,7 @@ interface AuditedRequest {
   readonly attributes: Attributes;
 }
 
-/** The events of one request. */
+/** Writes the audit events of one request, one for each stage. */
 export class RequestAudit {
   readonly #auditor: Auditor;
   readonly #rule: AuditRule;
@@ -114,6 +114,7 @@ export class RequestAudit {
     if (isLongRunning && !(body instanceof Uint8Array) && !call.signal.aborted) {
       // Also complete on abort, because a client that disconnects may never read the body.
       call.signal.addEventListener('abort', recordCompletion, { once: true });
+      // Calls `recordCompletion` when the client has finished reading the body.
       return { ...reply, body: holdWhileReading(body, () => recordCompletion) };
     }
     await this.write('ResponseComplete', responseFields);
@@ -150,6 +151,7 @@ export class RequestAudit {
     const logsResponse = level === 'RequestResponse' && info.resource;
     // Only deletions and subresources return a Status on success.
     const mayBeStatus = code >= 300 || info.verb === 'delete' || (info.resource && info.subresource !== '');
+    // `value` returns the response body as an object.
     const response = logsResponse || mayBeStatus ? value?.() : undefined;
     if (logsResponse && value !== undefined && response === undefined)
       this.annotate('audit.k8s.io/truncated', 'true');

@@ -1,3 +1,5 @@
+// Computes individual fields of an audit event from a request and its response.
+
 import {
   ApiError,
   applyDefaults,

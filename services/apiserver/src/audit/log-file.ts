@@ -12,8 +12,9 @@ export interface RotationLimits {
 }
 
 /**
- * Appends to a file. A full `audit.log` is renamed to `audit-2026-01-31T12-00-00.000.log`, as kube-apiserver
- * does. The file is opened for each batch of lines, so users may move, empty or delete it at any time.
+ * Appends audit events to the log file and rotates it. A full `audit.log` is renamed to
+ * `audit-2026-01-31T12-00-00.000.log`, as kube-apiserver does. The file is opened for each batch of lines, so
+ * users may move, empty or delete it at any time.
  */
 export class AuditLogFile implements AuditSink {
   readonly #world: Pick<World, 'disk' | 'clock'>;

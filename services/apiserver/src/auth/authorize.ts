@@ -10,7 +10,10 @@ export type { Attributes } from './attributes.js';
 
 /** Members of this group may do everything, regardless of roles. */
 export const mastersGroup = 'system:masters';
-/** The permissions of a node follow from its pods, and cannot be listed as rules. */
+/**
+ * Reported when a node's rules are requested. The permissions of a node follow from its pods, and cannot be
+ * listed as rules.
+ */
 export const nodeRulesError = 'node authorizer does not support user rule resolution';
 
 export const authorizationModes = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const;

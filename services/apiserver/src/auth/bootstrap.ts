@@ -17,9 +17,10 @@ import { namespaceRoleBindings, namespaceRoles } from './roles/namespace-roles.j
 import { parseRule, type RoleTable, writeEventsRule } from './roles/rules.js';
 
 /*
- * The roles and bindings of a new cluster, built from the tables in `roles`. They are reconciled when an
- * apiserver starts: missing rules are added, and rules that users added are kept
- * (objects/reconcile-rbac.ts). No component of kubelab is cluster-admin.
+ * The roles and bindings of a new cluster, built from the tables in the roles/ folder. They are reconciled
+ * when an apiserver starts: missing rules are added, and rules that users added are kept
+ * (objects/reconcile-rbac.ts). No component of kubelab is cluster-admin. Rules are written as "verbs | API
+ * groups | resources | names", where "-" is the core group.
  */
 
 const rbacGroup = 'rbac.authorization.k8s.io';
@@ -89,7 +90,8 @@ const narrowedRoles: RoleTable = {
  * - `node-routes`: in a network of containers, kubelets set the routes that a CNI plugin sets elsewhere, so
  *   they read the podCIDRs of all nodes.
  * - `network-policies`: kube-proxy enforces NetworkPolicies, which other clusters leave to an
- *   agent of their network plugin. The ingress controller checks its own connections.
+ *   agent of their network plugin. The ingress controller also reads the policies, and applies them to its
+ *   connections to pods.
  * - `hollow-nodes`: a hollow kubelet represents many nodes, while the Node authorizer expects one node per
  *   user. This role allows for every node what a kubelet may do for its own.
  * - `ingress`: the ingress controller in the cloud-controller-manager. As for every ingress controller, this

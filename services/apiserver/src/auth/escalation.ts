@@ -103,7 +103,9 @@ function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObjec
   return { rules, aggregationRule, roleRef, subjects };
 }
 
-/** Splits the wanted rules into single permissions, and returns those that no held rule contains. */
+/**
+ * Splits the requested rules into single permissions, and returns those that none of the user's rules covers.
+ */
 export function missingPermissions(
   heldRules: readonly PolicyRule[],
   requestedRules: readonly PolicyRule[],

@@ -115,7 +115,7 @@ export class NodeAuthorizer {
       : this.#authorizeCreateOrRead(nodeName, 'pods', attributes);
   }
 
-  /** For kinds with a `spec.nodeName`. NodeRestriction checks new objects. */
+  /** Authorizes access to kinds with a `spec.nodeName`. NodeRestriction checks new objects. */
   #authorizeCreateOrRead(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     const { verb, subresource, name, fieldSelector = [] } = attributes;
     if (subresource !== '') return noOpinion;
@@ -133,6 +133,10 @@ export class NodeAuthorizer {
     return abstain(`can only list/watch ${vertex} with spec.nodeName field selector`);
   }
 
+  /**
+   * Allows access if the node graph links the node to the object, for example through one of its pods.
+   * `vertex` is the object's resource type.
+   */
   #authorizeRelated(nodeName: string, vertex: Vertex, { namespace, name }: ResourceAttributes): Decision {
     if (name === '') return abstain('No Object name found');
     if (this.#graph.hasPathTo(nodeName, { vertex, namespace, name })) return allowDecision;

@@ -14,7 +14,10 @@ import { objectKeyText } from '../storage/keys.js';
 import type { Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
 
-/** Resources that a node may access only if an object that is bound to the node uses them. */
+/**
+ * The vertex types of the graph: resources that a node may access only if an object that is bound to the node
+ * uses them.
+ */
 export type Vertex =
   | 'secrets'
   | 'configmaps'
@@ -33,8 +36,9 @@ const mirrorAnnotation = 'kubernetes.io/config.mirror';
  * the Secrets of those PVs (https://kubernetes.io/docs/reference/access-authn-authz/node/). References of
  * mirror pods are ignored, because kubelets create these pods themselves.
  *
- * Each request scans all pods for those of its node. Only the names that a pod refers to are cached.
- * Kubernetes stores the edges of the graph instead, which is faster for more than several thousand pods.
+ * Each authorization check scans all pods to find the requesting node's pods. Only the names that a pod
+ * refers to are cached. Kubernetes stores the edges of the graph instead, which is faster for more than
+ * several thousand pods.
  */
 export class NodeGraph {
   readonly #storage: Storage;

@@ -37,7 +37,7 @@ export class StallTracker {
     return this.#isStalled || this.#thresholdMs === stallAfterDisconnectMinMs;
   }
 
-  /** Notes that a request has started. */
+  /** Starts the wait, unless an earlier request is already waiting. */
   onRequestStart(atMs: number): void {
     this.waitingSinceMs = Math.min(this.waitingSinceMs ?? atMs, Math.max(atMs, this.lastSuccessAtMs));
   }

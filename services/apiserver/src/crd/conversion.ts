@@ -29,8 +29,8 @@ const reviewGroup = 'apiextensions.k8s.io';
  * Returns the converter of a CRD with the strategy Webhook
  * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/#webhook-conversion).
  * Objects are pruned and get defaults by the schema of their own version before the conversion, and are
- * pruned by the target version's schema afterwards. The webhook can change everything but the metadata, of
- * which only labels and annotations are taken.
+ * pruned by the target version's schema afterwards. Within the metadata, the webhook can change only labels
+ * and annotations.
  */
 export function webhookConverter(
   world: World,

@@ -32,7 +32,7 @@ export interface ServedVersion {
   readonly schema: Schema;
   readonly columns: readonly Column[];
   readonly scale: ScalePaths | undefined;
-  /** Removes the types of this version. The kind must no longer be used. */
+  /** Unregisters this version's schema types. The kind must no longer be used. */
   dispose(): void;
 }
 

@@ -44,8 +44,8 @@ const terminatingCondition = {
 interface ServedCrd {
   readonly definition: CustomResourceDefinition;
   /**
-   * In the order of the definition. Versions that are not served are included, because cleaning up needs the
-   * storage version.
+   * All versions, in the CRD's order. Versions that are not served are included, because cleaning up needs
+   * the storage version.
    */
   readonly versions: readonly ServedVersion[];
 }
@@ -153,7 +153,9 @@ export class CustomResources {
     );
   }
 
-  /** OpenAPI documents of custom resources. Those of v3 have names such as `apis/stable.example.com/v1`. */
+  /**
+   * OpenAPI documents of custom resources. The v3 documents have names such as `apis/stable.example.com/v1`.
+   */
   documents(): CustomDocuments {
     this.#documents ??= this.#documentCache.documentsFor(this.#world, this.#customGroupVersions());
     return this.#documents;
@@ -258,8 +260,8 @@ export class CustomResources {
   /* -------------------------------------------------------------- reconciling definitions */
 
   /**
-   * Reconciles a definition, with one reconciliation at a time. Repeats it after errors of the store and
-   * conflicts, and if a definition has changed meanwhile.
+   * Reconciles a definition, with one reconciliation at a time. Retries after etcd errors and conflicts, and
+   * if a definition has changed meanwhile.
    */
   async #reconcile(name: string): Promise<void> {
     this.#dirtyNames.add(name);
@@ -314,7 +316,10 @@ export class CustomResources {
     });
   }
 
-  /** Deletes all custom resources before their CRD. */
+  /**
+   * Deletes a terminating CRD's custom resources, then removes its finalizer. Returns false while objects
+   * remain.
+   */
   async #cleanUp(definition: CustomResourceDefinition): Promise<boolean> {
     const { name, finalizers = [] } = definition.metadata;
     if (!finalizers.includes(cleanupFinalizer)) return true;

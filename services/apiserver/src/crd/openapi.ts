@@ -17,8 +17,8 @@ import { openApiName, type ServedVersion } from './custom-kind.js';
 const objectMetaSchema = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const listMetaSchema = 'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta';
 /**
- * These descriptions begin like those of Kubernetes, because programs look for these words in the output of
- * `kubectl explain`.
+ * The next three descriptions start with the same words as in Kubernetes, because some programs search for
+ * those words in the output of `kubectl explain`.
  */
 const metadataDescription =
   "Standard object's metadata: name, namespace, labels and the other fields that all kinds share.";

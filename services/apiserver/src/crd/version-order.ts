@@ -17,6 +17,7 @@ function parseVersion(text: string): { stability: number; major: number; minor: 
   const match = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(text);
   if (match === null) return undefined;
   const [, major, stage, minor] = match;
+  // A lower rank is preferred: 0 is GA, 1 is beta and 2 is alpha.
   const stability = stage === undefined ? 0 : stage === 'beta' ? 1 : 2;
   return { stability, major: Number(major), minor: Number(minor ?? 0) };
 }

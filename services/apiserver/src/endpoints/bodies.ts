@@ -116,6 +116,8 @@ export function readPatch(request: BodyRequest, parentKind = request.kind): Patc
     statusErrors.badRequest(`error decoding patch: ${why}`),
   );
   if (type === 'apply') {
+    // In server-side apply, the "intent" is the partial object that the client applies. `sent` is its
+    // undecoded form, if that differs.
     const intent = decodeApplyPatch(kind, value, scope.world);
     const isChangedByDecoding = kind.custom === undefined && isKubeObject(value) && !deepEqual(value, intent);
     validateApplyFields(call, duplicates, scope);

@@ -10,7 +10,7 @@ export interface RemoteVersion {
   readonly version: string;
   /** True if the extension server is unavailable, so `resources` holds its last known list. */
   readonly isStale: boolean;
-  /** In the form of aggregated discovery. */
+  /** The version's resources, in the aggregated discovery format. */
   readonly resources: readonly object[];
 }
 

@@ -2,8 +2,8 @@ import type { Span } from '@kubelab/telemetry';
 import type { StreamChunk } from '../request/contract.js';
 
 /**
- * Maximum of events that wait for one watcher. If a watcher falls behind further, its watch ends with 410 and
- * it must start a new one. Other watchers are not affected.
+ * The maximum number of queued events per watcher. If a watcher falls behind further, its watch ends with 410
+ * and it must start a new one. Other watchers are not affected.
  */
 export const queuedEventsMax = 10_000;
 export const queueBytesMax = 64 * 2 ** 20;
@@ -22,7 +22,7 @@ export class EventQueue {
   onOverflow: () => void = () => {};
   /**
    * Fast path: while drain() is idle, each new event is passed here first, and is queued only if this returns
-   * false. See `ApiReply.offerChunks`.
+   * false. See `ApiReply.setChunkSink`.
    */
   trySend: (chunk: StreamChunk) => boolean = () => false;
 

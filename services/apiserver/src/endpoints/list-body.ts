@@ -19,7 +19,7 @@ interface ListHead {
   readonly metadata: object;
 }
 
-/** Writes a list: the text before, between and after its items. */
+/** Encodes a list in parts: the text before the items, each item, and the text after them. */
 interface ListWriter {
   readonly head: string;
   item(stored: StoredObject, isFirst: boolean): readonly Uint8Array[];

@@ -10,9 +10,11 @@ export const listChunkBytes = 128 * 1024;
 export interface ListContext extends EventLoop {
   readonly call: ApiCall;
   readonly kind: KindInfo;
+  /** The response format that was negotiated from the Accept header. */
   readonly form: AcceptedForm;
   /** The list's metadata, such as `resourceVersion` and `continue`. */
   readonly metadata: object;
+  /** The current time, for the Age columns of tables. */
   readonly nowMs: number;
   readonly kubernetesVersion?: Versioned['kubernetesVersion'];
 }

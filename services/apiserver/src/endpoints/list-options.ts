@@ -12,6 +12,7 @@ export interface ListOptions {
   readonly continue: string;
   /** Undefined if unset, which means the most recent state. */
   readonly resourceVersion: number | undefined;
+  /** The resourceVersionMatch parameter. */
   readonly match: 'Exact' | 'NotOlderThan' | undefined;
   readonly sendInitialEvents: boolean | undefined;
   readonly allowWatchBookmarks: boolean;

@@ -28,7 +28,7 @@ import type { AcceptedForm } from './negotiate.js';
 
 export type ObjectFilter = (stored: StoredObject) => boolean;
 
-/** The selection of a list or watch by namespace, name, labels and fields. */
+/** Builds the filter with which a list or watch selects objects by namespace, name, labels and fields. */
 export function requestFilter(
   kind: KindInfo,
   namespace: string,
@@ -57,12 +57,12 @@ export function requestFilter(
 }
 
 const warningKeysMax = 5;
-/** Maximum of keys per request to the store, used if a selector skips most objects. */
+/** The maximum number of keys per request to the store, used if a selector skips most objects. */
 const storePageMax = 1_000;
 
 /** A fault injection hook that serves an older revision to requests that accept stale data. */
 export interface StaleReads {
-  /** Undefined for the current state. */
+  /** Returns the old revision to serve, or undefined to serve the current state. */
   staleRevision(cache: WatchCache): number | undefined;
 }
 

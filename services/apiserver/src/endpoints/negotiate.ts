@@ -36,8 +36,9 @@ export const patchTypes = {
   'application/apply-patch+yaml': 'apply',
 } as const;
 
-/** The form of a response that the client accepts. */
+/** The response format that was negotiated from the Accept header. */
 export interface AcceptedForm {
+  /** Whether the client wants the full object, a Table, or only PartialObjectMetadata. */
   readonly form: 'object' | 'table' | 'partial';
   readonly type: typeof jsonType | typeof yamlType | typeof protobufType;
   /** Version of Table and PartialObjectMetadata. */

@@ -72,7 +72,10 @@ export async function getObject(request: ObjectCall): Promise<ApiReply> {
   return replyInForm(request, 200, readResult);
 }
 
-/** Reads from the cache without querying the store, because every state since `revision` is new enough. */
+/**
+ * Returns accessors for the decoded object and for its JSON line. Reads from the cache without querying the
+ * store, because every state since `revision` is new enough.
+ */
 async function readFromCache(request: ObjectCall, revision: number): Promise<ReadObject | undefined> {
   const { kind, namespace, name, apiObjects, call } = request;
   const cache = apiObjects.storage.cache(kind);
@@ -203,6 +206,7 @@ function objectRefOf({ kind, namespace, name }: ObjectCall): ObjectRef {
   return { kind, namespace, name };
 }
 
+/** Returns the rule that decides which fields a write to the requested subresource may change. */
 function aspectOf({ subresource }: ObjectCall): Aspect {
   if (subresource === 'status') return statusAspect;
   if (subresource === 'finalize') return finalizeAspect;

@@ -8,9 +8,9 @@ import { cachedProtobufOf } from './event-encoder.js';
 import { type ListContext, listChunkBytes } from './list-context.js';
 
 /**
- * Writes a list as protobuf. The length precedes the items, so all items are encoded first,
- * with pauses for other requests, and then sent in pieces. Memory holds one message per object,
- * which is shared with other readers.
+ * Writes a list as protobuf. The length precedes the items, so all items are encoded first, with pauses for
+ * other requests, and then sent in pieces. Each object's encoded message is cached and shared with other
+ * requests.
  */
 export async function protobufListReply(
   context: ListContext,

@@ -39,6 +39,7 @@ export async function handleReview(dependencies: ReviewDependencies, request: Ob
   const nowMs = world.clock.nowMs();
   const { object: sentReview } = decodeObject(kind, parseBody(call).value);
   normalizeObject(kind, sentReview);
+  // Records managedFields, which the response includes although the review is not stored.
   trackUpdate({ kind, manager: scope.fieldManager, subresource: '', nowMs }, undefined, sentReview);
   const target = { ...request, name: sentReview.metadata.name };
   const object = hasFeature(world, 'ExcludeAdmissionWebhookVirtualResources')
@@ -157,7 +158,10 @@ function reviewAccess(authorizer: Authorizer, user: UserInfo, spec: Spec): objec
   };
 }
 
-/** The user of a review. Like in Kubernetes, no groups are added to those of the request. */
+/**
+ * Returns the user whose access is reviewed. As in Kubernetes, the user gets only the groups that the spec
+ * lists.
+ */
 function subjectOf(spec: Spec): UserInfo {
   const groups = Array.isArray(spec.groups) ? spec.groups.map(String) : [];
   return { name: stringField(spec, 'user'), groups };

@@ -33,7 +33,9 @@ export interface WatchDependencies {
   readonly tracer: Tracer;
   /** Counts events for /metrics. */
   readonly sentEvents: { value: number };
+  /** Wraps the watch's output in a gate, through which injected faults can delay or withhold events. */
   readonly openGate: (outlet: WatchSink) => WatchGate;
+  /** Lets an injected fault start the watch from an old revision. */
   readonly staleReads: StaleReads | undefined;
 }
 
@@ -236,7 +238,7 @@ async function* singleChunk(chunk: StreamChunk): AsyncGenerator<StreamChunk> {
   yield chunk;
 }
 
-/** Returns the number of watchers that have got this change, including the caller. */
+/** Counts one more watcher that received the change at `revision`, and returns the total so far. */
 function countWatcher(cache: WatchCache, revision: number): number {
   const last = lastChanges.get(cache);
   if (last?.revision === revision) return ++last.watchers;

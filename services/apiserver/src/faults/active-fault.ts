@@ -12,7 +12,7 @@ const loggedHitsMax = 1_000;
 
 interface ActiveFaultOptions extends DesiredFault<ApiFault> {
   readonly telemetry: Telemetry;
-  /** The store's revision at the injection. */
+  /** The etcd revision at the time when the fault was injected. */
   readonly revision: number;
   /**
    * The match counter that all apiservers share in etcd. Undefined if this apiserver counts matches locally.
@@ -27,6 +27,7 @@ interface ActiveFaultOptions extends DesiredFault<ApiFault> {
 export class ActiveFault {
   readonly id: string;
   readonly fault: ApiFault;
+  /** The old revision that lists show under a `staleList` fault. */
   readonly staleRevision: number;
   readonly sharedCount: SharedCount | undefined;
   readonly warnings = new Set<string>();

@@ -11,9 +11,12 @@ export interface ObservedRequest {
   readonly resource: string;
   readonly subresource: string;
   readonly namespace: string;
-  /** From the path, the body of a creation, or a field selector for `metadata.name`. */
+  /**
+   * The object's name, taken from the path, the body of a create request, or a field selector for
+   * `metadata.name`.
+   */
   readonly name: string;
-  /** From the body of a creation. */
+  /** Taken from the body of a create request. */
   readonly generateName: string;
   /** The query parameter `resourceVersion`. */
   readonly resourceVersion: string;
@@ -44,22 +47,25 @@ export interface ClientObserver {
   /** Called before faults are chosen, so a fault that is added here can hit this request. */
   onRequest?(request: ObservedRequest): void;
   /**
-   * Called after the request was applied or has failed. The response is held until this method finishes, and
-   * is dropped if it returns 'lose'.
+   * Called after the request was applied or has failed. The response is delayed until this method finishes,
+   * and is dropped if it returns 'lose'.
    */
   onResponse?(
     request: ObservedRequest,
     response: ObservedResponse,
   ): Promise<'lose' | undefined> | 'lose' | undefined;
-  /** Called before faults act on the event, so a fault that is added here can hold it. */
+  /** Called before faults act on the event, so a fault that is added here can withhold the event. */
   onEvent?(watch: ObservedRequest, event: ObservedEvent): void;
   /** Called when the event has passed all faults and is queued for the client. */
   onDelivered?(watch: ObservedRequest, event: ObservedEvent): void;
 }
 
-/** `hits` and `warnings` are always current. */
+/**
+ * A handle to an injected fault. Its `hits` (the number of affected requests) and `warnings` update as
+ * requests arrive.
+ */
 export interface ApiFaultHandle extends FaultActivity {
-  /** Idempotent. */
+  /** Removes the fault. Calling it again has no effect. */
   heal(): void;
 }
 

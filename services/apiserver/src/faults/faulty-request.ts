@@ -16,7 +16,7 @@ const delayedRequestsMax = 2_000;
 
 export interface FaultyRequestDependencies {
   readonly world: World;
-  /** In the order of their injection. */
+  /** The active faults by ID, in the order in which they were injected. */
   readonly faults: ReadonlyMap<string, ActiveFault>;
   readonly observers: ReadonlyMap<string, readonly ClientObserver[]>;
   readonly delayedRequests: Set<FaultyRequest>;
@@ -48,6 +48,10 @@ export class FaultyRequest {
     else if (this.request.resourceVersion === '') await this.#matchConsistentRead();
   }
 
+  /**
+   * A read without a resourceVersion must be consistent, so only `staleList` faults with `anyVersion` affect
+   * it.
+   */
   async #matchConsistentRead(): Promise<void> {
     for (const activeFault of this.#matchingFaults('staleList')) {
       if (!activeFault.fault.anyVersion)
@@ -97,6 +101,7 @@ export class FaultyRequest {
     );
   }
 
+  /** Returns the first matching fault that affects this request, given the fault's `skip` and `count`. */
   async #findFirstHit(effect: ApiEffect): Promise<ActiveFault | undefined> {
     for (const activeFault of this.#matchingFaults(effect))
       if (await activeFault.countMatch(this.#call, this.request)) return activeFault;

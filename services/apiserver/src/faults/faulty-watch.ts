@@ -34,7 +34,10 @@ export class FaultyWatch implements WatchGate {
   #armedFaults: ActiveFault[] = [];
   #holdFaults: ActiveFault[] = [];
   #lagMs = 0;
-  /** The number of faults whose hit decision is still waiting for the shared counter in etcd. */
+  /**
+   * The number of faults that are still reading their match counter in etcd, which decides whether they
+   * affect this watch.
+   */
   #pendingDecisions = 0;
   #queue: QueuedEvent[] = [];
   #queuedBytes = 0;

@@ -33,6 +33,7 @@ export function flowSchemaStatusController(
     );
     for (const { object } of storage.cache(flowSchemaKind).all()) await updateCondition(object, levelNames);
   };
+  // Calls `run` whenever an object of these kinds changes.
   return new CheckOnChange(dependencies, {
     name: 'flowschemas',
     kinds: [flowSchemaKind, priorityLevelKind],

@@ -7,7 +7,10 @@ import { dealHand } from './shuffle-sharding.js';
  * may take, like in kube-apiserver.
  */
 const waitMsMax = 15_000;
-/** The expected duration of a request, until it is known. */
+/**
+ * The duration that is charged to a queue when a request starts. The charge is corrected when the request
+ * finishes.
+ */
 const estimatedMs = 3;
 /** The minimum duration charged per request, so that queues take turns even with very short requests. */
 const chargedMsMin = 1;
@@ -45,9 +48,9 @@ export interface LevelObserver {
 }
 
 /**
- * The seats of one priority level, and the queues of requests that wait for them. Requests that find a
- * free seat get it immediately. Otherwise queues take turns, so that a flow with many requests does not delay
- * others (start-time fair queuing).
+ * The seats (units of concurrency in API Priority and Fairness) of one priority level, and the queues of
+ * requests that wait for them. Requests that find a free seat get it immediately. Otherwise queues take
+ * turns, so that a flow with many requests does not delay others (start-time fair queuing).
  */
 export class PriorityLevel {
   config: PriorityLevelConfiguration;

@@ -25,6 +25,7 @@ export function httpsLink(options: LinkOptions): KubeletLink {
     streamLogs: async function* (container, query): AsyncGenerator<Message> {
       const path = `${pathOf('containerLogs', container, container.container)}?${new URLSearchParams(query)}`;
       const body = await kubelet.stream(path, { endless: query.follow !== undefined });
+      // An empty first message tells the caller that the kubelet has accepted the request.
       yield { head: null, payload: noBytes };
       for await (const payload of body) yield { head: null, payload };
     },

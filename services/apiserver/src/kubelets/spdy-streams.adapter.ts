@@ -1,3 +1,6 @@
+// Runs exec, attach and port forwarding against an upstream kubelet over SPDY, and exposes each session as a
+// WireStream: kubelab's stream of messages with a header (`head`) and a binary payload.
+
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { channels, parseChannelHeader } from '@kubelab/api';

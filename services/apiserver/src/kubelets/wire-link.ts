@@ -21,6 +21,8 @@ export function openWireLink({ context, tls, nodeName, address, call }: LinkOpti
     openCommand: (type, request) => openStream(type === 'exec' ? 'kubelet.exec' : 'kubelet.attach', request),
     forwardPort: ({ uid }, port) => openStream('kubelet.portForward', { uid, port }),
     httpGet: async (path) => {
+      // The `kubelet.page` method returns the response of one of the kubelet's HTTP endpoints, such as
+      // /metrics.
       const { head, payload } = await client.request(
         'kubelet.page',
         { head: { path }, payload: noBytes },

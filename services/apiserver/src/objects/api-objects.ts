@@ -38,7 +38,8 @@ import { annotateTrace } from './trace-annotation.js';
 
 const generateNameTries = 8;
 /**
- * A write that loses the race for an object, an address or a quota is tried this often, with random pauses.
+ * A write that loses the race for an object, an address or a quota is attempted at most this many times, with
+ * random pauses.
  */
 const conflictAttemptsMax = 64;
 const conflictBackoffMsMax = 20;
@@ -129,7 +130,7 @@ export class ApiObjects {
     });
   }
 
-  /** PUT. */
+  /** Handles a PUT. `aspect` decides which fields the endpoint may change. */
   async update(
     scope: RequestScope,
     ref: ObjectRef,
@@ -189,6 +190,7 @@ export class ApiObjects {
     aspect: Aspect,
   ): Promise<{ object: KubeObject; created: boolean }> {
     const { kind } = ref;
+    // The intent is the partial object that the client sends in a server-side apply.
     const intent = aspect.filterApply?.(kind, patch.intent) ?? patch.intent;
     if (intent.metadata.managedFields !== undefined)
       throw statusErrors.badRequest('metadata.managedFields must be nil');

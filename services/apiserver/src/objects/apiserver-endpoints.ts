@@ -16,6 +16,7 @@ interface Dependencies {
   readonly world: World;
   readonly apiObjects: ApiObjects;
   readonly name: string;
+  /** The address at which clients reach this apiserver. */
   readonly advertise: Address;
 }
 
@@ -54,6 +55,7 @@ export class ApiserverEndpoints {
   async heartbeat(): Promise<void> {
     const { world, advertise } = this.#dependencies;
     const nowMs = world.clock.nowMs();
+    // `aliveMs` is the time of the heartbeat, not a duration.
     const heartbeatJson = JSON.stringify({ address: advertise, aliveMs: nowMs });
     const prefix = bytesOf(instancePrefix);
     const { responses } = await this.#store.txn({

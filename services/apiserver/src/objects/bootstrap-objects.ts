@@ -28,13 +28,16 @@ function priorityClass(name: string, value: number, description: string): readon
   ];
 }
 
-/** Selects a runtime of the kubelet for one pod (docs/tasks/runtimes.md). The handler has the same name. */
+/**
+ * Builds a RuntimeClass, with which a pod selects one of the kubelet's container runtimes
+ * (docs/tasks/runtimes.md). The handler has the same name.
+ */
 function runtimeClass(name: string): readonly [KindInfo, KubeObject] {
   const metadata = { name };
   return [runtimeClassKind, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata, handler: name }];
 }
 
-/** Objects that admission needs before the server is ready. */
+/** Admission needs these PriorityClasses, so they are created before the server becomes ready. */
 export const admissionObjects: DesiredObjects = [
   priorityClass('system-cluster-critical', 2_000_000_000, 'For what the cluster needs, on any of its nodes.'),
   priorityClass('system-node-critical', 2_000_001_000, 'For what each node needs, and cannot be moved.'),

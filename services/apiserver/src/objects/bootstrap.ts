@@ -48,7 +48,7 @@ const namespaceObjects: DesiredObjects = systemNamespaces.map((name) => [
 /** How long to wait for the instance that initialized the store. That instance may have exited. */
 const initializerWaitMs = 2_000;
 const initializerPollMs = 20;
-/** For this time after the start, requests of components may wait for the roles. */
+/** For this long after startup, components' requests may be delayed until the default RBAC roles exist. */
 const rolesWaitMs = 5_000;
 const heartbeatMs = 5_000;
 const eventTtlMs = 3_600_000;
@@ -67,8 +67,9 @@ export interface BootstrapDependencies {
   readonly log: Logger;
   readonly name: string;
   readonly advertise: Address;
+  /** The ClusterIP of the `kubernetes` Service. */
   readonly serviceAddress: string;
-  /** The ranges of the addresses of Services. */
+  /** The CIDRs from which Services get their ClusterIPs. */
   readonly serviceCidrs: readonly string[];
   /** Interval for the compaction of the store's history. 0 if something else compacts it. */
   readonly compactionIntervalMs: number;
@@ -90,6 +91,7 @@ export class Bootstrap {
   #stopped = false;
   #isReady = false;
   #storeResponds = false;
+  /** True if this apiserver was the first to use the store. */
   #initializedStore = false;
   #readyWait: Promise<void> | undefined;
   #endReadyWait: () => void = () => undefined;

@@ -5,7 +5,10 @@ import type { World } from '@kubelab/world';
 import { followCache } from '../storage/follow-cache.js';
 import type { Storage } from '../storage/storage.js';
 
-/** The delay before a check. Objects that belong together are often created together, in any order. */
+/**
+ * The delay between a change and the controller's next check of all objects. Objects that belong together are
+ * often created together, in any order.
+ */
 const debounceMs = 200;
 /** The only key of the queue: each change leads to a check of all objects. */
 const queueKey = 'all';

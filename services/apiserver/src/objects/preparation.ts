@@ -78,6 +78,8 @@ export class ObjectPreparer {
     else if (dropsStatus) object.status = initialStatus;
     assignIdentity(scope.world, kind, object);
     roundResources(kind, object);
+    // Drops disabled fields and adds the defaults that apply after admission. The call returns warnings for
+    // the client.
     for (const text of applyLateRules(kind, object, undefined, scope.world)) scope.warn(text);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     normalizeObject(kind, object);
@@ -92,7 +94,9 @@ export class ObjectPreparer {
     for (const text of this.#strategyOf(kind).warnings?.(object) ?? []) scope.warn(text);
   }
 
-  /** Returns the changed object that will replace `old`, after admission and validation. */
+  /**
+   * Runs admission and validation for an update. The `object` of the returned attributes will replace `old`.
+   */
   async prepareUpdate(
     scope: RequestScope,
     kind: KindInfo,

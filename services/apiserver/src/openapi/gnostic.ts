@@ -87,7 +87,7 @@ function encodeOperation(item: Record<string, unknown>): EncodedField[] {
 }
 
 /**
- * Responses { ResponseCode response_code = 1 }, each { name, ResponseValue {
+ * Encodes the protobuf message Responses { ResponseCode response_code = 1 }, each { name, ResponseValue {
  * Response { description, schema } } }.
  */
 function encodeResponses(value: unknown): EncodedField[] {
@@ -98,7 +98,10 @@ function encodeResponses(value: unknown): EncodedField[] {
   });
 }
 
-/** ParametersItem { Parameter { BodyParameter | NonBodyParameter { query = 3 | path = 4 } } } */
+/**
+ * Encodes the protobuf message ParametersItem { Parameter { BodyParameter | NonBodyParameter { query = 3 |
+ * path = 4 } } }
+ */
 function encodeParameter(value: unknown): EncodedField[] {
   if (!isObject(value)) return [];
   const required = value.required === true;

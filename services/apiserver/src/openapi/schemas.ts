@@ -1,3 +1,5 @@
+// Converts kubelab's table of built-in API types to OpenAPI schemas.
+
 import {
   type Field,
   type FieldType,
@@ -120,7 +122,10 @@ const scalarSchemasV2: Readonly<Record<string, object>> = {
 
 const scalarSchemasOf = (dialect: Dialect) => (dialect === 'v2' ? scalarSchemasV2 : scalarSchemas);
 
-/** `anyJsonSchema`: the name of the schema for the scalar type `any`, if it is not an object. */
+/**
+ * `anyJsonSchema` names the schema to use if the field accepts any JSON value. Without it, the type `any` is
+ * published as an object.
+ */
 function schemaOf(dialect: Dialect, type: FieldType, anyJsonSchema?: string): object {
   switch (type.is) {
     case 'scalar': {

@@ -16,6 +16,7 @@ const podColumns = builtInOf(podKind)?.columns;
 
 export interface TableOptions extends Versioned {
   readonly nowMs: number;
+  /** How much of each object its row includes: None, Metadata or Object. */
   readonly includeObject: string;
   readonly metadata: object;
   readonly version: MetaVersion;

@@ -77,6 +77,7 @@ const unionDecoders: Readonly<Record<string, (value: Record<string, unknown>) =>
   JSONSchemaPropsOrStringArray: ({ schema, property }) => schema ?? property,
 };
 
+/** Decoders by Go type name. The numbers are protobuf field numbers in each type's message. */
 const scalarDecoders: Readonly<Record<string, (rawField: RawField) => unknown>> = {
   string: (rawField) => decodeUtf8(asBytes(rawField)),
   bool: (rawField) => rawField.value !== 0n,

@@ -16,6 +16,10 @@ const depthMax = 64;
  */
 export const writer = new ProtobufWriter();
 
+/**
+ * Runs `write` and returns its output. After an error, the partial output is discarded, so that the shared
+ * writer is empty again.
+ */
 export function bytesWrittenBy(write: () => void): Uint8Array {
   try {
     write();
@@ -63,7 +67,7 @@ export function fieldEncodingsOf(spec: MessageSpec): FieldEncodings {
   return encodings;
 }
 
-/** Returns the message of a type whose JSON is an object with the same fields. */
+/** Returns a type's message definition, unless the type has a special JSON form, such as Time or Quantity. */
 export function findPlainMessage(type: string, scope: string): MessageSpec | undefined {
   return type in scalarEncodings || type in unionConverters ? undefined : findMessage(type, scope);
 }

@@ -1,6 +1,6 @@
 import { ProtobufError, ProtobufReader, wireTypes } from '@kubelab/wire/protobuf';
 
-/** A field of a message, with its number and a varint or bytes. */
+/** An undecoded field of a protobuf message: its field number, and a varint or bytes as the value. */
 export interface RawField {
   readonly number: number;
   readonly value: bigint | Uint8Array;

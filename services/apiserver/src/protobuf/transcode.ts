@@ -23,6 +23,7 @@ export function transcodeMessage(kind: KindInfo, json: Uint8Array): Uint8Array |
   return bytesWrittenBy(() => writeObject(layout, bytes, readToken(bytes, 0, undefined)));
 }
 
+/** The precomputed data for transcoding one field of a protobuf message. */
 interface Member {
   readonly field: FieldEncoding;
   readonly name: Uint8Array;
@@ -32,14 +33,14 @@ interface Member {
   readonly nestedLayout: Layout | undefined;
   readonly isString: boolean;
   readonly isRawJson: boolean;
-  /** What Go writes if JSON omits the field. */
+  /** The encoded zero value, which Go writes if the JSON omits the field. */
   readonly zeroBytes: Uint8Array | undefined;
 }
 
 interface Layout {
-  /** In the order in which they are written. */
+  /** The message's fields, in the order in which they are written. */
   readonly members: readonly Member[];
-  /** By nameHash(). */
+  /** The same fields, indexed by the nameHash() of their JSON names. */
   readonly byNameHash: ReadonlyMap<number, readonly Member[]>;
 }
 
@@ -85,6 +86,7 @@ const startOfNull = 0x6e;
 
 function writeObject(layout: Layout, json: Buffer, object: Token): void {
   const valueTokens = new Array<Token | undefined>(layout.members.length);
+  // Tokens are linked backwards, and keys and values alternate, so `value.previous` is the key.
   for (let value = object.lastChild; value?.previous !== undefined; value = value.previous.previous) {
     const member = findMember(layout, json, value.previous);
     if (member !== undefined && json[value.start] !== startOfNull) valueTokens[member.index] = value;

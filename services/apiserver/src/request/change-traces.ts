@@ -27,7 +27,7 @@ export interface RequestHead {
 /**
  * Selects the requests whose traces are kept regardless of the sampling rate: writes by users, as opposed to
  * cluster components. As a result, `kubelab trace KIND/NAME` can explain each apply, scale and delete.
- * `perSecond` limits the cost when clients write a lot.
+ * `perSecondMax` limits the cost when clients write a lot.
  */
 export class WriteTraceSampler {
   readonly #clock: Pick<Clock, 'monotonicMs'>;

@@ -12,7 +12,7 @@ export interface ApiCall {
   readonly query: Query;
   /** The query as the client sent it, with its question mark. Absent if the transport has only `query`. */
   readonly search?: string;
-  /** Lower-case names. */
+  /** The header names are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   /**
    * All values of the Impersonate-* headers that were sent several times. `headers` joins repeated values

@@ -5,12 +5,13 @@ export type Method = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'OPT
 /** The parts of a URL, like Kubernetes' RequestInfo. */
 export type RequestInfo =
   | {
+      /** True if the path names an API resource, like Kubernetes' IsResourceRequest. */
       readonly resource: true;
       /** Kubernetes' verb: get, list, watch, create, update, patch, delete, deletecollection. */
       readonly verb: string;
       readonly group: string;
       readonly version: string;
-      /** As in the URL. The resource may not exist. */
+      /** The plural resource type from the URL, such as `pods`. That resource type may not exist. */
       readonly resourceName: string;
       readonly kind: KindInfo | undefined;
       readonly namespace: string;

@@ -7,7 +7,7 @@ import type { ApiCall, ApiReply } from './contract.js';
 import type { RequestInfo } from './request-info.js';
 import type { AcceptedWrite } from './scope.js';
 
-/** Creates trace contexts for requests that arrive without one. */
+/** The dependencies for creating trace contexts for requests that arrive without one. */
 export interface TraceDependencies {
   readonly world: World;
   readonly tracer: Tracer;

@@ -1,6 +1,6 @@
 import type { StoredObject } from './stored-object.js';
 
-/** Maximum of cached events. Watches that begin before the oldest one get 410. */
+/** The maximum number of cached events. Watches that begin before the oldest one get 410. */
 const windowEventsMax = 4_096;
 /** Maximum size of the JSON of cached events. An object needs two to four times that size in memory. */
 const windowBytesMax = 16 * 2 ** 20;
@@ -94,7 +94,7 @@ export class EventWindow {
   }
 }
 
-/** A deletion keeps the deleted object in memory. */
+/** Returns the size of the object that an event retains. For a deletion, that is the deleted object. */
 function bytesHeldBy({ current, previous }: CacheEvent): number {
   return (current ?? previous)?.bytes ?? 0;
 }

@@ -1,11 +1,13 @@
+// Defines the etcd keys under which the apiserver stores its data.
+
 import type { KindInfo } from '@kubelab/api';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Keys of everything except objects: allocations, heartbeats of apiservers, compaction. */
+/** The key prefix for everything except API objects: allocations, heartbeats of apiservers, compaction. */
 export const internalPrefix = '/kubelab';
-/** Keys of objects. They sort after the keys under `internalPrefix`. */
+/** The key prefix for API objects. Their keys sort after the keys under `internalPrefix`. */
 export const objectsPrefix = '/registry/';
 
 /**

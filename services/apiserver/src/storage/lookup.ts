@@ -19,6 +19,7 @@ export class Lookup {
 
   async list<T extends KubeObject>(kind: KindInfo, namespace?: string): Promise<readonly T[]> {
     const cache = this.#storage.cache(kind);
+    // Waiting for revision 0 waits only for the initial load.
     if (!cache.loaded) await cache.waitFor(0);
     if (cache.size === 0 || namespace === '') return [];
     return (namespace === undefined ? cache.all() : cache.page(namespace)).map(({ object }) => object as T);

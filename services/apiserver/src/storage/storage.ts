@@ -199,7 +199,10 @@ export class Storage {
     return this.#world.clock.monotonicMs();
   }
 
-  /** Begins long work. The caller awaits the returned function between steps, to let other requests run. */
+  /**
+   * Registers a long-running task. The caller awaits the returned function between steps, to let other
+   * requests run.
+   */
   beginWork(): () => Promise<void> {
     return this.#turnQueue.registerTask();
   }
@@ -269,7 +272,7 @@ export class Storage {
     return isReadAsStored(kind) || matchesStoredValue(kind, object, kv);
   }
 
-  /** Like get(), for a response: most clients want JSON, which needs no decoding. */
+  /** Like get(), but avoids decoding the object where possible, because most clients only need its JSON. */
   async read(kind: KindInfo, namespace: string, name: string): Promise<ReadObject | undefined> {
     const key = objectKeyText(kind, namespace, name);
     const { kvs } = await withStatusErrors(this.store.range({ key: Buffer.from(key) }));
@@ -328,7 +331,7 @@ export class Storage {
     };
   }
 
-  /** Rejects with RacedError if the name exists or a companion's condition fails. */
+  /** Rejects with RacedError if the name exists or an added condition of the transaction fails. */
   create(kind: KindInfo, object: KubeObject, options: WriteOptions): Promise<KubeObject> {
     return this.#put(kind, object, undefined, options);
   }
@@ -421,10 +424,10 @@ export class Storage {
   }
 
   /**
-   * Executes an operation and its companions exactly once, if the key is still at `expectedRevision`. If the
-   * response is lost, for example because the leader failed, `findAppliedRevision` checks whether the write
-   * was applied. Returns the new revision, and the start time of the successful attempt. Rejects with
-   * RacedError if a condition fails.
+   * Executes an operation and its transaction additions exactly once, if the key is still at
+   * `expectedRevision`. If the response is lost, for example because the leader failed, `findAppliedRevision`
+   * checks whether the write was applied. Returns the new revision, and the start time of the successful
+   * attempt. Rejects with RacedError if a condition fails.
    */
   async #execute(
     operation: Operation & { readonly key: Uint8Array },

@@ -7,10 +7,10 @@ const key = bytesOf(`${internalPrefix}/format`);
 export class DowngradeError extends Error {}
 
 /**
- * Writes the storage format and the Kubernetes minor version (`wanted`) to the store, if the store has no
- * such record yet or records a lower version. Returns whether this call wrote the record. Rejects with
- * NewerFormatError if a newer release of kubelab has written to the store, and with DowngradeError if the
- * store has a higher version.
+ * Writes the storage format and the Kubernetes minor version (`serverMinor`) to the store, if the store has
+ * no such record yet or records a lower version. Returns whether this call wrote the record. `recordRevision`
+ * is the record's expected revision, or 0 if no record is expected. Rejects with NewerFormatError if a newer
+ * release of kubelab has written to the store, and with DowngradeError if the store has a higher version.
  */
 export async function ensureStoreFormat(
   store: Store,

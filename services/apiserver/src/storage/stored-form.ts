@@ -7,7 +7,7 @@ import { decodeStored, encodeStored, storedText } from './stored-object.js';
 import { convertToStored, convertValues } from './version-conversion.js';
 
 /*
- * What a client reads of a custom object differs from the stored value: the object is converted, pruned and
+ * A custom object that a client reads can differ from its stored value: the object is converted, pruned and
  * defaulted. These functions may call a conversion webhook, and reject with its error.
  */
 
@@ -15,7 +15,10 @@ export function isReadAsStored({ custom, kind }: KindInfo): boolean {
   return custom === undefined && kind !== 'PersistentVolumeClaim';
 }
 
-/** For kinds that are not read as stored: whether writing `object` would leave the stored value as it is. */
+/**
+ * Used for kinds whose objects can differ from their stored values. Returns whether writing `object` would
+ * leave the stored value as it is.
+ */
 export async function matchesStoredValue(
   kind: KindInfo,
   object: KubeObject,

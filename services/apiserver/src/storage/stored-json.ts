@@ -97,7 +97,7 @@ export class WrittenValue {
   }
 }
 
-/** An object for a response. Each form is only made if the client wants it. */
+/** An object for a response, available decoded or as JSON. Each representation is computed only on demand. */
 export interface ReadObject {
   /** The caller must not change the result. */
   object(): KubeObject;

@@ -52,7 +52,7 @@ export class StoredObject {
   /** Size of its JSON in the store. */
   readonly bytes: number;
   readonly #kind: KindInfo;
-  /** At least one of the decoded object and its JSON is set, unless the object is packed. */
+  /** At least one of the decoded object and its JSON is set, unless the object is compressed. */
   #object: KubeObject | undefined;
   #json: Uint8Array | undefined;
   #rawValue: Uint8Array | undefined;
@@ -130,7 +130,7 @@ export class StoredObject {
     return this.#json;
   }
 
-  /** The JSON that this server has written, unless the object has been decoded or packed since. */
+  /** The JSON that this server has written, unless the object has been decoded or compressed since. */
   get writtenJson(): Uint8Array | undefined {
     return this.#object === undefined ? this.#json : undefined;
   }

@@ -18,7 +18,10 @@ const reloadDelayMs = 200;
 const revisionTimeoutMs = 3_000;
 /** A conversion webhook may take 30 s to respond. */
 const conversionTimeoutMs = 32_000;
-/** Maximum of events that arrive while a kind is loaded or converted. If more arrive, the cache reloads. */
+/**
+ * The maximum number of events that arrive while a kind is loaded or converted. If more arrive, the cache
+ * reloads.
+ */
 const pendingEventsMax = 20_000;
 
 export interface Subscriber {
@@ -36,9 +39,9 @@ interface PendingEvent {
 }
 
 /**
- * All objects of one kind at `revision`, updated by the feed, and the latest events. All clients' reads
- * and watches are served from here. The cache is loaded when it is first used, so callers must await
- * `waitFor` before all() and get().
+ * All objects of one kind at `revision`, updated by the feed (the etcd watch that all caches share), and the
+ * latest events. All clients' reads and watches are served from here. The cache is loaded when it is first
+ * used, so callers must await `waitFor` before all() and get().
  *
  * If a webhook converts the objects, events arrive after their conversion. If a conversion fails, watches
  * end, as in Kubernetes, and the cache is loaded again when it is next used.
@@ -163,7 +166,7 @@ export class WatchCache implements FeedListener {
   }
 
   /**
-   * Like page(), but with the objects as they were at `revision`. Returns undefined if the cache cannot know
+   * Like list(), but with the objects as they were at `revision`. Returns undefined if the cache cannot know
    * them, because it has not reached that revision, has dropped later events, or lacks objects that it cannot
    * decode.
    */
@@ -202,7 +205,7 @@ export class WatchCache implements FeedListener {
     return this.#hasConversionFailed;
   }
 
-  /** Throws Expired (410) if the window no longer contains all events after `from`. */
+  /** Throws Expired (410) if the window no longer contains all events after `afterRevision`. */
   assertRetained(afterRevision: number): void {
     if (afterRevision < this.#window.startRevision)
       throw statusErrors.expired(
@@ -211,8 +214,8 @@ export class WatchCache implements FeedListener {
   }
 
   /**
-   * Reports the events after `from`, then new ones. Throws Expired (410) if the
-   * window no longer contains them.
+   * Reports the events after `afterRevision`, then new ones. Throws Expired (410) if the window no longer
+   * contains them.
    */
   subscribe(afterRevision: number, subscriber: Subscriber): () => void {
     this.assertRetained(afterRevision);
@@ -391,7 +394,9 @@ export class WatchCache implements FeedListener {
     previous?.endDelivery();
   }
 
-  /** The objects that clients seldom read and that are not packed yet: earlier versions, and all Events. */
+  /**
+   * The objects that clients seldom read and that are not compressed yet: earlier versions, and all Events.
+   */
   coldObjects(): StoredObject[] {
     const candidates: StoredObject[] = [];
     for (const { previous } of this.#window.events)

@@ -1,7 +1,7 @@
 import { getField } from '@kubelab/api';
 
 /**
- * What is needed to rewrite links in the HTML pages and redirects of a server behind `/proxy/`
+ * The context for rewriting links in the HTML pages and redirects of a server behind `/proxy/`
  * (apimachinery's util/proxy/transport.go). A link such as `/style.css` would point at the apiserver itself,
  * so the proxy prefix is added to the link. Relative links work unchanged.
  */

@@ -32,7 +32,10 @@ export function upgradeProtocol(request: IncomingMessage): UpgradeRequest['proto
   return upgradeHeader === 'websocket' ? 'websocket' : upgradeHeader === 'spdy/3.1' ? 'spdy' : 'other';
 }
 
-/** Upgrades the connection, or returns an error response. It closes `upgrade` at the end in either case. */
+/**
+ * Upgrades the connection, or returns an error response. `upgrade` is the backend side: the kubelet's stream
+ * or the proxied server's connection. It is closed at the end in either case.
+ */
 export async function serveUpgrade(
   world: World,
   client: UpgradeRequest,

@@ -79,7 +79,7 @@ export async function handleRequest(
 
 let requestCount = 0;
 
-/** Records a request. The returned function records its response. */
+/** Records a request in the telemetry's message log. The returned function records its response. */
 function recordRequest(
   options: HttpsOptions,
   head: ApiRequestHead,

@@ -7,8 +7,9 @@ const encodedChunks = new WeakMap<Uint8Array, Uint8Array>();
 const lineEnd = '\r\n';
 
 /**
- * Makes this module frame the response's chunks instead of Node.js. Each chunk is then a single buffer
- * instead of four pieces, and all watchers of an event share it. Call this after the headers were sent.
+ * Turns off Node.js' chunk framing, so that the caller can frame chunks with encodeChunk(). Each chunk is
+ * then a single buffer instead of four pieces, and all watchers of an event share it. Call this after the
+ * headers were sent.
  */
 export function useManualChunking(response: ServerResponse): void {
   response.chunkedEncoding = false;

@@ -45,6 +45,7 @@ export interface HttpsOptions {
   readonly address: Address;
   readonly tls: TlsMaterial;
   readonly name: string;
+  /** Records requests and responses for later inspection. */
   readonly messages: MessageCollector;
   readonly tracer: Tracer;
   readonly changes: WriteTraceSampler;

@@ -22,7 +22,10 @@ const changeLengthMax = 200;
 /** Larger requests are only shown if they are JSON, because YAML is slow to parse. */
 const nonJsonBytesMax = 32 * 1024;
 
-/** A response of `api.request`. Only the head and the payload are sent. */
+/**
+ * A response of the wire method `api.request`. `served` has the request and its store writes for inspection,
+ * and is not sent to the client.
+ */
 export interface WireResponse extends Message {
   readonly served?: ApiReply['served'];
 }

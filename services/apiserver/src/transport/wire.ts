@@ -43,6 +43,7 @@ export function createWireService(
   const handler: ApiHandler = (call) =>
     call.headers.authorization === undefined ? handleAuthenticated(call) : handleWithToken(call);
   return {
+    // For recorded messages, `describe` supplies a short summary and `reveal` decodes the full content.
     describe: describeApiMessage,
     reveal: wireMessageContent,
     unary: {

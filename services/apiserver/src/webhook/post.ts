@@ -3,8 +3,7 @@ import type { Lookup } from '../storage/lookup.js';
 import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-caller.js';
 
 /**
- * The address of a webhook. Admission configurations and
- * CustomResourceDefinitions contain it in the same form.
+ * The address of a webhook. Admission webhook configurations and CustomResourceDefinitions share this format.
  */
 export interface ClientConfig {
   readonly url?: string;
@@ -20,6 +19,7 @@ export interface ClientConfig {
 
 export interface WebhookDependencies {
   readonly callWebhook: WebhookCaller;
+  /** Reads the webhook's Service and its EndpointSlices. */
   readonly lookup: Lookup;
 }
 
@@ -117,13 +117,14 @@ function failureMessage({ code, text, contentType = 'text/plain' }: WebhookReply
   const knownMessage = statusMessage(text) ?? messagesByStatusCode[code];
   if (knownMessage !== undefined) return knownMessage;
   const detail = contentType.startsWith('text/') ? text.slice(0, 2048).trim() : 'unknown';
+  // For these status codes, client-go uses the response body as the message.
   if ([403, 406, 415].includes(code)) return detail;
   return code >= 500
     ? `an error on the server (${JSON.stringify(detail)}) has prevented the request from succeeding`
     : `the server responded with the status code ${code} but did not return more information`;
 }
 
-/** Returns the message if the text is the Status of a failure. */
+/** Returns the message if the text is a JSON `Status` object that reports a failure. */
 function statusMessage(text: string): string | undefined {
   try {
     const { kind, status, message = '' } = JSON.parse(text);

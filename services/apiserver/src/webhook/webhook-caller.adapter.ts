@@ -11,11 +11,14 @@ import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-calle
 
 /** Maximum size of a response. */
 const responseBytesMax = 8 * 1024 * 1024;
-/** Beyond this number, the oldest pool is closed. */
+/** If there are more connection pools than this, the oldest pool is closed. */
 const poolsMax = 200;
-/** A busy connection is replaced after this time, because a host name may lead to another address. */
+/**
+ * A pool is replaced after this time even if it is in use, because the webhook's host name may now resolve to
+ * a different address.
+ */
 const poolAgeMaxMs = 60_000;
-/** The longest timeout of a webhook. */
+/** Limits the TLS handshake. It equals the highest timeout that a webhook may configure. */
 const connectTimeoutMs = 30_000;
 
 /** Opens a connection without TLS. */
@@ -60,7 +63,7 @@ export class WebhookConnections {
         await this.#batcher.join();
         return reply;
       } catch (error) {
-        // The other connections probably lead to the same dead server.
+        // The server may be down, so the pool's other connections are closed too.
         this.#closePool(pool);
         if (attempt > 1 || !(error instanceof StaleConnectionError)) throw error;
       }

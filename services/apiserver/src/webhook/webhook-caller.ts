@@ -1,4 +1,4 @@
-/** The address of a webhook, and the certificate authority that it must use. */
+/** The address of a webhook, and the CAs against which its serving certificate is verified. */
 export interface WebhookTarget {
   /** The complete URL with `?timeout=10s`, as it appears in errors. */
   readonly url: string;

@@ -35,10 +35,11 @@ t.test('admission', async (t) => {
 
   t.test('a new cluster has the default classes, service accounts and flow control objects', async (t) => {
     const priorityClassesPath = '/apis/scheduling.k8s.io/v1/priorityclasses';
+    // `at()` reads a field of the response body by its dotted path.
     t.equal((await call('GET', `${priorityClassesPath}/system-node-critical`)).at('value'), 2_000_001_000);
     t.equal((await call('GET', `${defaultNamespacePath}/serviceaccounts/default`)).code, 200);
     const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
-    await eventually('flow schemas', async () => {
+    await eventually("the default FlowSchemas exist", async () => {
       const { json } = await call('GET', `${flowControlPath}/flowschemas`);
       return (
         JSON.stringify(json).split('"FlowSchema"').length >= 13 || JSON.stringify(json).includes('catch-all')
@@ -170,7 +171,7 @@ t.test('admission', async (t) => {
       '403 pods "x" is forbidden: the integer value of priority (7) must not be provided in pod spec; priority admission controller computed -5 from the given PriorityClass name',
     );
     await call('DELETE', `${priorityClassesPath}/low`);
-    await eventually('no default class', async () => {
+    await eventually("admission no longer applies the deleted class", async () => {
       const response = await call('POST', podsPath(), { body: makePod('x'), query: dryRun });
       return response.at('spec.priority') === 0;
     });
@@ -223,7 +224,7 @@ t.test('admission', async (t) => {
       metadata: { name: 'x' },
       spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } } },
     };
-    await eventually('the default ingress class', async () => {
+    await eventually("admission applies the default IngressClass", async () => {
       const response = await call('POST', `${networkingPath}/namespaces/default/ingresses`, {
         body: ingress,
         query: dryRun,
@@ -322,6 +323,7 @@ t.test('admission', async (t) => {
       );
     // 0x0c is the DER tag of a UTF8String.
     const groupAttribute = (name: string) => organizationAttribute(encodeTlv(0x0c, Buffer.from(name)));
+    // Each row has a CSR subject (a list of attribute sets) and the group for which it is rejected, if any.
     for (const [subject, expected] of [
       [[[groupAttribute('a')], [groupAttribute(mastersGroup)]], mastersGroup],
       [[[groupAttribute('a'), groupAttribute(mastersGroup)]], mastersGroup],

@@ -242,14 +242,14 @@ const ruleAsGoJson = (Rule: string, MessageExpression = '') =>
     FieldPath: '',
     OptionalOldSelf: null,
   }).replaceAll('>', '\\u003e');
-/** An error of the compiler, which points at the column. */
+/** Builds the expected compiler error, with a caret under the given column. */
 const compileErrorAt = (rule: string, column: number, reason: string) =>
   invalidRuleError(
     rule,
     `compilation failed: ERROR: <input>:1:${column}: ${reason}\n | ${rule}\n | ${'.'.repeat(column - 1)}^`,
   );
 
-/** Invalid rules, which make the apiserver reject the CRD. */
+/** Rules that do not compile, with the position and text of the compiler's error. */
 const uncompilableRules: readonly (readonly [rule: string, column: number, why: string])[] = [
   ['"x".matches("(")', 13, 'invalid matches argument'],
   [
@@ -277,6 +277,10 @@ const uncompilableRules: readonly (readonly [rule: string, column: number, why: 
   ['self.a # 1', 8, "Syntax error: token recognition error at: '#'"],
 ];
 
+/**
+ * All rules that make the apiserver reject a CRD, including those that compile but are invalid for another
+ * reason.
+ */
 const rejectedRules: readonly (readonly [rule: string, expected: string, more?: Partial<Rule>])[] = [
   ...uncompilableRules.map(([rule, column, reason]) => [rule, compileErrorAt(rule, column, reason)] as const),
   ['self.a', invalidRuleError('self.a', 'cel expression must evaluate to a bool')],
@@ -384,7 +388,7 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
   ]);
 });
 
-t.test('an expression that takes too long is interrupted', async (t) => {
+t.test('evaluation stops when an expression exceeds the cost limit', async (t) => {
   const l = Array.from({ length: 3000 }, (_, index) => index);
   const costLimitError =
     /^spec: Invalid value: "object": 'operation cancelled: actual cost limit exceeded': no further validation rules will be run due to call cost exceeds limit for rule: /;
@@ -420,7 +424,7 @@ t.test('all rules of an object share one cost limit', async (t) => {
   t.match(errors[0]?.message, /running out of cost budget/);
 });
 
-t.test('rules that could take too long are refused', async (t) => {
+t.test('rules whose estimated cost exceeds the budget are rejected', async (t) => {
   const costErrorsOf = (listSchema: Schema, rule: string) => {
     const spec: Schema = {
       type: 'object',

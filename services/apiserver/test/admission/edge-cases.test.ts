@@ -87,7 +87,7 @@ t.test('a RuntimeClass compares overheads by value, and drops redundant tolerati
   t.match(await dryRunPod('runtimeClassName: a, overhead: {memory: 1}'), "Overhead doesn't match");
 });
 
-t.test('mountable secrets also limit init and ephemeral containers', async (t) => {
+t.test('enforce-mountable-secrets also applies to init and ephemeral containers', async (t) => {
   await create(
     `${namespacePath}/serviceaccounts`,
     "metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}",
@@ -187,7 +187,7 @@ t.test('the selectors of access reviews are checked', async (t) => {
   t.match(await reviewAccess('fieldSelector: {rawSelector: a}'), 'fieldSelector ignored due to parse error');
 });
 
-t.test('parameters need read permission, and a missing parameter denies even with Warn', async (t) => {
+t.test('a policy\'s author needs read access to its params, and missing params deny even with Warn', async (t) => {
   const [rbacPath, ada] = ['/apis/rbac.authorization.k8s.io/v1', { name: 'ada', groups: [] }];
   await create(
     `${rbacPath}/clusterroles`,

@@ -17,7 +17,10 @@ const ruleForCreates = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CRE
 const hpasPath = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
 const setLabel = (key: string, value: string) =>
   `Object{metadata: Object.metadata{labels: {"${key}": ${value}}}}`;
-/** Appends a letter to the value of `seen`, so that it shows the order and number of calls. */
+/**
+ * Returns a mutation that appends a letter to the ConfigMap's `data.seen`, which thereby records the order in
+ * which mutations ran.
+ */
 const appendToSeen = (letter: string) =>
   `Object{data: {"seen": (has(object.data) && has(object.data.seen) ? object.data.seen : "") + "${letter}"}}`;
 const scaleTargetRef = { kind: 'Deployment', name: 'web', apiVersion: 'apps/v1' };
@@ -195,6 +198,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
     patchResponse([{ op: 'add', path: '/data/hook', value: `saw ${String(pick(object, 'data.copy'))}` }]),
   );
   await createObject(configMapsPath, { metadata: { name: 'params' }, data: { x: 'p' } });
+  // The webhook selects only case 10, the last entry of `policyCases`.
   await createObject(mutatingConfigsPath, {
     metadata: { name: 'test' },
     webhooks: [makeWebhook('copies', { objectSelector: { matchLabels: { row: '10' } } })],

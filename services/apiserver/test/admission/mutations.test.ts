@@ -35,6 +35,10 @@ const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
 const conversionError = 'error applying patch: failed to convert patch object to typed object';
 
+/**
+ * Three nested loops over this list produce 1,331 long strings, which together exceed the size limit of a
+ * result.
+ */
 const elevenItemList = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]';
 
 /**
@@ -115,9 +119,9 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     `${conversionError}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
   ],
   ['a result that is not an object', '"text"', 'error', 'must evaluate to Object but got string'],
-  ['a part of an object', 'Object.spec{}', 'error', 'must evaluate to Object but got Object.spec'],
+  ["a result of a nested type instead of Object", 'Object.spec{}', 'error', 'must evaluate to Object but got Object.spec'],
   [
-    'an error of the expression',
+    "an evaluation error",
     'Object{spec: Object.spec{replicas: object.spec.none}}',
     'error',
     "expression 'Object{spec: Object.spec{replicas: object.spec.none}}' resulted in error: no such key: none",
@@ -194,7 +198,7 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     'must evaluate to Object but got JSONPatch',
   ],
   [
-    'a result that is larger than any object',
+    "a result that exceeds the size limit",
     `Object{data: ${elevenItemList}.map(a, ${elevenItemList}.map(b, ${elevenItemList}.map(c, "${'x'.repeat(5_000)}")))}`,
     'error',
     'values with more than 5000000 parts',

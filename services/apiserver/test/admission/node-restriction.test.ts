@@ -98,7 +98,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     );
   });
 
-  t.test('mirror pods must not refer to other objects', async (t) => {
+  t.test('a kubelet may create only mirror pods that its Node owns and that use no Secrets or PVCs', async (t) => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
     const createMirrorPod = (overrides: { owners?: object[]; mirror?: boolean; spec?: object }) =>
       call('POST', podsPath, {

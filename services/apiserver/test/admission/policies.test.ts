@@ -36,6 +36,7 @@ const makePolicy = (spec: object): ValidatingAdmissionPolicy => ({
 
 t.test('a policy accepts or denies an object', async (t) => {
   const object = { metadata: { name: 'x' }, spec: { replicas: 7, image: 'a:1' } };
+  // Each case has a title, a policy spec, and the expected denials as "<reason> <message>".
   const cases: readonly [string, object, readonly string[]][] = [
     ['a true expression', { validations: [{ expression: 'object.spec.replicas <= 7' }] }, []],
     [
@@ -315,7 +316,7 @@ t.test('policies and bindings', async (t) => {
       body: makeConfigMap('lax', { bad: 'x' }),
       query: dryRun,
     });
-    t.equal(unlabelledResponse.code, 201, 'the binding narrows the policy');
+    t.equal(unlabelledResponse.code, 201, 'the Deny binding ignores objects without its label');
   });
 
   t.test('a binding selects parameters by name, and can deny requests if they are missing', async (t) => {
@@ -380,7 +381,7 @@ t.test('policies and bindings', async (t) => {
     });
   });
 
-  t.test('rules that do not compile are not stored', async (t) => {
+  t.test('a policy with an invalid expression or a missing field is rejected', async (t) => {
     const cases: readonly [object, RegExp][] = [
       [
         { validations: [{ expression: 'object.' }] },

@@ -43,7 +43,7 @@ async function createQuota(
 const readUsage = async (server: TestServer, name: string) =>
   (await server.call('GET', `${namespacePath}/resourcequotas/${name}`)).at('status.used');
 
-t.test("quotas charge resources, and their errors match Kubernetes' messages", async (t) => {
+t.test("quotas count the usage of new objects, and their errors match Kubernetes' messages", async (t) => {
   const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
@@ -130,6 +130,7 @@ t.test('a quota with scopes applies only to matching pods', async (t) => {
     { ...onePodLimit, scopeSelector: { matchExpressions } },
     { pods: '1' },
   );
+  // Returns 'made' if the pod is admitted, and otherwise the name of the exceeded quota.
   const dryRunPod = async (body: object) => {
     const response = await server.call('POST', `${namespacePath}/pods`, { body, query: { dryRun: 'All' } });
     return response.code === 201 ? 'made' : /exceeded quota: (\w+)/.exec(String(response.at('message')))?.[1];

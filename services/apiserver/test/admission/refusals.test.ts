@@ -39,7 +39,7 @@ t.test('privileged containers can be forbidden', async (t) => {
   t.equal(rejection.at('details.causes.0.field'), 'spec.initContainers[0].securityContext.privileged');
 });
 
-t.test('owner references need permission to delete the object, or to finalize its owner', async (t) => {
+t.test('changing ownerReferences or setting blockOwnerDeletion needs extra permissions', async (t) => {
   const rules = [{ apiGroups: [''], resources: ['configmaps'], verbs: ['create', 'patch'] }];
   await create(`${rbacPath}/roles`, 'writer', { rules });
   await create(`${rbacPath}/rolebindings`, 'writer', {

@@ -19,6 +19,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     for (const folder of [pkiDirectory, otherCaDirectory]) rmSync(folder, { recursive: true, force: true });
   });
   const subject = { name: 'hook', hosts: ['hook.default.svc'], commonName: 'hook', organizations: [] };
+  // Each call creates a separate CA (ca.crt) and a serving certificate (hook.crt and hook.key).
   await ensurePki(world, pkiDirectory, [subject]);
   await ensurePki(world, otherCaDirectory, [subject]);
   const readPem = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
@@ -121,6 +122,8 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   const hosts = ['127.0.0.1', 'localhost'];
   await ensurePki(world, pkiDirectory, [{ name: 'hook', hosts, commonName: 'hook', organizations: [] }]);
   const pkiPath = (name: string) => join(pkiDirectory, name);
+  // This script prints its port. Its /label path adds an annotation, and its /check path rejects objects with
+  // the label `refuse`, with status 418.
   const webhookScript = fileURLToPath(new URL('webhook-main.js', import.meta.url));
   const child = spawn(process.execPath, [webhookScript, pkiPath('hook.key'), pkiPath('hook.crt')], {
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -13,7 +13,8 @@ import {
 
 /**
  * Tests the content of the admission requests that webhooks and policies receive, including the API version
- * of the objects.
+ * of the objects. The webhooks are fakes: `makeWebhook('x')` is called at the path /x, `hooks.handlers` sets
+ * the response for a path, and `hooks.calls` records the calls.
  */
 
 const podsPath = '/api/v1/namespaces/default/pods';
@@ -35,6 +36,7 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
       { command: 'ls', container: 'c', stdout: 'true', stdin: 'false' },
       { kind: 'PodExecOptions', apiVersion: 'v1', stdout: true, container: 'c', command: ['ls'] },
     ],
+    // Each case has a path, a query, and the options object that the webhook must receive.
     [`${podsPath}/web/attach`, { tty: '1' }, { kind: 'PodAttachOptions', apiVersion: 'v1', tty: true }],
     [
       `${podsPath}/web/portforward`,
@@ -126,6 +128,8 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     await call('PUT', `${deploymentsPath}/web/scale`, { body: scale, query: { dryRun: 'All' } });
     return hooks.calledPaths().join() === '/changes,/sees';
   });
+  // Each case below has a method, a path, a body, and the admission request that the validating webhook must
+  // receive.
   const annotations = { seen: 'yes' };
   const cases: readonly (readonly ['POST' | 'PUT', string, object, object])[] = [
     [

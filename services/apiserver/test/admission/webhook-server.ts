@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { ensurePki } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 
+/** A real HTTPS server that tests use as a webhook. */
 export interface WebhookServer {
   readonly url: string;
   /** The CA certificate as base64-encoded PEM. */
@@ -12,6 +13,7 @@ export interface WebhookServer {
   /** Stops listening, to simulate an outage. open() listens on the same port again. */
   close(): Promise<void>;
   open(): Promise<void>;
+  /** Stops listening and deletes the temporary certificates. */
   dispose(): Promise<void>;
 }
 

@@ -20,7 +20,10 @@ type AdmissionReply = { allowed: boolean } & Record<string, unknown>;
 
 export class FakeWebhooks {
   readonly calls: RecordedCall[] = [];
-  /** Responses by the path of the webhook's URL. */
+  /**
+   * Handlers by the path of the webhook's URL. A returned Error makes the call fail, and a string is sent as
+   * the raw body. A path without a handler allows the request.
+   */
   readonly handlers = new Map<
     string,
     (request: Record<string, unknown>) => AdmissionReply | Error | string
@@ -85,6 +88,10 @@ export async function serverWithFakeWebhooks(): Promise<{ server: TestServer; ho
  */
 const probeWebhook = makeWebhook('heard', { objectSelector: { matchLabels: { heard: 'x' } } });
 
+/**
+ * Repeats a dry-run create of the probe object until the probe webhook is called, or is no longer called, as
+ * `isExpected` requires.
+ */
 async function waitForProbe(
   { call }: TestServer,
   isExpected: (wasCalled: boolean) => boolean,

@@ -1,3 +1,6 @@
+// Tests admission webhooks with fakes: `makeWebhook('x')` matches ConfigMaps and is called at the path /x,
+// `hooks.handlers` sets the response for a path, and `hooks.calls` records the calls.
+
 import t from 'tap';
 import { eventually, pick, startReadyServer } from '../harness.js';
 import {
@@ -166,7 +169,7 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
   t.strictSame(hooks.calledPaths(), [], 'webhook configurations are exempt');
 });
 
-t.test('failurePolicy applies if a match condition fails', async (t) => {
+t.test('failurePolicy applies if a match condition cannot be evaluated', async (t) => {
   const { server, hooks } = await serverWithFakeWebhooks();
   const withCondition = (expression: string) => ({ matchConditions: [{ name: 'c', expression }] });
   await configureWebhooks(server, validatingConfigsPath, [
@@ -183,7 +186,7 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
   t.strictSame(hooks.calledPaths(), []);
 });
 
-t.test('failurePolicy applies if a webhook does not respond', async (t) => {
+t.test('failurePolicy applies if a webhook is unreachable or its response is invalid', async (t) => {
   const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   await configureWebhooks(server, validatingConfigsPath, [makeWebhook('strict')]);
@@ -267,6 +270,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(invalidPod.code, 422, 'the mutated object is validated');
+  // The patch is "no" in base64, which is not valid JSON.
   hooks.handlers.set('/second', () => ({ allowed: true, patchType: 'JSONPatch', patch: 'bm8=' }));
   const invalidPatch = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },

@@ -64,6 +64,7 @@ t.test('HTTPS and wire requests are audited, and requests succeed even if the au
     telemetry: silentTelemetry(world, 'scheduler', 'scheduler-0'),
     links: createLinks(),
   };
+  // "Wire" is kubelab's internal RPC protocol, which components use instead of HTTPS.
   const wireClient = connectApiserver(context, { addresses: [apiserver.address], tls });
   const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
   const httpsClient = httpsTransport({
@@ -95,7 +96,7 @@ t.test('HTTPS and wire requests are audited, and requests succeed even if the au
   t.match((await server.call('GET', '/metrics')).text, 'apiserver_audit_error_total{plugin="log"} 1');
 });
 
-t.test('a full log is rotated, and only its own old backups are deleted', async (t) => {
+t.test('a full log is rotated, old backups are deleted, and unrelated files are kept', async (t) => {
   const folder = t.testdir({ 'audit-2001-01-01T00-00-00.000.log': '', 'audit-notes.log': 'notes' });
   const log = new AuditLogFile(createRealWorld({ host: 'test' }), `${folder}/audit.log`, {
     bytesMax: 4,

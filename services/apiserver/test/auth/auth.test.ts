@@ -17,7 +17,8 @@ const makePod = (name: string, extraSpec: object = {}) => ({
 
 t.test('the default roles apply once the apiserver is ready, even with delayed watch events', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  // This delays each watch response, so the objects that are written at start arrive a second or two late.
+  // The delay applies to each watch response and adds up, so the last default roles reach the apiserver's
+  // cache a second or two late.
   store.watchDelayMs = 5;
   const server = await startReadyServer(store);
   t.teardown(() => server.stop());
@@ -83,7 +84,7 @@ t.test('authorization', async (t) => {
     );
   });
 
-  t.test('a Role applies to its namespace and to the resource names in it', async (t) => {
+  t.test('a Role grants access only in its namespace, and only to its resourceNames', async (t) => {
     const rules = [
       {
         apiGroups: [''],
@@ -284,7 +285,7 @@ t.test('authorization', async (t) => {
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
     const readSecret = (caller: UserInfo) =>
       call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: caller });
-    await eventually('the pod is known', async () => (await readSecret(node)).code === 200);
+    await eventually("the node authorizer has seen the pod", async () => (await readSecret(node)).code === 200);
     t.equal((await readSecret(otherNode)).code, 403);
     t.equal((await call('DELETE', `${podsPath}/p`, { user: otherNode })).code, 403);
     const nodeObject = { metadata: { name: 'node-1' } };
@@ -296,7 +297,7 @@ t.test('authorization', async (t) => {
     });
   });
 
-  t.test('impersonation: users and permissions', async (t) => {
+  t.test('impersonation headers set the user and groups, and require the impersonate permission', async (t) => {
     const selfReviewPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
     const impersonate = (headers: Record<string, string | string[]>, caller?: UserInfo) =>
       call('POST', selfReviewPath, { headers, body: {}, ...(caller === undefined ? {} : { user: caller }) });
@@ -398,7 +399,7 @@ t.test('authorization', async (t) => {
   });
 });
 
-t.test('a rule may be covered by several other rules together', async (t) => {
+t.test('missingPermissions returns the requested permissions that the granted rules do not cover', async (t) => {
   const makeRule = (apiGroups: string[], resources: string[], verbs: string[], resourceNames?: string[]) => ({
     apiGroups,
     resources,

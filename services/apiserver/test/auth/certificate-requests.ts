@@ -25,7 +25,10 @@ export function encodeInAllStringTypes(text: string): Readonly<Record<string, Bu
   };
 }
 
-/** Attributes of a subject: organization is 2.5.4.10, and common name is 2.5.4.3. */
+/**
+ * Encodes a subject attribute as a SEQUENCE (0x30) of an OID (0x06) and a value. The OID is 2.5.4.10 for the
+ * organization, and 2.5.4.3 for the common name.
+ */
 export const organizationAttribute = (value: Uint8Array) =>
   encodeTlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x0a]), value);
 
@@ -38,6 +41,8 @@ export function createCsr(subject: readonly (readonly Uint8Array[])[]): {
   readonly keyPem: string;
 } {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  // The DER tags are 0x30 SEQUENCE, 0x31 SET, 0x02 INTEGER (the version), 0xa0 (the empty attribute list) and
+  // 0x03 BIT STRING.
   const name = encodeTlv(0x30, ...subject.map((set) => encodeTlv(0x31, ...set)));
   const spki = publicKey.export({ type: 'spki', format: 'der' });
   const requestInfo = encodeTlv(0x30, Buffer.from([0x02, 0x01, 0x00]), name, spki, encodeTlv(0xa0));

@@ -29,6 +29,7 @@ t.test('after a key rotation, an apiserver still accepts tokens signed with the 
     await requestToken(oldKeyServer, 'robot'),
     await requestToken(newKeyServer, 'robot'),
   ];
+  // `whoami` creates a SelfSubjectReview, so 201 means that the token was accepted.
   t.equal((await whoami(newKeyServer, firstToken)).code, 201, 'a token of the previous key is accepted');
   t.equal((await whoami(newKeyServer, secondToken)).code, 201);
   t.equal((await whoami(oldKeyServer, secondToken)).code, 401, 'an apiserver without the new key rejects it');
@@ -118,6 +119,7 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
         : { isValid: false as const, reason: 'unknown' },
   };
   const cases: readonly (readonly [Partial<Credentials>, unknown])[] = [
+    // Each case has credentials and the expected user, which is undefined if authentication must fail.
     [{ certificate: ann, authorization: 'Bearer good' }, ann],
     [{ certificate: ann, authorization: 'Bearer bad' }, ann],
     [{ authorization: 'Bearer good' }, bob],

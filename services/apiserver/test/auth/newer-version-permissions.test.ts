@@ -11,7 +11,7 @@ const certificatesPath = '/apis/certificates.k8s.io/v1';
 const signerName = 'example.com/pods';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
-t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
+t.test('authorization rules of the features added in Kubernetes 1.36 and 1.37', async (t) => {
   const server = await startServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
@@ -145,6 +145,8 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
       200,
     );
 
+    // Signs the CSR and writes the certificate into the request's status. Returns the error message, or
+    // undefined on success.
     const issueCertificate = async (csrPem: string, user = signer, durationMs = 7_200_000) => {
       const certificateChain = await signRequest(authority, csrPem, {
         usages: [],

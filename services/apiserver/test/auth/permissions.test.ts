@@ -6,8 +6,9 @@ import { eventually, startReadyServer } from '../harness.js';
 /**
  * Tests the default permissions of a new cluster. Each line of `permissionTable` has the form `identity:
  * verbs: resources: yes|no` and tests every verb with every resource. A resource is
- * `group/resource/subresource`, where `-` is the core group, optionally with ` @namespace` or ` #name`. Paths
- * begin with `/`.
+ * `group/resource/subresource`, where `-` is the core group, optionally with a namespace and a name, as in
+ * `-/secrets@team#mounted`. Non-resource paths begin with `/`. The identities `endpoint`, `chaos` and
+ * `history` are kubelab's own components, and `member` is an etcd member.
  */
 const identities: Readonly<Record<string, { user: string; groups: readonly string[] }>> = {
   anybody: { user: 'ann', groups: ['system:authenticated'] },
@@ -207,6 +208,7 @@ function reviewSpec(verb: string, target: string): object {
   return { resourceAttributes: { ...parts, verb, group: parts.group === '-' ? '' : parts.group } };
 }
 
+/** The test binds this pod to node-1, which may then read the objects that the pod refers to. */
 const pod = {
   metadata: { name: 'mine' },
   spec: {

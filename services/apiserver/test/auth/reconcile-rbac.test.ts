@@ -29,7 +29,7 @@ const makeBinding = (name: string, users: readonly string[], annotations: Record
     subjects: users.map((user) => ({ kind: 'User', name: user, apiGroup: 'rbac.authorization.k8s.io' })),
   }) satisfies ClusterRoleBinding;
 
-t.test('a line of a role table is parsed into a rule', (t) => {
+t.test('parseRule converts the compact rule notation into a PolicyRule', (t) => {
   t.strictSame(parseRule('read | - | pods pods/log'), {
     apiGroups: [''],
     resources: ['pods', 'pods/log'],
@@ -48,7 +48,7 @@ t.test('a line of a role table is parsed into a rule', (t) => {
   t.end();
 });
 
-t.test('missing rules are added, additional ones kept, and protected roles not changed', (t) => {
+t.test('missing rules are added, extra rules are kept, and autoupdate=false prevents changes', (t) => {
   const defaultRole = makeRole(['read | - | pods', 'get | - | nodes']);
   const partialRole = makeRole(['get | - | pods', 'get | - | secrets']);
   t.strictSame(reconcileRole(partialRole, defaultRole).rules, [
@@ -87,6 +87,8 @@ t.test('permissions that an earlier release granted are revoked, and no others',
 
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   const firstServer = await startReadyServer(store);
+  // An earlier release bound kubelab's fault injection service (chaos-0) to the admin role. The test
+  // recreates that binding.
   const chaosSubject = { kind: 'User', name: 'kubelab:chaos-0', apiGroup: 'rbac.authorization.k8s.io' };
   const createBinding = (body: object) =>
     firstServer.call('POST', `${rbacPath}/clusterrolebindings`, {

@@ -51,6 +51,10 @@ export function sendRequest(
 }
 
 export const whoamiPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+/**
+ * Creates a SelfSubjectReview with the token. The status is 201 if the token is accepted, and 401 if it is
+ * invalid.
+ */
 export const whoami = (server: TestServer, token?: string) =>
   sendRequest(server, whoamiPath, { method: 'POST', body: {}, ...(token === undefined ? {} : { token }) });
 export const serviceAccountsPath = '/api/v1/namespaces/default/serviceaccounts';

@@ -1,3 +1,6 @@
+// Tests bearer tokens. `whoami` creates a SelfSubjectReview with a token, so 201 means that the token was
+// accepted.
+
 import { createHmac } from 'node:crypto';
 import {
   generateSigningKeyPem,
@@ -104,6 +107,8 @@ t.test('tokens of service accounts', async (t) => {
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n' } } });
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'n' } } });
     const token = await requestToken(server, 'robot', {
+      // 3607 seconds is the lifetime of the token that admission adds to pods. The apiserver extends such
+      // tokens to one year.
       expirationSeconds: 3607,
       boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: podUid },
     });
@@ -113,7 +118,7 @@ t.test('tokens of service accounts', async (t) => {
       'authentication.kubernetes.io/node-name': ['n'],
     });
     const claims = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
-    t.equal(claims.exp - claims.iat, 365 * 86_400, 'extended for clients that never reload the token');
+    t.equal(claims.exp - claims.iat, 365 * 86_400, 'the lifetime is extended for clients that never reload it');
     t.equal(claims['kubernetes.io'].warnafter - claims.iat, 3607);
     await createServiceAccount(server, 'second');
     const wrongAccountResponse = await call('POST', `${serviceAccountsPath}/second/token`, {
@@ -312,7 +317,7 @@ t.test('tokens of service accounts', async (t) => {
   t.test('requests without credentials are anonymous', async (t) => {
     const headers = { authorization: 'Basic YTpi' };
     const version = await sendRequest(server, '/version', { headers });
-    t.equal(version.code, 200, 'another scheme counts as anonymous');
+    t.equal(version.code, 200, 'Basic authentication is treated as anonymous');
     const response = await sendRequest(server, '/api/v1/pods');
     t.equal(response.code, 403);
     t.match(response.at('message'), /User "system:anonymous" cannot list resource "pods"/);

@@ -15,6 +15,8 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     'x-kubernetes-validations': [{ rule: 'self != 1234567890123456780' }],
   };
   const set = { type: 'array', items: int64Schema, 'x-kubernetes-list-type': 'set' };
+  // 'LARGE' is a placeholder that is replaced in the JSON text below, because a JavaScript number would lose
+  // digits.
   const byDefault = { ...int64Schema, default: 'LARGE', enum: ['LARGE', 7] };
   const properties = { spec: { type: 'object', properties: { id, set, byDefault } } };
   const names = { plural: 'things', singular: 'thing', kind: 'Thing' };
@@ -111,7 +113,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     yaml.replace(largeInt, largeIntPlusOne),
     applyOptions,
   );
-  t.equal(secondApply.at('metadata.resourceVersion'), revision, 'an equal write changes nothing');
+  t.equal(secondApply.at('metadata.resourceVersion'), revision, 'applying the same value again is a no-op');
 
   const secondServer = await startReadyServer(server.store, 'apiserver-1', server.tokens);
   t.teardown(() => secondServer.stop());

@@ -46,6 +46,7 @@ function withoutZeros(value: unknown): unknown {
 
 function sampleOf(kind: KindInfo): Record<string, unknown> {
   const sample = samples[`${groupVersionOf(kind)} ${kind.kind}`] ?? samples[kind.kind] ?? {};
+  // A sample also carries its expected table output (`headers` and `cells`), which is not part of the object.
   const { name = 'sample', headers: _headers, cells: _cells, ...fields } = sample;
   return { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name }, ...fields };
 }
@@ -172,7 +173,7 @@ t.test(
   },
 );
 
-t.test('the sample of every kind keeps all fields', async (t) => {
+t.test('a sample object of every kind survives a protobuf round trip', async (t) => {
   for (const kind of kinds) {
     const { object } = decodeObject(kind, sampleOf(kind));
     const bytes = encodeProtobuf(object);
@@ -182,7 +183,10 @@ t.test('the sample of every kind keeps all fields', async (t) => {
   }
 });
 
-/** Yields the events of a stream of frames, even if frames are split between chunks. */
+/**
+ * Yields the events of a protobuf watch. Each frame is a 4-byte length and a WatchEvent (field 1 is the type,
+ * field 2 the object), and may span several chunks.
+ */
 async function* decodeWatchFrames(stream: AsyncIterable<{ readonly bytes: Uint8Array }>) {
   let unreadBytes = Buffer.alloc(0);
   for await (const { bytes } of stream) {
@@ -270,7 +274,7 @@ t.test('a server responds in protobuf', async (t) => {
     t.strictSame(withoutZeros(decodeProtobuf(notFoundResponse.bytes)), withoutZeros(jsonResponse.json));
   });
 
-  await t.test('the response has the preferred format of the client that the server supports', async (t) => {
+  await t.test('the server picks the highest-ranked supported type in the Accept header', async (t) => {
     const negotiationCases: readonly (readonly [string, number, string])[] = [
       [accept, 200, protobufType],
       [`application/json,${protobufType}`, 200, 'application/json'],
@@ -299,6 +303,7 @@ t.test('a server responds in protobuf', async (t) => {
     t.notOk('data' in object);
     for (const version of ['v1', 'v1beta1']) {
       const wanted = `${protobufType};as=PartialObjectMetadataList;g=meta.k8s.io;v=${version}`;
+      // The items are field 2 in v1, but field 1 in v1beta1.
       const list = decodeList(
         (await call('GET', configMapsPath, { headers: { accept: wanted } })).bytes,
         version === 'v1' ? 2 : 1,
@@ -375,7 +380,7 @@ t.test('a server responds in protobuf', async (t) => {
     }
   });
 
-  await t.test('a streamed list has the same content', async (t) => {
+  await t.test('a large, streamed list has as many items in protobuf as in JSON', async (t) => {
     const publicConfigMapsPath = '/api/v1/namespaces/kube-public/configmaps';
     for (let index = 0; index < 30; index += 1)
       await call('POST', publicConfigMapsPath, {
@@ -408,7 +413,7 @@ t.test('a server responds in protobuf', async (t) => {
     };
     t.equal((await call('POST', path, { body: definition })).code, 201);
     const customPath = '/apis/apps.example.com/v1/namespaces/default/deployments';
-    await eventually('served', async () => (await call('GET', customPath)).code === 200);
+    await eventually("the custom resource is served", async () => (await call('GET', customPath)).code === 200);
     const object = {
       apiVersion: 'apps.example.com/v1',
       kind: 'Deployment',
@@ -430,7 +435,10 @@ t.test('a server responds in protobuf', async (t) => {
   });
 });
 
-/** Decodes the parts of a list. */
+/**
+ * Decodes a list response into its TypeMeta, its resourceVersion and `messages`, which holds each item as
+ * hex. The first 4 bytes are the magic prefix.
+ */
 function decodeList(body: Uint8Array, itemsFieldNumber = 2) {
   const envelope = new Map([...rawFields(body.subarray(4))].map((field) => [field.number, field.value]));
   const typeMeta = [...rawFields(asBytes(envelope.get(1)))].map((field) =>

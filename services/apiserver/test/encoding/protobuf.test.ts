@@ -39,6 +39,7 @@ const wrapInEnvelope = (apiVersion: string, kind: string, raw: Buffer) =>
   );
 
 t.test('a protobuf body is decoded to the same object as its JSON', async (t) => {
+  // The fields of ObjectMeta are 1 name, 2 generateName, 8 creationTimestamp and 11 labels.
   const metadata = encodeField(
     1,
     joinFields(
@@ -89,6 +90,8 @@ t.test('every served kind has a protobuf message that begins with its metadata',
 });
 
 t.test('union types of schemas are decoded to their JSON form', async (t) => {
+  // The fields of JSONSchemaProps are 5 type, 30 additionalProperties, 24 items, 20 enum, and 9 maximum (a
+  // double, with wire type 1).
   const schema = joinFields(
     encodeField(5, 'object'),
     encodeField(30, encodeField(1, 1)),
@@ -115,7 +118,10 @@ t.test('union types of schemas are decoded to their JSON form', async (t) => {
   t.strictSame(definition.spec, { versions: [{ name: 'v1', schema: { openAPIV3Schema } }] });
 });
 
-/** Returns the names and types of a message's fields, including those of embedded messages. */
+/**
+ * Returns the names and types of a message's fields, including those of embedded messages. The `messages`
+ * table lists fields as "<number><name>:<type>", where the name "^" marks an embedded message.
+ */
 function fieldsOf(key: string): Map<string, string> {
   const [scope = ''] = key.split('.');
   const fields = [...(messages[key] ?? '').matchAll(/\d+([^\s:]+):(\S+)/g)];

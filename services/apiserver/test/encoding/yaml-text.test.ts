@@ -4,7 +4,7 @@ import t from 'tap';
 import { parse } from 'yaml';
 import { checkProperty } from '../fuzz/fuzz-support.js';
 
-t.test('objects are displayed as in Kubernetes', async (t) => {
+t.test('yamlText formats an object like `kubectl get -o yaml`', async (t) => {
   const pod = {
     kind: 'Pod',
     apiVersion: 'v1',
@@ -108,7 +108,7 @@ t.test('strings that look like other types are quoted', async (t) => {
       );
 });
 
-t.test('written YAML is parsed to the same value, by the rules of YAML 1.1 and 1.2', async (t) => {
+t.test('random JSON values survive a round trip through YAML 1.1 and 1.2 parsers', async (t) => {
   const arbitraryText = fc.oneof(
     fc.string(),
     fc.string({ unit: fc.constantFrom('a', ' ', '\n', ':', '#', '-', '1', "'", 'é', '\t') }),

@@ -14,6 +14,7 @@ t.test('component statuses and bindings', async (t) => {
   t.test('ComponentStatuses report health from the leader Leases and from etcd', async (t) => {
     t.match(await readCondition('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
     t.match(await readCondition('scheduler'), { status: 'Unknown', error: 'nobody leads' });
+    // A Lease's times have microsecond precision.
     const renewTime = new Date(world.clock.nowMs()).toISOString().replace('Z', '000Z');
     const makeLease = (name: string, overrides: object) => ({
       metadata: { name },
@@ -37,7 +38,7 @@ t.test('component statuses and bindings', async (t) => {
     t.match(
       endpoints.headers.warning,
       /v1 Endpoints is deprecated in v1.33\+; use/,
-      'reads get the warning too',
+      'reading another deprecated kind also returns a warning',
     );
     t.match(list.json, {
       items: [

@@ -31,7 +31,7 @@ t.test('discovery and schema', async (t) => {
     t.equal((await call('GET', '/apis', { headers: { accept } })).at('kind'), 'APIGroupDiscoveryList');
   });
 
-  t.test('every resource agrees with the published OpenAPI', async (t) => {
+  t.test('the scope, kind and verbs of each resource match upstream Kubernetes\' OpenAPI document', async (t) => {
     const discoveredResources: string[] = [];
     for (const servedVersion of groupVersions({})) {
       const groupVersion = groupVersionOf(servedVersion);
@@ -175,7 +175,7 @@ t.test('discovery and schema', async (t) => {
     const accept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
     const { headers, text } = await call('GET', '/openapi/v2', { headers: { accept } });
     t.equal(headers['content-type'], 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf');
-    t.equal(text.slice(0, 5), '\n\u00032.0', 'field 1: the version');
+    t.equal(text.slice(0, 5), '\n\u00032.0', 'the body begins with protobuf field 1, the Swagger version');
     t.match(text, 'io.k8s.api.core.v1.PodSpec');
   });
 
@@ -208,6 +208,7 @@ t.test('discovery and schema', async (t) => {
     t.teardown(() => {
       server.store.isUnavailable = false;
     });
+    // Poll until /readyz notices that etcd is down.
     for (;;) {
       const [code, report] = await fetchHealth('/readyz', { exclude: 'etcd' });
       t.equal(code, 200, 'an excluded check is skipped');

@@ -66,7 +66,7 @@ const dualStackCases: readonly FamilyCase[] = [
     { selector, clusterIP: 'fd00:97::5' },
     'spec.clusterIPs: Invalid value: ["fd00:97::5"]: failed to allocate IP fd00:97::5: the provided network does not match the current range',
   ],
-  // The address of the Service that is created above, written differently.
+  // An earlier case has allocated this address as fd00:96::5.
   [
     { selector, clusterIP: 'fd00:96:0:0::5' },
     'spec.clusterIPs: Invalid value: ["fd00:96:0:0::5"]: failed to allocate IP fd00:96:0:0::5: provided IP is already allocated',
@@ -97,7 +97,7 @@ async function checkCases(t: Test, { call }: TestServer, cases: readonly FamilyC
     // family.
     if ('ipFamilies' in spec) continue;
     const putResponse = await call('PUT', `${servicesPath}/s${index}`, { body });
-    t.strictSame(putResponse.at('spec'), response.at('spec'), 'the same manifest again changes nothing');
+    t.strictSame(putResponse.at('spec'), response.at('spec'), 'a PUT of the same manifest changes nothing');
   }
 }
 

@@ -17,6 +17,7 @@ import { samples } from '../samples.js';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const tableHeaders = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+/** The stored kinds, and `viewKinds`, which serve stored objects in another API group or version. */
 const servedKinds = [...kinds, ...viewKinds];
 
 const keyOf = (kind: KindInfo) => `${groupVersionOf(kind)} ${kind.kind}`;
@@ -70,6 +71,8 @@ t.test('every kind', async (t) => {
       const sample = samples[keyOf(kind)] ?? samples[kind.kind];
       if (sample === undefined) throw new Error(`no sample of ${keyOf(kind)}`);
       const namespace = kind.namespaced ? 'default' : undefined;
+      // `headers` holds the expected table column names, with the wide columns after "|", and `cells` the
+      // expected first row.
       const { name = 'sample', headers, cells, status: sampleStatus, ...body } = sample;
       const collectionPath = objectPath(kind, namespace);
       const path = objectPath(kind, namespace, name);
@@ -165,7 +168,7 @@ t.test('every kind', async (t) => {
         t.equal(code, 200, 'a deleted namespace remains until it is finalized');
       }
       if (kind === crdKind)
-        await eventually('cleaned up', async () => (await call('GET', path)).code === 404);
+        await eventually("the CRD is gone", async () => (await call('GET', path)).code === 404);
       if (/^(PersistentVolume|VolumeAttributesClass)/.test(kind.kind)) {
         const body = { metadata: { finalizers: null } };
         const { code } = await call('PATCH', path, { body, headers: mergePatchHeaders });

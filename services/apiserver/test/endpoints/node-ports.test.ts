@@ -1,3 +1,6 @@
+// Tests two kubelab additions to NodePort allocation: preferred ports are assigned first, and reserved ports
+// are never assigned automatically.
+
 import t from 'tap';
 import { readNodePorts } from '../../src/objects/strategies/node-ports.js';
 import { startReadyServer } from '../harness.js';

@@ -181,7 +181,7 @@ t.test('objects', async (t) => {
     t.equal((await call('GET', `${podsPath}/bound`)).code, 404);
   });
 
-  t.test('admission: tolerations, priority, service account, namespaces', async (t) => {
+  t.test('admission adds pod defaults, and enforces the namespace lifecycle', async (t) => {
     const createResponse = await call('POST', podsPath, { body: makePod('admitted') });
     t.match(createResponse.at('spec'), {
       serviceAccountName: 'default',
@@ -397,10 +397,11 @@ t.test('objects', async (t) => {
       (await call('POST', podsPath, { body: makePod('x'), headers: { 'content-type': 'text/plain' } })).code,
       415,
     );
+    // The body is one byte over the limit of 3 MiB.
     t.equal((await call('POST', podsPath, { body: new Uint8Array(3 * 2 ** 20 + 1) })).code, 413);
   });
 
-  t.test('options of logs are checked before the kubelet gets the request', async (t) => {
+  t.test('log options are validated before the kubelet gets the request', async (t) => {
     const logPath = '/api/v1/namespaces/default/pods/none/log';
     const requestLogs = async (query: Record<string, string>) => {
       const response = await call('GET', logPath, { query });
@@ -437,7 +438,7 @@ t.test('objects', async (t) => {
     t.equal((await call('GET', path)).code, 404);
   });
 
-  t.test('unknown fields cause an error, a warning or nothing, as requested', async (t) => {
+  t.test('unknown fields cause an error, a warning or nothing, depending on fieldValidation', async (t) => {
     const body = { ...makePod('strict'), spec: { ...makePod('').spec, foo: 1 } };
     const strictResponse = await call('POST', podsPath, {
       body,
@@ -464,7 +465,7 @@ t.test('two apiservers with the same store never assign an address twice', async
   t.strictSame(responses.map((response) => response.code).sort(), [201, 422]);
 });
 
-t.test('a pod whose sidecar exited after its containers has succeeded', async (t) => {
+t.test('the STATUS column of a succeeded pod shows Completed, even if its sidecar was killed', async (t) => {
   const sidecar = { name: 's', restartPolicy: 'Always' };
   const terminatedStatus = (name: string, exitCode: number, reason: string) => ({
     name,

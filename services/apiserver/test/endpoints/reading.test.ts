@@ -10,7 +10,8 @@ const tableMediaType = (version: string) => `application/json;as=Table;v=${versi
 const metadataMediaType = (kind: string) => `application/json;as=${kind};v=v1;g=meta.k8s.io`;
 
 /**
- * Revisions that the tests use: before `c3` was created, the current one, and one that does not exist yet.
+ * Values for the queries: three resourceVersions, of which `future` does not exist yet, and the continue
+ * token after c1.
  */
 interface Revisions {
   readonly old: string;
@@ -110,7 +111,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['continue, limit', (revisions) => ({ continue: revisions.continue, limit: '1' }), ['c2']],
   ['continue at 0', (revisions) => ({ continue: revisions.continue, resourceVersion: '0' }), ['c2', 'c3']],
   [
-    'continue at n',
+    "continue with a resourceVersion",
     (revisions) => ({ continue: revisions.continue, resourceVersion: revisions.now }),
     [400, /^specifying resource version is not allowed when using continue$/],
   ],
@@ -167,7 +168,10 @@ const getCases: readonly (readonly [string, QueryBuilder, number | readonly [num
   ['in the future', ({ future }) => ({ resourceVersion: future }), [504, /Too large resource version/]],
 ];
 
-/** Watches that end after a second, with their expected events or error. */
+/**
+ * Watches that end after a second, with their expected events or error. "BOOKMARK end" is the bookmark that
+ * marks the end of the initial events.
+ */
 const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ['unset', () => ({}), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['0', () => ({ resourceVersion: '0' }), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
@@ -330,7 +334,7 @@ t.test('reading', async (t) => {
     );
   });
 
-  t.test('after the error for a future revision, the client can retry', async (t) => {
+  t.test('the error for a future revision tells the client to retry', async (t) => {
     const response = await call('GET', `${configMapsPath}/c1`, {
       query: { resourceVersion: revisions.future },
     });

@@ -15,7 +15,7 @@ t.test('repeated and concurrent writes', async (t) => {
       body: { apiVersion: 'v1', metadata: { name: 'a' }, ...object },
     });
 
-  await t.test('an equal quantity from a second manager conflicts unless it is canonical', async (t) => {
+  await t.test('a second field manager can share the CPU limit 0.5 only in its canonical form, 500m', async (t) => {
     const applyCpuLimit = async (manager: string, cpu: unknown) => {
       const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu } } }];
       return (

@@ -23,7 +23,7 @@ t.test('the API surface', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
 
-  t.test('discovery lists all kinds, in both formats, with the preferred version first', async (t) => {
+  t.test('discovery lists all kinds, in the legacy and aggregated formats, with the preferred version first', async (t) => {
     const legacyEntries: string[] = [];
     const groups = asArray((await call('GET', '/apis')).at('groups'));
     const groupNames = groups.map((group) => pick(group, 'name'));
@@ -60,6 +60,8 @@ t.test('the API surface', async (t) => {
           }
     }
     t.strictSame(aggregatedEntries, legacyEntries);
+    // `kindsOf({})` lists the stored kinds of the default Kubernetes version. `viewKinds` are converted from
+    // other kinds, and `reviewKinds` are never stored.
     for (const kind of [...kindsOf({}), ...viewKinds, ...reviewKinds])
       t.ok(legacyEntries.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
   });
@@ -88,7 +90,7 @@ t.test('the API surface', async (t) => {
     ]);
   });
 
-  t.test('a HorizontalPodAutoscaler has two versions', async (t) => {
+  t.test('a HorizontalPodAutoscaler is converted between autoscaling/v1 and v2', async (t) => {
     const spec = {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
       maxReplicas: 3,

@@ -12,6 +12,8 @@ t.test('creating an object with a trace annotation adds a child span to the anno
   t.teardown(() => server.stop());
   const annotatedTraceparent = telemetry.tracer.newSampledContext();
   const [, traceId, annotatedSpanId] = annotatedTraceparent.split('-');
+  // The request header names an unrelated trace, so only the annotation can link the spans. The second call
+  // fails as a duplicate, and its span must record the error.
   const createConfigMap = () =>
     server.call('POST', configMapsPath, {
       body: { metadata: { name: 'copy', annotations: { [traceAnnotation]: annotatedTraceparent } } },

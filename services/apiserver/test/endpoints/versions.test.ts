@@ -14,6 +14,7 @@ const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const containers = [{ name: 'c', image: 'i' }];
 
 t.test('apiservers behave like the Kubernetes version that they are configured with', async (t) => {
+  // A "-lenient" version accepts, with a warning, some requests that the newer Kubernetes version rejects.
   const servers = await Promise.all(
     ['1.34', '1.36', '1.37-lenient'].map((text) => startServerWithVersion(parseVersion(text))),
   );
@@ -112,6 +113,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
   t.test('a pod gets the zone of its node', async (t) => {
     const labels = { 'topology.kubernetes.io/zone': 'north' };
     await requestAll('POST', '/api/v1/nodes', codeOf, { body: { metadata: { name: 'n', labels } } });
+    // A list waits until the watch cache has the node. The pod "image" comes from an earlier test.
     await requestAll('GET', '/api/v1/nodes', codeOf);
     await requestAll('POST', `${namespacePath}/pods/image/binding`, codeOf, {
       body: { target: { name: 'n' } },
@@ -123,7 +125,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     ]);
   });
 
-  t.test('the version decides whether a node shows its architecture and limits a resize', async (t) => {
+  t.test('newer versions print a node\'s architecture, and check a resize against its allocatable CPU', async (t) => {
     const status = { allocatable: { cpu: '2' }, nodeInfo: { kernelVersion: '6.1', architecture: 'arm64' } };
     await requestAll('PATCH', '/api/v1/nodes/n/status', codeOf, {
       headers: mergePatchHeaders,
@@ -152,7 +154,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
     const { name = '', spec } = samples.CustomResourceDefinition ?? {};
     await createOnAll(path, name, spec, codeOf);
-    await eventually('established', async () =>
+    await eventually("the CRD is established on all servers", async () =>
       (await requestAll('GET', path, bodyIncludes('Established'))).every(Boolean),
     );
     t.strictSame(await requestAll('GET', `${path}/${name}`, ({ at }) => at('status.observedGeneration')), [

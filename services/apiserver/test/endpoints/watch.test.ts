@@ -66,7 +66,7 @@ t.test('lists and watches', async (t) => {
     t.match(listed.text, '"name":"fresh"');
   });
 
-  t.test('a watch continues after a list without a gap, with the trace of each write', async (t) => {
+  t.test('a watch continues after a list without a gap, and events carry the write\'s traceparent', async (t) => {
     const resourceVersion = await currentRevision();
     const createResponse = await createConfigMap('w1');
     const watch = await startWatch(server, { resourceVersion });
@@ -82,7 +82,7 @@ t.test('lists and watches', async (t) => {
   });
 
   t.test(
-    'objects that start or stop matching a selector are added to or deleted from its watch',
+    'a watch sends ADDED or DELETED when an object starts or stops matching its selector',
     async (t) => {
       await createConfigMap('s1', { tier: 'x' });
       const resourceVersion = await currentRevision();

@@ -151,11 +151,11 @@ t.test('writing', async (t) => {
     t.equal(
       (await call('PUT', `${configMapsPath}/p`, { body: versionZeroBody })).code,
       200,
-      'version 0 matches any',
+      'resourceVersion 0 makes the update unconditional',
     );
   });
 
-  t.test('finalizers block deletions, and express the propagation policy', async (t) => {
+  t.test('finalizers block deletion, and a propagation policy adds its own finalizer', async (t) => {
     await create(configMapsPath, { metadata: { name: 'f', finalizers: ['e.com/x'] } });
     const deleteResponse = await call('DELETE', `${configMapsPath}/f`, {
       body: { propagationPolicy: 'Foreground' },
@@ -187,7 +187,7 @@ t.test('writing', async (t) => {
     t.strictSame(
       legacyOptionResponse.at('metadata.finalizers'),
       ['orphan'],
-      'the form that older clients send',
+      'the deprecated orphanDependents option has the same effect',
     );
     t.match(
       codeAndMessage(await call('DELETE', `${configMapsPath}/o`, { query: { propagationPolicy: 'Maybe' } })),

@@ -129,7 +129,7 @@ t.test('an extension apiserver', async (t) => {
     t.equal(
       proxiedRequest?.proxyCommonName,
       'apiserver-0',
-      'the certificate is that of the published front proxy',
+      'the apiserver presents its front-proxy client certificate',
     );
     const headerValues = (key: string) =>
       proxiedRequest?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
@@ -172,6 +172,7 @@ t.test('an extension apiserver', async (t) => {
   });
 
   t.test('a response after the timeout leaves no connection open', async (t) => {
+    // The extension server responds to /late only after 200 ms, and never ends that response.
     t.equal((await call('GET', `${flundersPath}/late`, { query: { timeout: '50ms' } })).code, 504);
     await eventually('the connection is closed', async () => extension.closedLateResponses() === 1);
   });
@@ -341,7 +342,7 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   );
   await call('DELETE', `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.example.com`);
   await eventually(
-    'removed',
+    "the APIService of the deleted CRD is removed",
     async () => (await call('GET', `${apiServicesPath}/v1.example.com`)).code === 404,
   );
 

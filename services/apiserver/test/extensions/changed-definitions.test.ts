@@ -120,7 +120,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     t.equal((await applyMapEntry('b')).code, 409);
   });
 
-  await t.test('an older CRD cannot take a name that a newer CRD holds', async (t) => {
+  await t.test('a CRD cannot switch to a name that another, newer CRD already uses', async (t) => {
     const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
     const definitionPath = `${crdsPath}/crontabs.stable.example.com`;
     await call('POST', crdsPath, { body: makeCrd({ plural: 'others', kind: 'Other' }) });
@@ -132,7 +132,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
       headers: mergePatchHeaders,
       body: { spec: { names: { singular: 'other' } } },
     });
-    await eventually('refused', async () =>
+    await eventually("the name conflict is reported", async () =>
       (await call('GET', definitionPath)).text.includes('SingularConflict'),
     );
     t.equal((await call('GET', definitionPath)).at('status.acceptedNames.singular'), 'crontab');

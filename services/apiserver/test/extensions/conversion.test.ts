@@ -49,6 +49,7 @@ function convertObject(object: CronTab, apiVersion: string): CronTab {
   const spec: Record<string, string> = apiVersion.endsWith('/v1')
     ? { host: hostPart, port: portPart }
     : { hostPort: `${host}:${port}` };
+  // No schema declares `extra`, so the apiserver must prune it.
   return { ...object, apiVersion, spec: { ...otherFields, ...spec, extra: 'x' } };
 }
 
@@ -175,7 +176,7 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
   });
   const body = { spec: { versions: [scalableVersion('v1', 'size'), scalableVersion('v1beta1', 'count')] } };
   await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: mergePatchHeaders });
-  await eventually('scalable', async () => (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'));
+  await eventually("the scale subresource is served", async () => (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'));
   const apply = () =>
     call('PATCH', `${v1Path}/a`, {
       body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { size: 1 } },
@@ -411,7 +412,7 @@ t.test('objects stay readable after the storage version has changed', async (t) 
   });
 });
 
-t.test('fields keep their owners in each version', async (t) => {
+t.test('managedFields track ownership across versions with different field names', async (t) => {
   const { call } = await startWithWebhook(t);
   const apply = (version: string, manager: string, spec: object, extraMetadata: object = {}, force = false) =>
     call('PATCH', `/apis/${group}/${version}/namespaces/default/crontabs/a`, {
@@ -521,7 +522,7 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
   const initialVersion = await sendEmptyPatch();
   t.equal(await sendEmptyPatch(), initialVersion, 'an object in the storage version is not written');
   await patch(crdPath, { spec: { versions: makeVersions('v1beta1') } });
-  await eventually('written', async () => (await sendEmptyPatch()) !== initialVersion);
+  await eventually("an empty patch rewrites the object", async () => (await sendEmptyPatch()) !== initialVersion);
   t.strictSame(await readStoredSpec(server, 'a'), {
     apiVersion: `${group}/v1beta1`,
     spec: { hostPort: 'x:1' },
@@ -529,7 +530,7 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
 
   await patch(`${crdPath}/status`, { status: { storedVersions: ['v1beta1'] } });
   await patch(crdPath, { spec: { versions: makeVersions('v1beta1').slice(1), conversion: null } });
-  await eventually('removed', async () => (await call('GET', `${v1Path}/a`)).code === 404);
+  await eventually("v1 is no longer served", async () => (await call('GET', `${v1Path}/a`)).code === 404);
   t.match((await call('GET', `${v1beta1Path}/a`)).json, {
     metadata: { generation: 1 },
     spec: { hostPort: 'x:1' },

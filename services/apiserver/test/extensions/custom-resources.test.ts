@@ -102,7 +102,7 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
   }
 });
 
-t.test("errors match Kubernetes' messages, with their paths", async (t) => {
+t.test("validation errors have Kubernetes' messages and field paths", async (t) => {
   const [server] = await startTwoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
   const rulesSkippedError =
@@ -344,7 +344,7 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
   t.match(groups, { versions: [{ version: 'v2' }, { version: 'v1' }, { version: 'v1beta1' }] });
 });
 
-t.test('names that are in use are refused', async (t) => {
+t.test('a CRD whose names conflict is not served until the other CRD is deleted', async (t) => {
   const [server] = await startTwoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
   const conflictingCrd = makeCrd({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
@@ -433,7 +433,7 @@ t.test('objects are deleted before their CRD', async (t) => {
   }
 });
 
-t.test('custom kinds with the name of a built-in one are not confused with it', async (t) => {
+t.test('custom kinds named Node or Namespace do not get the built-in kinds\' behavior', async (t) => {
   const [server] = await startTwoServers(t);
   const freeFormSchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
   const schemalessVersion = {

@@ -15,7 +15,10 @@ export interface ReceivedRequest {
   readonly url: string;
   readonly headers: IncomingMessage['headersDistinct'];
   readonly body: string;
-  /** Common name of a client certificate that the trusted front proxy's CA has issued. */
+  /**
+   * The common name of the client certificate, or undefined unless the front-proxy CA signed that
+   * certificate.
+   */
   readonly proxyCommonName: string | undefined;
 }
 
@@ -54,6 +57,8 @@ const documentsByPath: Readonly<Record<string, object>> = {
   },
   [`/openapi/v3${versionPath}`]: { openapi: '3.0.0', info: {}, paths: { [`${versionPath}/flunders`]: {} } },
 };
+// Make one path refer to the Flunder schema. No path refers to the definition `unused`, so the apiserver must
+// omit it.
 Object.assign(documentsByPath['/openapi/v2'] ?? {}, {
   paths: {
     [`${versionPath}/flunders`]: {

@@ -86,7 +86,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   t.strictSame(
     pick(specProperties, 'cronSpec'),
     { type: 'string', description: 'when' },
-    'schema alternatives are omitted',
+    'anyOf is omitted',
   );
   t.strictSame(pick(specProperties, 'port'), { 'x-kubernetes-int-or-string': true });
   t.strictSame(
@@ -108,6 +108,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     'the built-in paths stay',
   );
 
+  // The apiserver appends the CRD's definitions to the unchanged bytes of the built-in document.
   const documentAfter = await getProtobufDocument();
   t.ok(
     Buffer.from(documentAfter.bytes)

@@ -55,6 +55,7 @@ t.test('transcoding JSON gives the same message or error as encoding the object'
   const outcomes = samples
     .filter(({ kind }) => kind.kind !== 'CustomResourceDefinition')
     .map(({ kind, value }) => {
+      // `servedForm` gives the object as the API returns it.
       const json = jsonText(servedForm(kind, value));
       const actualHex = hexOrError(() => transcodeMessage(kind, Buffer.from(json)));
       return { json, actualHex, expectedHex: hexOrError(() => encodeMessage(value)) };
@@ -70,7 +71,10 @@ t.test('transcoding JSON gives the same message or error as encoding the object'
   );
 });
 
-/** Visits all fields, and returns the maps of quantities. */
+/**
+ * Finds every ResourceList (a map of quantities) in a value by walking its schema. `type.of` is the element
+ * type of a list or map.
+ */
 function findResourceLists(type: FieldType, value: unknown): Record<string, unknown>[] {
   if (type.is === 'list' && Array.isArray(value))
     return value.flatMap((item) => findResourceLists(type.of, item));

@@ -55,7 +55,10 @@ const seedBodies = kinds.flatMap((kind) => {
   ];
 });
 
-/** Changes like those from faulty transfers or clients: flipped, missing, repeated and inserted bytes. */
+/**
+ * A random corruption of a body. `what` is the operation ('cut' removes bytes, 'end' truncates), `at` is the
+ * offset, and `by` holds the bytes to insert.
+ */
 const mutation = fc.record({
   what: fc.constantFrom('flip', 'cut', 'double', 'insert', 'zero', 'end'),
   at: fc.nat(),
@@ -216,7 +219,10 @@ for (const [name, type, body] of expensiveBodies) {
   }
 }
 
-/** Sends a body over a real connection, which can be cut off, and returns the status code. */
+/**
+ * Posts a body over HTTPS, and disconnects after `cutAt` bytes if that is set. Returns the status code, or
+ * 'cut' if the connection broke.
+ */
 function postOverHttps(
   bytes: Buffer,
   headers: Record<string, string>,
@@ -245,7 +251,7 @@ function postOverHttps(
   });
 }
 
-t.test('bodies that are too long, too short or missing', async (t) => {
+t.test('oversized and truncated bodies are rejected, and the server keeps working', async (t) => {
   const fullBody = Buffer.from(
     JSON.stringify({ metadata: { name: 'cut' }, data: { a: 'x'.repeat(10_000) } }),
   );

@@ -87,6 +87,8 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const createResponse = await sendAndCheck(server, { method: 'POST', path, body });
       if (createResponse.code !== 201 || decodedObject === undefined) return;
       acceptedCount += 1;
+      // Drop disabled fields and add the last defaults, as the server does, so that these changes do not
+      // count as losses.
       applyLateRules(kind, decodedObject);
       const readAndWriteBack = async () => {
         const getResponse = await sendAndCheck(server, { method: 'GET', path: samplePath });

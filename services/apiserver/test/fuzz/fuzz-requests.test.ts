@@ -289,7 +289,7 @@ t.test('random methods, paths and bodies cause no unexpected server error', asyn
   await checkProperty(t, 'a request', property, runCount);
 });
 
-t.test('deletions with any options delete only the named objects', async (t) => {
+t.test('deleting a missing ConfigMap with random options deletes no other ConfigMap', async (t) => {
   const body = fc.oneof(
     fc.record(
       {

@@ -5,9 +5,10 @@ import fc from 'fast-check';
 
 const depthMax = 7;
 
+/** fast-check's value generator: `draw(fc.boolean)` returns one random boolean. */
 export type Draw = fc.GeneratorValue;
 
-/** Texts that are valid for some field, so that not every object fails at the first check. */
+/** Most of these strings are valid for some field, so that not every object fails at the first check. */
 const sampleStrings = fc.constantFrom(
   'a',
   'a.b',
@@ -83,6 +84,8 @@ export function randomObject(draw: Draw, typeName: string, depth: number): Recor
   for (const [name, field] of objectType(typeName)) {
     if (['apiVersion', 'kind'].includes(name) || (depth === 0 && name === 'metadata')) continue;
     const isRequired = field.required || name === 'spec';
+    // A required field is set in about 80% of the cases. An optional field is set in 40% at the top level,
+    // falling to 20% in nested objects.
     const diceRoll = draw(fc.nat, { max: 9 });
     if (isRequired ? diceRoll > 1 : diceRoll > 5 + Math.min(depth, 2))
       result[name] = randomValue(draw, field.type, depth + 1, enums[name] ?? []);

@@ -28,7 +28,7 @@ function recordsOf(name: string): ChangeRecord[] {
   return lines.map((line): ChangeRecord => JSON.parse(line)).filter((record) => record.name === name);
 }
 
-t.test('each write is reported with its time, its author and the revision that it replaced', async (t) => {
+t.test('each write is recorded with its time, its author and the revision that it replaced', async (t) => {
   const startedAtMs = telemetry.tracer.nowMs();
   const body = { metadata: { name: 'colours' }, data: { sky: 'blue' } };
   await call('POST', `${namespacePath}/configmaps`, { body, query: { dryRun: 'All' } });
@@ -138,7 +138,7 @@ t.test('a record is marked as a rollout only if the pod template is new', async 
   );
 });
 
-t.test('custom resources are reported', async (t) => {
+t.test('writes of custom resources are recorded', async (t) => {
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
   const spec = {
     group: 'example.com',
@@ -154,6 +154,7 @@ t.test('custom resources are reported', async (t) => {
   t.has(recordsOf('argo'), [{ group: 'example.com', resource: 'ships', namespace: '', object: ship }]);
 });
 
+// A real etcd cannot store the trace context of a write.
 if (process.env.KUBELAB_TEST_STORE !== 'etcd')
   t.test("a binding without a trace context continues the pod's trace", async (t) => {
     const traceId = 'ab'.repeat(16);
@@ -198,7 +199,7 @@ t.test('probe output of a pod with Secrets is redacted in the journal, but not i
   }
 });
 
-t.test('a changed credential in a ConfigMap is reported by its key', async (t) => {
+t.test('changedKeys names the redacted ConfigMap keys whose values changed', async (t) => {
   await call('POST', `${namespacePath}/configmaps`, {
     body: { metadata: { name: 'mixed' }, data: { DB_PW: 'a', colour: 'a' } },
   });

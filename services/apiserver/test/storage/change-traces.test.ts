@@ -20,10 +20,10 @@ t.test('user writes are traced; reads, dry runs, Leases, Events and system compo
     });
   t.ok(isTraced({}));
   t.ok(isTraced({ method: 'DELETE', user: makeUser('jane', 'system:authenticated') }));
-  t.ok(isTraced({ user: makeUser('system:serviceaccount:default:operator') }), 'an operator is a client');
+  t.ok(isTraced({ user: makeUser('system:serviceaccount:default:operator') }), 'a ServiceAccount counts as a user');
   t.ok(
     isTraced({ user: makeUser('dashboard-0'), headers: { 'impersonate-user': 'jane' } }),
-    'via the dashboard',
+    'the dashboard is traced when it impersonates a user',
   );
   t.notOk(isTraced({ method: 'GET' }));
   t.notOk(isTraced({ query: { dryRun: ['All'] } }));
@@ -36,7 +36,7 @@ t.test('user writes are traced; reads, dry runs, Leases, Events and system compo
   t.ok(isTraced({ path: '/api/v1/namespaces/default/configmaps/events' }));
 });
 
-t.test('the number of traced changes each second is limited', async (t) => {
+t.test('the sampler traces at most the configured number of writes per second', async (t) => {
   let nowMs = 5_000;
   const sampler = new WriteTraceSampler({ monotonicMs: () => nowMs }, 3);
   const countTraced = () => {

@@ -28,8 +28,8 @@ const storedPods = Array.from({ length: podCount }, (_, index) => ({
 }));
 
 /**
- * A clock that advances by 1 ms each time it is read. So the test does not
- * depend on the speed of this machine.
+ * A clock that advances by 1 ms each time it is read, so the test does not depend on this machine's speed. A
+ * turn is the time between two yields, and its length in ms counts the pieces of work done.
  */
 function createCountingClock() {
   let nowMs = 0;
@@ -51,7 +51,7 @@ function createCountingClock() {
   };
 }
 
-t.test('a long range is decoded in several event loop turns', async (t) => {
+t.test('a large etcd range response is decoded in several event loop turns', async (t) => {
   const clock = createCountingClock();
   const { objects } = await decodeAll(podKind, storedPods, new TimeSlice(clock));
   t.equal(objects.length, podCount);
@@ -59,7 +59,7 @@ t.test('a long range is decoded in several event loop turns', async (t) => {
   t.ok(clock.longestTurnMs() <= 10, `${clock.longestTurnMs()} pieces in one turn`);
 });
 
-t.test('a long list of any format is sent in pieces of limited size', async (t) => {
+t.test('a long list of any format is streamed in chunks of limited size', async (t) => {
   const { objects } = await decodeAll(podKind, storedPods, new TimeSlice(createCountingClock()));
   const mediaTypes = [
     'application/yaml',

@@ -1,4 +1,5 @@
-// An `EventWindow` holds the recent watch events of one kind. All windows share a memory budget of 32 MiB.
+// An `EventWindow` holds the recent watch events of one kind. All windows share a memory budget of 32 MiB. A
+// window's `startRevision` is the revision of its last dropped event, or 0.
 
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';

@@ -64,6 +64,7 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
     forgetHistory: (revision: number) => compactedRevisions.push(revision),
   };
   const clock = { monotonicMs: () => nowMs, nowMs: () => nowMs };
+  // The compaction interval is five minutes, and the compactor checks once a minute.
   const compactor = new Compactor({ clock }, storage, 300_000);
   const advanceMinutes = async (minutes: number) => {
     for (let minute = 0; minute < minutes; minute += 1) {
@@ -73,12 +74,12 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
   };
   await writeKey();
   await advanceMinutes(9);
-  t.strictSame(compactedRevisions, [], 'the first interval only notes the revision');
+  t.strictSame(compactedRevisions, [], 'the first interval only records the revision');
   await advanceMinutes(1);
   t.equal(compactedRevisions.length, 1, 'the second interval compacts to that revision');
   storage.writtenBytes += 100 * mebibyte;
   await advanceMinutes(2);
-  t.equal(compactedRevisions.length, 3, 'a burst is compacted after two minutes');
+  t.equal(compactedRevisions.length, 3, 'after 100 MiB of writes, both of the next checks compact');
   await advanceMinutes(4);
   t.equal(compactedRevisions.length, 3, 'after the burst, the normal interval applies');
   const revision = compactedRevisions.at(-1) ?? 0;

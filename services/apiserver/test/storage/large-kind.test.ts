@@ -42,13 +42,14 @@ t.test("the watch cache loads a kind whose objects exceed the store's response s
   t.match(pastList.at('items'), items.slice(0, 4), 'a list at a past revision also works');
 });
 
-t.test('a wire client receives a list that exceeds the message size limit', async (t) => {
+t.test('a client of the internal RPC protocol receives a list that exceeds the message size limit', async (t) => {
   const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { world, caPem, apiserver } = server;
   const largeValues = [...'abcdefghi'].map((letter) => letter.repeat(1_000_000));
   for (const text of largeValues)
     await server.call('POST', configMapsPath, { body: { metadata: { name: text[0] }, data: { text } } });
+  // Issue a client certificate for the group system:masters. 0x0c is the DER tag of a UTF8String.
   const { pem, keyPem } = createCsr([
     [commonNameAttribute('ann')],
     [organizationAttribute(encodeTlv(0x0c, Buffer.from('system:masters')))],

@@ -20,13 +20,14 @@ const keyValueOf = (value: string) => ({
   lease: 0n,
 });
 
-t.test('a cached local write equals the decoded object, even after it left the event window', async (t) => {
+t.test('an object built from a pending write equals the object decoded from etcd\'s value', async (t) => {
   const ownWrites = new PendingWrites();
   const kv = keyValueOf(configMapJson('ü\n"resourceVersion"'));
   ownWrites.add(key, new WrittenValue(kv.value.toString()));
   const json = ownWrites.take(key, kv);
   t.ok(json);
   const storedObject = new StoredObject(configMapKind, kv, json);
+  // Neither dropping the cached encodings nor changing a copy may affect the object.
   storedObject.forgetEncoded();
   storedObject.copy().metadata.name = 'changed';
   t.strictSame(storedObject.object, new StoredObject(configMapKind, kv).object);
@@ -40,7 +41,7 @@ t.test("the cached value of a failed write is not used for another writer's even
   t.equal(ownWrites.take(key, keyValueOf(configMapJson('ours'))), undefined);
 });
 
-t.test('namespace and name are selected by the key, without decoding the object', async (t) => {
+t.test('a filter matches namespace and name against the etcd key, without decoding the object', async (t) => {
   const request = { query: {} } as Parameters<typeof requestFilter>[3];
   const { selects } = requestFilter(configMapKind, 'a', 'b', request);
   const selectedPaths = ['a/b', 'a/ab', 'a/ba', 'ab/b', 'b/b'].filter((path) => {

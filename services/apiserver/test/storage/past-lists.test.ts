@@ -2,7 +2,8 @@ import type { RangeRequest } from '@kubelab/store';
 import t from 'tap';
 import { type ApiResult, startReadyServer, type TestServer } from '../harness.js';
 
-// Lists at an earlier revision come from the watch cache, which undoes the events after it.
+// Lists at an earlier revision come from the watch cache, which reconstructs them by undoing the later
+// events.
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
@@ -70,6 +71,7 @@ t.test('a list at a past revision has the objects of that time, without reading 
 t.test('a revision that the store has compacted is refused', async (t) => {
   const server = await startReadyServer();
   t.teardown(() => server.stop());
+  // Take the revisions after the first and the fourth write.
   const [{ revision } = { revision: '' }, , , { revision: laterRevision } = { revision: '' }] =
     await writeHistory(server);
   await server.store.compact(Number(laterRevision));

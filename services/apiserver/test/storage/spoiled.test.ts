@@ -42,7 +42,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   t.match(corruptResponse.at('message'), keyOf('two'));
   const page = await call('GET', configMapsPath, { query: { limit: '1', resourceVersion: '0' } });
   t.match(page.headers.warning, 'left out', 'a paged list has the warning too');
-  t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'only this kind warns');
+  t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'lists of other kinds have no warning');
 
   await putRawValue(
     store,
@@ -53,7 +53,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   t.notMatch(await fetchListWarning(), 'default/two');
 });
 
-t.test('a store that a newer version has written is not opened', async (t) => {
+t.test('an apiserver refuses to start on a store written by a newer kubelab release', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   await putRawValue(store, '/kubelab/format', '{"format":3}');
   const server = await startServer(store);

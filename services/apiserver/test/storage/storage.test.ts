@@ -1,3 +1,5 @@
+// Tests `Storage`, the apiserver's layer of watch caches and writes on top of the etcd client (the store).
+
 import { configMapKind, eventKind, podKind, secretKind } from '@kubelab/api';
 import {
   type RangeRequest,
@@ -29,8 +31,8 @@ class CountingStore extends FaultyStore {
   /** Responses to range requests wait for this promise. */
   rangeGate: Promise<void> = Promise.resolve();
   /**
-   * Loses the response to the next transaction, which may be executed or not, and
-   * calls `beforeError` before the error.
+   * If set, the next transaction fails as if its response had been lost. `isExecuted` decides whether the
+   * transaction is applied, and `beforeError` runs before the error is thrown.
    */
   loseNextResponse:
     | { readonly isExecuted: boolean; readonly beforeError: () => Promise<unknown> }
@@ -174,6 +176,7 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
   const expectedRevisions = new Map<string, number>();
   let seed = 7;
   for (let index = 1; index <= 2_000; index += 1) {
+    // A linear congruential generator gives a repeatable sequence of sets and deletes.
     seed = (seed * 1_103_515_245 + 12_345) % 2 ** 31;
     const name = `n${seed % 97}`;
     if (seed % 3 === 0) {

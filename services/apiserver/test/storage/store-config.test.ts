@@ -23,7 +23,7 @@ async function createCertificateFiles(directory: string, name: string) {
   return { caFile: pathOf('ca.crt'), certFile: pathOf(`${name}.crt`), keyFile: pathOf(`${name}.key`) };
 }
 
-t.test('flags of the store', async (t) => {
+t.test('readStoreFlags parses the etcd flags', async (t) => {
   const componentTls = await loadTls(world, await createCertificateFiles(t.testdir(), 'apiserver-0'));
   const readConfig = (flags: Partial<StoreFlags>) =>
     readStoreFlags(world, { ...defaultFlags, ...flags }, componentTls);
@@ -70,7 +70,7 @@ t.test('flags of the store', async (t) => {
   });
 });
 
-t.test('an apiserver uses an etcd with certificates of another CA', async (t) => {
+t.test('an apiserver can use an external etcd that has its own CA', async (t) => {
   const skip = missingPrograms('etcd');
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const directory = t.testdir();

@@ -18,9 +18,8 @@ import t from 'tap';
 import { openMemoryStore } from '../test-store.js';
 
 /**
- * Compares kubelab's single-member, in-memory store (the "solo store" of etcd-raft) with a real etcd: both
- * get the same random requests, and all responses, errors and events must be equal. The name of a failed test
- * contains its seed.
+ * Compares kubelab's single-member, in-memory store with a real etcd: both get the same random requests, and
+ * all responses, errors and events must be equal. The name of a failed test contains its seed.
  */
 const world = createRealWorld({ host: 'test' });
 const seeds = [1, 2, 3, 4, 5, 6, 7, 8];
@@ -177,7 +176,7 @@ async function collectEvents(store: Store, request: WatchRequest, lastRevision: 
   return canonicalJson(receivedEvents);
 }
 
-t.test('the solo store gives the same responses as etcd', async (t) => {
+t.test('the in-memory store gives the same responses as etcd', async (t) => {
   const skip = missingPrograms('etcd');
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const etcd = await startEtcd();
@@ -222,6 +221,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       t.equal(memoryResult, etcdResult, `seed ${seed}: events ${filters}`);
     }
     const through = (await memoryStore.status()).header.revision;
+    // Compact to a valid revision, an older one, the same one again, and a future one.
     for (const revision of [through - 20, through - 30, through - 20, through + 100]) {
       const [memoryResult, etcdResult] = await runOnBoth((store) => store.compact(revision));
       t.equal(memoryResult, etcdResult, `seed ${seed}: compaction`);

@@ -1,3 +1,5 @@
+// `StoreFeed` distributes the events of one etcd watch to listeners by key prefix.
+
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
@@ -8,6 +10,7 @@ t.test('the feed forgets a key prefix when its last listener is removed', async 
   const world = createSimulation({ seed: 1 }).world('a');
   const feed = new StoreFeed(world, openMemoryStore(world), silentTelemetry(world, 'apiserver', 'a').log);
   const createListener = () => ({ reload() {}, onEvent() {}, onRevisionAdvanced() {} });
+  // This listener is never removed, so its prefix must be the only one that remains.
   feed.listen('/registry/example.com/kind0/', createListener());
   for (let index = 0; index < 100; index += 1) {
     const listener = createListener();

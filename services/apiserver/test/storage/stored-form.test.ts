@@ -124,7 +124,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     t.equal((await server.call('PUT', `${leasesPath}/l`, { body: createResponse.json })).code, 200);
   });
 
-  t.test('a budget with an empty selector protects all pods', async (t) => {
+  t.test('a PodDisruptionBudget with an empty selector protects all pods', async (t) => {
     const status = { phase: 'Running', podIP: '10.0.0.1', conditions: [{ type: 'Ready', status: 'True' }] };
     t.strictSame((await patch(`${namespacePath}/pods/counted/status`, { status })).at('status.podIPs'), [
       { ip: '10.0.0.1' },
@@ -214,7 +214,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.match((await apply(path, 'second', body)).at('message'), /1 conflict: .*"first".*args$/);
   });
 
-  t.test('an ownerReference is owned as a whole, also in entries that list its fields', async (t) => {
+  t.test('an ownerReference is owned as a whole, even if old managedFields list its subfields', async (t) => {
     const path = `${deploymentsPath}/owned`;
     const owner = { apiVersion: 'v1', kind: 'Secret', name: 's', uid: 'u' };
     const deploymentOwnedBy = (...ownerReferences: object[]) => ({
@@ -257,7 +257,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     });
   });
 
-  t.test('a resize may lower a memory limit, and is rounded', async (t) => {
+  t.test('a resize may lower a memory limit, and its CPU limit is rounded up to 1m', async (t) => {
     const specWithLimits = (memory: string, cpu: string) => ({
       containers: [{ ...container, resources: { limits: { memory, cpu } } }],
     });
@@ -268,7 +268,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.strictSame(resized.at('spec.containers.0.resources.limits'), { memory: '1Gi', cpu: '1m' });
   });
 
-  t.test('a quota counts the resources of the whole pod, which must cover its containers', async (t) => {
+  t.test('a quota counts pod-level resources, which must cover the containers\' requests', async (t) => {
     const hard = { 'requests.cpu': '1' };
     await post(`${namespacePath}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard } });
     await patch(`${namespacePath}/resourcequotas/q/status`, {
@@ -318,7 +318,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     }
   });
 
-  t.test("a Job's status must be consistent, and cannot go back", async (t) => {
+  t.test("a Job's status must be consistent, and its counters and final state cannot be reverted", async (t) => {
     const spec = { template, completionMode: 'Indexed', completions: 5, backoffLimitPerIndex: 1 };
     await post(`${batchPath}/jobs`, { metadata: { name: 'j' }, spec });
     const withConditions = (...types: string[]) => ({

@@ -4,7 +4,7 @@ import { startReadyServer } from '../harness.js';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 
-t.test('the JSON of a stored value contains the resourceVersion of the object', async (t) => {
+t.test('jsonOfValue inserts the etcd revision into stored JSON as its resourceVersion', async (t) => {
   // Undefined means that the stored text has an unexpected layout, so the resourceVersion cannot be inserted
   // without decoding.
   const cases: readonly (readonly [value: string, json: string | undefined])[] = [

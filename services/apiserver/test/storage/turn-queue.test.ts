@@ -19,5 +19,6 @@ t.test('long tasks run one step at a time, the oldest first', async (t) => {
   const tasksDone = Promise.all([runTask('a'), runTask('b')]);
   await simulation.run({ untilMs: 1_000 });
   await tasksDone;
+  // The expected list is sorted: task a finishes all its steps before task b starts.
   t.strictSame(completedSteps, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3'].sort());
 });

@@ -90,6 +90,7 @@ t.test('two apiservers that share a store', async (t) => {
       responses.length,
     );
     const allocatedPorts = new Set(responses.map((response) => response.at('spec.ports.0.nodePort')));
+    // At most 40 of these 41 ports are allocated, so one is free. Ten requests then race for that port.
     const nodePort = Array.from({ length: 41 }, (_, index) => 31_700 + index).find(
       (port) => !allocatedPorts.has(port),
     );

@@ -34,8 +34,8 @@ export class Pipe<T> implements AsyncIterable<T> {
 }
 
 /**
- * An in-memory WireStream. Messages from the code under test appear in `sent`. The test delivers messages to
- * that code through `incoming`.
+ * An in-memory WireStream (a stream of kubelab's internal RPC protocol). Messages from the code under test
+ * appear in `sent`. The test delivers messages to that code through `incoming`.
  */
 export function fakeWireStream(): { stream: WireStream; incoming: Pipe<Message>; sent: Pipe<Message> } {
   const incoming = new Pipe<Message>();

@@ -1,5 +1,5 @@
 // Tests the apiserver's HTTPS connection to a real Kubernetes kubelet (a "foreign" kubelet) that has joined
-// the cluster. A plain HTTPS server stands in for it.
+// the cluster. A plain HTTPS server stands in for the kubelet.
 
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
@@ -24,7 +24,10 @@ const foreignCertificate = await issueCertificate(
 );
 const podsPath = '/api/v1/namespaces/default/pods';
 
-/** Registers a node whose kubelet is this listener, with a pod of the same name. Returns its port. */
+/**
+ * Starts a fake kubelet that handles requests with `listener`, and creates a Node and a pod that are both
+ * called `name`. Returns the kubelet's port.
+ */
 async function registerNode(
   t: Test,
   name: string,

@@ -45,12 +45,14 @@ async function fetchFrameTypes(socket: Socket, path: string, etag: string): Prom
   const chunks: Buffer[] = [];
   socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+  // Send SETTINGS (type 4), then HEADERS (type 1) with END_STREAM and END_HEADERS (flags 5) on stream 1.
   socket.write(
     Buffer.concat([encodeFrame(4, 0, 0, Buffer.alloc(0)), encodeFrame(1, 5, 1, Buffer.concat(headers))]),
   );
   await new Promise((resolve) => setTimeout(resolve, 500));
   socket.destroy();
   const receivedBytes = Buffer.concat(chunks);
+  // Each frame has a 9-byte header: length (3 bytes), type, flags and stream ID (4 bytes).
   const types: number[] = [];
   for (let index = 0; index + 9 <= receivedBytes.length; index += 9 + receivedBytes.readUIntBE(index, 3))
     if (receivedBytes.readUInt32BE(index + 5) === 1) types.push(receivedBytes[index + 3] ?? 0);

@@ -128,7 +128,7 @@ t.test('HTTPS', async (t) => {
     }
   });
 
-  t.test('large bodies share limited memory; small and refused ones do not count', async (t) => {
+  t.test('large bodies share limited memory; small and unauthorized requests are not counted', async (t) => {
     if (keyPair === undefined) throw new Error('no certificate');
     const podsPath = '/api/v1/namespaces/default/pods';
     const bodyBytes = 3 * 2 ** 20;
@@ -157,6 +157,7 @@ t.test('HTTPS', async (t) => {
         if (clientCertificate === undefined) uploadRequest.on('response', () => resolve(abortUpload));
         uploadRequest.write(incompleteBody, () => resolve(abortUpload));
       });
+    // The body is only spaces, so status 400 shows that the server has read it.
     const postBodyOfSize = (bytes: number) => {
       const headers = { 'content-type': 'application/json' };
       return sendRequest(server, podsPath, {
@@ -170,7 +171,7 @@ t.test('HTTPS', async (t) => {
     const anonymousUploads = await Promise.all(uploadSlots.map(() => startUpload(undefined)));
     t.equal((await postBodyOfSize(bodyBytes)).code, 400, 'bodies of clients without permission are not kept');
     const authorizedUploads = await Promise.all(uploadSlots.map(() => startUpload(keyPair)));
-    await eventually('refused', async () => {
+    await eventually("a large body is rejected with 429", async () => {
       const response = await postBodyOfSize(bodyBytes);
       return response.code === 429 && response.headers['retry-after'] === '1';
     });
@@ -179,7 +180,7 @@ t.test('HTTPS', async (t) => {
     await eventually('the memory is free again', async () => (await postBodyOfSize(bodyBytes)).code === 400);
   });
 
-  t.test('certificates of another authority and tokens do not authenticate', async (t) => {
+  t.test('a certificate from another CA and an invalid token both get 401', async (t) => {
     const options = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16).fill(7) };
     const authority = await createAuthority('other', options);
     const subject = { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] };
@@ -206,6 +207,7 @@ t.test('HTTPS', async (t) => {
       t.equal((await sendRequest(server, `/version?${longText}`)).code, 200);
       t.equal((await sendRequest(server, `/apis/${longText}/v1/things`)).code, 403);
     }
+    // The 60 URLs add up to 54 MB.
     const retainedMiB = (heapUsedAfterGc() - heapBefore) / 2 ** 20;
     t.ok(retainedMiB < 15, `${retainedMiB} MiB of 54`);
   });
@@ -229,7 +231,7 @@ t.test('HTTPS', async (t) => {
   });
 
   t.test(
-    'any response can be traced; `pretty` indents JSON, and large responses are compressed',
+    'responses have a traceparent, `pretty` indents JSON, and large responses are compressed',
     async (t) => {
       if (keyPair === undefined) throw new Error('no certificate');
       const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';

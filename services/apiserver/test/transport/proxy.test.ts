@@ -49,7 +49,10 @@ async function startPodServer(): Promise<{ server: Server; port: number }> {
   return { server, port: typeof address === 'object' && address !== null ? address.port : 0 };
 }
 
-/** A kubelet that forwards ports and has one log. */
+/**
+ * Starts a fake kubelet that serves port forwarding and a fixed container log over wire, kubelab's internal
+ * RPC protocol.
+ */
 function startFakeKubelet(server: TestServer): Promise<WireServer> {
   const { 'apiserver-0': tls } = server.identities;
   if (tls === undefined) throw new Error('no certificate');
@@ -131,6 +134,7 @@ async function testWebhookViaKubelet(t: Test, server: TestServer): Promise<void>
 }
 
 t.test('proxy and log subresources', async (t) => {
+  // The apiserver has no route to these addresses, so it must connect through the kubelet of the target pod.
   const unroutedCidrs = ['127.96.0.0/16'].flatMap((range) => parseCidr(range) ?? []);
   const server = await startReadyServer(undefined, undefined, undefined, {
     serviceCidr: '127.96.0.0/16',
@@ -223,7 +227,7 @@ t.test('proxy and log subresources', async (t) => {
       t.equal((await once(ws, 'close'))[0], 4001);
       const rejectedSocket = openWebSocket(`${prefix}/moved`, ['echo']);
       const [, response] = await once(rejectedSocket, 'unexpected-response');
-      t.equal(response.statusCode, 400, 'the program refuses the upgrade');
+      t.equal(response.statusCode, 400, 'the pod\'s server rejects the upgrade');
       response.destroy();
     });
   }

@@ -4,7 +4,7 @@ import { RequestBatcher } from '../../src/request/request-batcher.js';
 
 const { timers } = createRealWorld({ host: 'test' });
 
-t.test('requests of one event loop turn run in groups of eight, all within that turn', async (t) => {
+t.test('requests of one event loop turn run in batches of eight, all within that turn', async (t) => {
   const batcher = new RequestBatcher(timers);
   const steps: string[] = [];
   // Each request has two steps, "a" and "b". Requests in one batch all run "a" before any of them runs "b".
@@ -19,7 +19,7 @@ t.test('requests of one event loop turn run in groups of eight, all within that 
   t.equal(steps.join(''), `${'a'.repeat(8)}${'b'.repeat(8)}aabb`);
   const laterRequest = runRequest();
   await Promise.resolve();
-  t.equal(steps.length, 20, 'a later request does not join a group that has begun');
+  t.equal(steps.length, 20, 'a later request does not join a batch that has already started');
   await laterRequest;
   t.equal(steps.length, 22);
 });

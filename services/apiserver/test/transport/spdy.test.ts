@@ -100,7 +100,7 @@ t.test('frames are reassembled regardless of chunk boundaries', (t) => {
   t.end();
 });
 
-t.test('data that are not SPDY are refused, and at most one frame is buffered', (t) => {
+t.test('invalid and random bytes cause no error other than SpdyError', (t) => {
   t.throws(() => new FrameReader().push(toBytes('GET / HTTP/1.1\r\n\r\n')), SpdyError);
   t.throws(() => new FrameReader().push(Uint8Array.of(0x80, 2, 0, 1, 0, 0, 0, 0)), /SPDY version 2/);
   t.throws(() => new FrameReader().push(Uint8Array.of(0x80, 3, 0, 1, 0, 0, 0, 0)), SpdyError);
@@ -141,8 +141,9 @@ t.test('header blocks share one compressed stream with the dictionary of SPDY/3'
   await t.rejects(new HeaderCodec().decode(toBytes('not zlib')), SpdyError);
 });
 
-t.test('exec: each channel is a stream, and the last message a Status', async (t) => {
+t.test('exec relays each channel over its own stream, and sends the Status on the error stream', async (t) => {
   const client = new FakeSpdyClient();
+  // This is the stream to the kubelet: `incoming` carries the kubelet's messages, and `sent` the apiserver's.
   const { stream, incoming, sent } = fakeWireStream();
   const requestedStreams = { stdin: true, stdout: true, stderr: true, tty: false };
   let closeCount = 0;

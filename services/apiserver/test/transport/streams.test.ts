@@ -23,7 +23,8 @@ const execRequests: unknown[] = [];
 
 /**
  * A minimal kubelet: exec echoes stdin, and port-forward echoes each request in an HTTP response. Port 9
- * refuses connections.
+ * refuses connections. The commands `true` and `false` exit at once, and `gone` fails with "container not
+ * found".
  */
 async function startFakeKubelet(server: TestServer): Promise<WireServer> {
   const { 'apiserver-0': tls } = server.identities;
@@ -201,6 +202,8 @@ t.test('streams', async (t) => {
       t.strictSame(receivedData, [
         isBase64 ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello',
       ]);
+      // The first byte of a message is its channel: 0 stdin, 1 stdout, 3 error. The message [255, 0] closes
+      // stdin.
       if (protocol.startsWith('v5')) {
         ws.send(Uint8Array.of(255, 0));
         const [code] = await once(ws, 'close');
@@ -353,7 +356,7 @@ t.test('streams', async (t) => {
     t.equal((await server.call('GET', `${podsPath}/box`)).code, 200);
   });
 
-  t.test('a WebSocket needs the permission to create, like SPDY', async (t) => {
+  t.test('exec over a WebSocket needs the create verb, like exec over SPDY', async (t) => {
     const rbacPath = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
     const makeExecRole = (verbs: string[]) => ({
       metadata: { name: 'streams' },

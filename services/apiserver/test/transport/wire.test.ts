@@ -24,7 +24,8 @@ t.test('wire clients authenticate by certificate or token, and group names may c
   const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { world, caPem, apiserver } = server;
-  // One part of the subject has two attributes: `CN=ann + O=system:masters`.
+  // One part of the subject has two attributes: `CN=ann + O=system:masters`. 0x0c is the DER tag of a
+  // UTF8String.
   const subject = [
     [commonNameAttribute('ann'), organizationAttribute(encodeTlv(0x0c, Buffer.from('system:masters')))],
     [organizationAttribute(encodeTlv(0x0c, Buffer.from('x,y')))],
@@ -95,6 +96,8 @@ t.test('the summary of a watch message names its object, even after long annotat
     metadata: { annotations, name: 'web', namespace: 'default' },
   };
   const payload = Buffer.from(`${JSON.stringify({ type: 'MODIFIED', object })}\n`);
+  // `describe` summarizes a wire message for telemetry. It must not be misled by the name inside the
+  // annotation.
   t.strictSame(service.describe?.('api.stream', { head: null, payload }), {
     kind: 'watch pods MODIFIED',
     key: 'Pod/web',

@@ -30,6 +30,7 @@ export async function checkGoals(
         return { text, met: true };
       } catch (error) {
         if (!(error instanceof StepFailure)) throw error;
+        // `saw` is the explanation that the learner sees for an unmet goal.
         return { text, met: false, saw: failureMessage ?? error.observedState };
       }
     }),

@@ -25,9 +25,16 @@ export interface Exercise {
   readonly cleanUpSteps: readonly Step[];
 }
 
+/**
+ * A scenario step, or a step that only exercises have. `do` is the type of the step, and `line` its line in
+ * the YAML file.
+ */
 export type SetUpStep =
   | Step
-  /** Unlike the fault `stop`, this step does not hold the component down, so the learner can start it. */
+  /**
+   * Stops a component. A `stop` fault would keep the component stopped, but after this step the learner can
+   * start the component again.
+   */
   | { readonly line: number; readonly do: 'stop'; readonly target: string; readonly wholeNode: boolean }
   | { readonly line: number; readonly do: 'patchNodes'; readonly merge: unknown }
   | { readonly line: number; readonly do: 'backup' };
@@ -44,6 +51,7 @@ export interface ExerciseDependencies {
   readonly engine: Pick<ChaosEngine, 'list' | 'heal'>;
   readonly calls: Pick<ComponentCalls, 'componentNames'>;
   readonly processes: ProcessControl;
+  /** The folder of the built-in labs. The built-in exercises are in its sibling folder `exercises`. */
   readonly labsDirectory: string;
   readonly dataDirectory: string;
   /** Opens the cluster connections that the steps use. The caller must close them. */

@@ -41,6 +41,8 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
   rejectUnknownFields(root, exerciseFields, 'an exercise');
   const parser = new StepParser(files, { namespace: exerciseNamespace });
   const steps = requireItems(root, 'steps', stepsMax).map((node) => parseSetUpStep(node, parser));
+  // The YAML field `tab` says whether the exercise also works in a cluster that runs in a browser tab. A
+  // backup step rules that out.
   const needsCommandLine = steps.some((step) => step.do === 'backup');
   const namespaces = steps.flatMap((step) =>
     step.do === 'apply' ? step.objects.map((object) => requireExerciseNamespace(object, step)) : [],
@@ -138,9 +140,13 @@ function parseGoal(node: YamlNode, parser: StepParser): Goal {
       expectNode,
       `in a check, 'within' and 'for' must add up to at most ${formatDuration(goalMsMax)}`,
     );
+  // The YAML field `otherwise` is the message that is shown while the goal is not met.
   return { text: requireString(node, 'goal'), expectation, failureMessage: readString(node, 'otherwise') };
 }
 
+/**
+ * Rejects conditions that depend on the verdict, a continuous consistency check that exercises do not run.
+ */
 function rejectVerdictCondition(condition: Condition, node: YamlNode): void {
   if (needsVerdict(condition))
     throw errorAt(node, 'this condition needs the live verdict, which an exercise does not run');

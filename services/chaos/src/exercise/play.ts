@@ -12,7 +12,10 @@ interface Repair {
   readonly shouldPass: boolean;
 }
 
-/** The time for a repair to take effect. The check of a wrong repair always waits for the whole time. */
+/**
+ * How long the check waits for a repair to take effect. A "right" repair must pass. A "wrong" repair must
+ * not, so its check always uses the full timeout.
+ */
 const checkTimeouts = { right: '150s', wrong: '20s' };
 
 export function repairsOf({ solution, repairs }: Exercise): Repair[] {
@@ -44,5 +47,6 @@ export async function verifyRepair(
   if (shouldPass)
     return code === 0 ? undefined : `${title} does not pass the check:\n${repairResult.output}${output}`;
   if (code === 0) return `${title} passes the check`;
+  // The check prints "not yet" for unmet goals. Any other failure means that the check could not run.
   return output.includes('not yet') ? undefined : `${title} could not be checked:\n${output}`;
 }

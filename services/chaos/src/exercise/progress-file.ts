@@ -57,6 +57,7 @@ export class ProgressFile {
   }
 
   write(progress: Progress): Promise<void> {
+    // The JSON is indented by 2 spaces.
     return this.#disk.writeFileAtomic(this.#path, encodeDocument(formatVersion, progress, 2));
   }
 }

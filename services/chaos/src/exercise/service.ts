@@ -28,7 +28,10 @@ export function createExerciseService(dependencies: ExerciseDependencies): WireS
     join(dependencies.dataDirectory, 'exercises'),
   ];
   const session = new ExerciseSession(dependencies);
+  // Some set-up steps need the user's credentials. The service sends them to the client as tasks, and the
+  // client reports each result through `proceed`.
   const callerTasks = new CallerTasks<CallerTask>(dependencies.world);
+  // An RPC message has a JSON part (`head`) and a binary payload, which this service does not use.
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   const startExercise = async (stream: WireStream, head: unknown, user: Identity) => {
     const exercise = await session.start(await loadSource(head, disk, exerciseFolders), {

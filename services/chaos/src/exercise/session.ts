@@ -14,7 +14,7 @@ import { type ExerciseCaller, missingComponents, permissionsOfExercise, setUp } 
 
 /** Beyond this number, the earliest solved exercises are forgotten. */
 const solvedNamesMax = 1_000;
-/** Limit of queued calls. Further ones are refused. */
+/** The session rejects new operations while this many are queued. */
 const queuedCallsMax = 20;
 
 /**
@@ -43,7 +43,10 @@ export class ExerciseSession {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Rejects with WireError, or with ScenarioError if the text is not a valid exercise. */
+  /**
+   * Cleans up the previous exercise and sets up a new exercise, which is then "open" for the learner. Rejects
+   * with WireError, or with ScenarioError if the text is not a valid exercise.
+   */
   async start(source: Required<ExerciseSource>, caller: ExerciseCaller): Promise<OpenExercise> {
     const exercise = parseSource(source);
     const missingNames = missingComponents(exercise, this.#dependencies.calls.componentNames).join(' and ');

@@ -25,8 +25,12 @@ import {
 export interface ExerciseCaller {
   readonly user: Identity;
   readonly signal: AbortSignal;
+  /** Reports progress: the number of the current step, and the total number of steps. */
   onStep(step: number, steps: number): void;
-  /** Runs a task in the caller, with the user's permissions. Rejects with StepFailure. */
+  /**
+   * Has the dashboard or command apply an object or take a backup, with the user's credentials. Rejects with
+   * StepFailure.
+   */
   perform(task: CallerTask): Promise<void>;
 }
 

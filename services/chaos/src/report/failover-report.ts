@@ -7,10 +7,13 @@ import type { LeaderHistory } from './leader-history.js';
 import type { OperationLog } from './operation-log.js';
 import type { ReadinessLog } from './readiness-log.js';
 
-/** Limit of elections in a report. Further ones appear only in the fault's incident. */
+/**
+ * A failover report lists at most this many leader changes. The history service's incident report has the
+ * full timeline.
+ */
 const leaderChangesMax = 5;
 
-/** All measurements. Times are monotonic. */
+/** The logs that the chaos service fills while it observes the cluster. Times are monotonic. */
 export interface Measurements {
   readonly operations: OperationLog;
   readonly leaderHistory: LeaderHistory;
@@ -54,6 +57,7 @@ export function buildFailoverReport(
   const stepsInSpan = steps.filter(
     ({ timeMs }) => timeMs >= injectedAtMs && timeMs <= injectedAtMs + toMs - fromMs,
   );
+  // A partitioned or paused leader does not exit, so the leader counts as lost from the injection on.
   const isCutOff = record.fault?.kind === 'partition' || record.fault?.kind === 'pause';
   const exactLeaderlessMs =
     incident &&
@@ -132,7 +136,10 @@ function clientMetrics(measurements: Measurements, span: ReportSpan): ClientMetr
 
 type Metrics<Name extends keyof FailoverReport> = Pick<FailoverReport, Name | 'text'>;
 
-/** Reports lost writes only if the verdict has judged them; until then they are unknown, not 0. */
+/**
+ * Computes the etcd metrics. The write counts are null, not 0, until the verdict has checked all writes up to
+ * the end of the fault.
+ */
 function storeMetrics(
   { operations }: Measurements,
   { fromMs, toMs, healedAtMs, verifiedUntilMs = fromMs }: ReportSpan,

@@ -26,7 +26,10 @@ export class OperationLog {
   #unconfirmedWriteTimes: TimeMs[] = [];
   readonly #readOffsets = new WeakMap<Recorder, { responses: number; histories: number[] }>();
 
-  /** Adds the recorder's new entries since the last call. */
+  /**
+   * Imports the operations that the workload's recorder has gained since the last call. The recorder has one
+   * history for each test model: register, set and transaction.
+   */
   importFrom(recorder: Recorder): void {
     const { revisions, registerHistory, setHistory, txnHistory } = recorder;
     const offsets = this.#readOffsets.get(recorder) ?? { responses: 0, histories: [0, 0, 0] };
@@ -70,13 +73,16 @@ export class OperationLog {
     return countBetween(this.#ambiguousWriteTimes, fromMs, toMs);
   }
 
-  /** Returns undefined if no write is known to be lost, but the outcome of some is unknown. */
+  /**
+   * Counts the acknowledged writes in the period that were lost. Returns undefined instead of 0 if some
+   * writes are still unconfirmed.
+   */
   lostWrites(fromMs: TimeMs, toMs: TimeMs): number | undefined {
     const lost = countBetween(this.#lostWriteTimes, fromMs, toMs);
     return lost === 0 && countBetween(this.#unconfirmedWriteTimes, fromMs, toMs) > 0 ? undefined : lost;
   }
 
-  /** Returns whether a write that was called after this moment has been acknowledged. */
+  /** Returns whether a write that was sent at or after `sinceMs` has been acknowledged. */
   wroteAfter(sinceMs: TimeMs): boolean {
     return this.#responses.some(({ isWrite, calledAtMs }) => isWrite && calledAtMs >= sinceMs);
   }
@@ -109,8 +115,8 @@ export interface WriteOutcomes {
   /** Writes that are lost: a watch of all keys has passed their revision without reporting them. */
   readonly lost: readonly TimeMs[];
   /**
-   * Writes at a revision that no watch of all keys has reached. The store was unavailable when its watches
-   * should have reported them, so their outcome is unknown.
+   * Unconfirmed writes: they have a revision that no watch of all keys has reached. The store was unavailable
+   * when its watches should have reported them, so their outcome is unknown.
    */
   readonly unseen: readonly TimeMs[];
 }

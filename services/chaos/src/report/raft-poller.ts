@@ -38,7 +38,10 @@ export class RaftPoller {
     return this.#members.values().length;
   }
 
-  /** Returns the views of members that respond in time or did so recently. */
+  /**
+   * Returns each member's view, which is the Raft state that the member reports. Members without a recent
+   * response are omitted.
+   */
   async poll(): Promise<MemberView[]> {
     const responses = await Promise.all(this.#members.values().map((member) => this.#pollMember(member)));
     return responses.filter((response) => response !== undefined);

@@ -56,8 +56,8 @@ export async function checkPolicies(
 }
 
 /**
- * Returns the clients that an exclusive policy must block: all other running pods, and hypothetical new pods
- * in each namespace.
+ * Returns the pods that must be blocked for an `allow only` condition (`isExclusive`) to be true: all other
+ * running pods, and hypothetical new pods in each namespace.
  */
 async function listOtherClients(
   client: Client,
@@ -123,6 +123,10 @@ export async function checkAccount(
   };
 }
 
+/**
+ * Returns a sample of permissions that the account must lack for `may only` to be true. Reading the granted
+ * resource is always tolerated.
+ */
 function listExcessPermissions(grantedPermission: Permission): Permission[] {
   const otherResources = Object.entries(sampledResources).flatMap(([group, resources]) =>
     resources.map((resource) => ({ ...grantedPermission, group, resource })),

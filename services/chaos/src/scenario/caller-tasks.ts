@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { StepFailure } from './dependencies.js';
 
-/** The time that a caller has for a task. */
+/** A step fails if the dashboard or CLI does not finish its task within this time. */
 const taskTimeoutMs = 120_000;
 
 /**
@@ -46,7 +46,8 @@ export class CallerTasks<Task> {
   }
 
   /**
-   * Handles the client's message that a task has finished. `head` has the task's id and an optional error.
+   * Handles the client's message that a task has finished. `head`, the JSON part of that message, has the
+   * task's id and an optional error.
    */
   finish(head: unknown): void {
     const { id, error } = isRecord(head) ? head : {};

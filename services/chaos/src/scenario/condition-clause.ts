@@ -1,6 +1,6 @@
 /**
- * Describes a scenario condition in English, for the outline of a lab. The result completes the sentence "The
- * lab checks that", as in "etcd elects a new leader".
+ * Describes a scenario condition in English, for the outline of a lab (a guided failure scenario for
+ * learners). The result completes the sentence "The lab checks that", as in "etcd elects a new leader".
  */
 import { describeMetric } from './condition.js';
 import type { Comparison, Condition, FieldTest, Metric, ObjectName } from './scenario.js';
@@ -29,6 +29,7 @@ const leaderClauses = {
   'is absent': 'etcd has no leader',
 };
 
+/** The verdict is kubelab's continuous consistency check of the cluster. */
 const verdictClauses = new Map([
   ['clean', 'the consistency checks pass'],
   ['violated', 'a consistency check fails'],
@@ -92,7 +93,8 @@ export function describeCondition(condition: Condition): string {
 }
 
 function describeFieldCondition({ name, path, test }: Condition & { is: 'object' }): string {
-  // Every existing object has such a field, so its absence means that the object does not exist.
+  // Every object has a name, and every Namespace has a phase, so the absence of these fields means that the
+  // object does not exist.
   const isAlwaysSet =
     path === '.metadata.name' || (name.kind.kind === 'Namespace' && path === '.status.phase');
   if (test.is === 'absent' && isAlwaysSet) return `${describeObject(name)} does not exist`;

@@ -6,7 +6,10 @@ import { type Comparison, type Condition, type Metric, metrics } from './scenari
 
 const comparisons: readonly Comparison[] = ['<', '<=', '==', '>=', '>'];
 
-/** The syntax of each condition, for error messages. */
+/**
+ * The syntax of each condition, for error messages. `leader` and `writes` refer to etcd, `verdict` is
+ * kubelab's continuous consistency check, and `hits` counts how often the last fault took effect.
+ */
 const conditionForms = [
   'ready',
   'leader changes | leader stays | leader is absent',

@@ -40,6 +40,7 @@ export interface ScenarioDependencies {
   readonly pingComponent: (name: string) => Promise<string | undefined>;
   /** Returns the components that are not ready. */
   readonly unreadyComponents: () => Promise<readonly string[]>;
+  /** The RPC client for the debug services of the components. */
   readonly calls: Pick<ComponentCalls, 'componentNames' | 'call'>;
   readonly tracer: Pick<Tracer, 'recordStep' | 'nowMs'>;
   /** Issues a server certificate from a new CA, which is unrelated to the cluster CA. */
@@ -71,7 +72,7 @@ export function builtInKindOf(object: KubeObject) {
   );
 }
 
-/** Repeats requests while the cluster is unavailable. */
+/** Runs `work`, and retries it after retryable API errors, up to `attemptsMax` attempts. */
 export async function withRetry<T>(
   world: World,
   work: () => Promise<T>,

@@ -23,13 +23,15 @@ import type { Condition, ConditionResult, FieldTest, Metric } from './scenario.j
 export interface EvaluationContext extends Omit<ScenarioDependencies, 'verdict'> {
   readonly nowMs: () => number;
   readonly leader: () => string | undefined;
+  /** Returns the current result of the verdict, kubelab's continuous consistency check. */
   readonly verdict: () => VerdictReport;
   /** Returns whether a write that started after `ms` has been acknowledged. */
   readonly wroteAfter: (ms: number) => boolean;
   /** Returns the fault that this scenario injected last. */
   readonly lastFault: () => FaultRecord | undefined;
-  /** The leader just before the last fault. `sinceMs` is the time when the condition was first evaluated. */
+  /** The etcd leader just before the last fault. */
   readonly leaderBeforeFault: string | undefined;
+  /** The time when the condition was first evaluated. */
   readonly sinceMs: number;
 }
 
@@ -107,6 +109,10 @@ async function checkApi(condition: Condition & { is: 'api' }, client: Client): P
   }
 }
 
+/**
+ * Checks how often the last fault has affected traffic. `isFinal` tells the caller that waiting cannot change
+ * the result.
+ */
 function checkHits(
   { comparison, value }: Condition & { is: 'hits' },
   fault: FaultRecord | undefined,

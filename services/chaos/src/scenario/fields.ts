@@ -43,7 +43,7 @@ export function errorAt({ line }: { readonly line: number }, message: string): S
   return new ScenarioError(line, message);
 }
 
-/** Returns the items of a list that has at least one, and at most `itemsMax`. */
+/** Returns the items of a list field. Throws unless the list has between 1 and `itemsMax` items. */
 export function requireItems(map: YamlMap, field: string, itemsMax: number): readonly YamlNode[] {
   const node = fieldOf(map, field);
   if (node?.is !== 'list' || node.items.length === 0) throw errorAt(node ?? map, `${field} must be a list`);

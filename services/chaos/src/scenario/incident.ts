@@ -3,6 +3,10 @@ import type { ScenarioDependencies } from './dependencies.js';
 import type { Step } from './scenario.js';
 import type { UndoLog } from './undo-log.js';
 
+/**
+ * A scenario step can have a role in an outage: the triggering change, an intermediate effect, the visible
+ * symptom, or the recovery. Each role maps to a kind of trace step.
+ */
 const traceKindsByRole = {
   change: 'app.changed',
   effect: 'app.affected',
@@ -30,6 +34,7 @@ export class IncidentReporter {
   async recordPassedStep(step: Step, startedAtMs: number, observation: string): Promise<void> {
     if (step.incident === undefined) return;
     const { role, text } = step.incident;
+    // A symptom stays in the scenario's undo log until its recovery, so that both steps get the same subject.
     const openSymptom = this.#undoLog.entries.find((entry) => entry.is === 'symptom');
     const kind = traceKindsByRole[role];
     const isOutcome = role === 'symptom' || role === 'recovery';

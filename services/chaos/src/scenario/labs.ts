@@ -23,6 +23,8 @@ export class Labs {
     const labs: LabSummary[] = [];
     // One at a time: parsing all labs in one turn of the event loop would delay other requests and pings.
     for (const name of await this.#listNames()) {
+      // `look` lists commands for watching the cluster, and `stage` says what the dashboard shows and
+      // highlights.
       const { title, goal, look, stage, steps } = await this.#readScenario(name);
       const stepTexts = steps.map(({ text }) => text);
       labs.push({ name, title, goal, look, ...stage, steps: stepTexts, outline: steps.map(outlineOf) });

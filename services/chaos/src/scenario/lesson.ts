@@ -13,6 +13,7 @@ import { incidentRoles, type Step } from './scenario.js';
 
 export const illustrationFields = ['show', 'highlight', 'view'];
 
+/** Parses the dashboard hints: the items to show and to highlight, and the path of the dashboard view. */
 export function parseIllustration(map: YamlMap): Illustration {
   const view = readString(map, 'view');
   if (view !== undefined && !/^\/(\w[\w/-]*)?$/.test(view))
@@ -24,6 +25,10 @@ export function parseIllustration(map: YamlMap): Illustration {
   };
 }
 
+/**
+ * Parses a step's teaching text: an explanation, an optional question (`ask`) with its answer, and commands
+ * for watching the cluster (`look`).
+ */
 export function parseLesson(step: YamlMap): Pick<Step, 'lesson'> {
   const node = fieldOf(step, 'lesson');
   if (node === undefined) return {};
@@ -42,6 +47,9 @@ export function parseLesson(step: YamlMap): Pick<Step, 'lesson'> {
   };
 }
 
+/**
+ * Parses the step's role in the incident report (change, effect, symptom or recovery), if the step has one.
+ */
 export function parseIncident(step: YamlMap): Pick<Step, 'incident'> {
   const [role, secondRole] = incidentRoles.filter((name) => step.fields.has(name));
   if (secondRole !== undefined)

@@ -21,7 +21,10 @@ const fieldManager = 'kubelab-scenario';
 /** Asks the scenario's user for permissions. Rejects with StepFailure. */
 export type RequestGrant = (grant: TemporaryGrant) => Promise<void>;
 
-/** Applies a scenario's objects, and requests a temporary grant for those that chaos-0 may not write. */
+/**
+ * Applies a scenario's objects, and records in the undo log how to remove them. If the chaos service
+ * (chaos-0) may not write an object, the writer asks the user for a temporary RBAC grant.
+ */
 export class ObjectWriter {
   readonly #dependencies: ScenarioDependencies;
   readonly #undoLog: UndoLog;
@@ -77,8 +80,8 @@ export class ObjectWriter {
   }
 
   /**
-   * An object that was created with a temporary grant stays in the undo log, because a finalizer may delay
-   * its deletion.
+   * Deletes an object and its undo entry. An object that was created with a temporary grant stays in the undo
+   * log, because a finalizer may delay its deletion.
    */
   async delete(target: ObjectName): Promise<void> {
     await deleteObject(this.#dependencies, target);
@@ -110,6 +113,7 @@ export class ObjectWriter {
       resource: kindInfoOf(grantedTarget).resource,
       name: grantedTarget.name,
     }));
+    // A 'loan' entry makes the cleanup revoke the temporary grant.
     await this.#undoLog.add({ is: 'loan', namespace });
     await requestGrant({ namespace, objects });
   }
@@ -128,7 +132,7 @@ function isRetryableAfterGrant(error: ApiError): boolean {
   return isTransient(error) || isDenied(error);
 }
 
-/** Returns the merge patch that undoes `merge`, by restoring the values from `originalObject`. */
+/** Returns the merge patch that undoes `mergePatch`, by restoring the values from `originalObject`. */
 function invertMergePatch(mergePatch: unknown, originalObject: unknown): unknown {
   if (!isObject(mergePatch) || !isObject(originalObject)) return originalObject ?? null;
   return Object.fromEntries(

@@ -1,4 +1,7 @@
-/** Describes the steps of a lab in plain sentences, for learners who do not know the scenario syntax. */
+/**
+ * Describes the steps of a lab (a guided failure scenario) in plain sentences, for learners who do not know
+ * the scenario syntax.
+ */
 import { describeFault, type Fault, formatDuration, type StepOutline } from '@kubelab/chaos';
 import { describeCondition, describeObject, formatCount } from './condition-clause.js';
 import type { Step, StoreAction } from './scenario.js';
@@ -14,8 +17,8 @@ const storeActionPhrases: Readonly<Record<StoreAction['action'], string>> = {
 const processVerbs = { kill: 'kills', stop: 'stops', pause: 'pauses', restart: 'restarts' };
 
 /**
- * Describes one step. If the scenario file gives the step an incident text, that text is used, because it
- * also states the step's purpose.
+ * Describes one step. If the author wrote a sentence about the step for the incident report, that sentence is
+ * used, because it also states the step's purpose. Other checks and sleeps are marked as routine.
  */
 export function outlineOf(step: Step): StepOutline {
   const { role, text } = step.incident ?? {};

@@ -70,8 +70,15 @@ const extraFields: Readonly<Partial<Record<StepKind, readonly string[]>>> = {
   delete: ['namespace'],
   certificate: ['namespace'],
 };
+/**
+ * The top-level fields. `look` lists commands for watching the cluster, `verdict` switches the continuous
+ * consistency check on or off, and `tab` says whether the scenario works in the in-browser cluster.
+ */
 export const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab', ...illustrationFields];
-/** The fields of a failover test. The CLI processes these fields, with the user's own permissions. */
+/**
+ * The extra fields of a failover test, a scenario that measures the user's own application. The CLI processes
+ * these fields, with the user's own permissions.
+ */
 export const failoverFields = [
   'strict',
   'cluster',
@@ -94,7 +101,7 @@ export type ScenarioFiles = Readonly<Record<string, string>>;
 export interface ParseOptions {
   /** Accepts names of kinds that are not built in. The caller looks them up when the step runs. */
   readonly customKinds?: boolean;
-  /** For objects and conditions that name no namespace. Default: `default`. */
+  /** The namespace of objects and conditions that specify none. Default: `default`. */
   readonly namespace?: string;
   /** Accepts the `failoverFields`, which the caller then processes. By default they are rejected. */
   readonly isFailoverTest?: boolean;
@@ -116,6 +123,8 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
   const parser = new StepParser(files, { namespace: readString(root, 'namespace'), ...options });
   const steps = requireItems(root, 'steps', stepsMax).map((step) => parser.parseStep(step));
   const verdictStep = steps.find((step) => step.do === 'expect' && needsVerdict(step.expectation.condition));
+  // By default the verdict runs, except in a failover test with no step that needs it. `readChoice` takes the
+  // default as its first value.
   const usesVerdict = clientField === undefined || verdictStep !== undefined;
   const hasVerdict = readChoice(root, 'verdict', [usesVerdict, !usesVerdict]);
   if (!hasVerdict && verdictStep !== undefined)

@@ -1,4 +1,7 @@
-/** chaos-0 runs a scenario's steps under its own identity, so it first checks that the user may run them. */
+/**
+ * The chaos service (chaos-0) runs a scenario's steps under its own identity, so it first checks that the
+ * user may run them.
+ */
 import { isObject } from '@kubelab/api';
 import { temporaryGrantName } from '@kubelab/chaos';
 import { type Client, toApiError } from '@kubelab/client';
@@ -34,7 +37,7 @@ export function resolveActingUser(peer: Identity, head: unknown): Identity {
   };
 }
 
-/** Rejects with ApiError. */
+/** Checks one permission of the user with a SubjectAccessReview. Rejects with ApiError. */
 export async function isAllowed(
   { transport }: Client,
   user: Identity,
@@ -87,7 +90,10 @@ export function describePermission({ verb, resource, name, namespace }: Permissi
   return `${verb} ${resource}${name ? `/${name}` : ''}${namespace ? ` in ${namespace}` : ''}`;
 }
 
-/** Fault and store steps need no API permission: they are open to every operator. */
+/**
+ * Fault and store steps need no API permission: every operator (a member of the group kubelab:operators) may
+ * run them.
+ */
 export function permissionsForStep(step: Step): Permission[] {
   switch (step.do) {
     case 'apply':

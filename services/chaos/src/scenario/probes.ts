@@ -13,6 +13,7 @@ const ingressKind = knownKind('networking.k8s.io', 'v1', 'Ingress');
 
 type ProbeDependencies = Pick<ScenarioDependencies, 'client' | 'httpGet' | 'calls'>;
 
+/** Checks that the Service responds, or that it fails if `answers` is false. */
 export async function checkService(
   { namespace, name, answers }: Condition & { is: 'service' },
   dependencies: ProbeDependencies,
@@ -24,7 +25,10 @@ export async function checkService(
   };
 }
 
-/** Evaluates the Ingress rules itself, because a cluster in a browser tab has no Ingress controller. */
+/**
+ * Matches the host against the Ingress rules and probes the backend Service directly, because a cluster in a
+ * browser tab has no Ingress controller.
+ */
 export async function checkIngress(
   { namespace, name, host }: Condition & { is: 'ingress' },
   dependencies: ProbeDependencies,
@@ -65,7 +69,7 @@ async function probeService(
     const host = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
     if (nodePort !== undefined)
       return host === undefined ? [] : [httpGet({ host, port: nodePort, path: '/' })];
-    // In docker compose, only nodes reach a cluster IP.
+    // Under Docker Compose, only nodes can reach a cluster IP, so the node's kubelet sends the request.
     if (!calls.componentNames.includes(name)) return [];
     return [
       callKubelet(dependencies, name, 'debug.service.probe', { ...service, port }).then(

@@ -1,4 +1,5 @@
-// Determines what a scenario requires of the cluster: certain components, and the live verdict.
+// Determines what a scenario requires of the cluster: certain components, and the live verdict (kubelab's
+// continuous consistency check).
 
 import { kindOf, neededTargets, roleOf } from '@kubelab/chaos';
 import type { Condition, Scenario, Step } from './scenario.js';
@@ -11,6 +12,10 @@ export function componentsMissingFor({ steps }: Scenario, instanceNames: readonl
   return missingTargets(steps.flatMap(targetsOf), instanceNames);
 }
 
+/**
+ * Returns the targets that match no instance. A role such as "leader" requires the component kind that has
+ * this role.
+ */
 export function missingTargets(targets: readonly string[], instanceNames: readonly string[]): string[] {
   const requiredComponents = targets.map((target) => roleOf(target)?.kind ?? target);
   const isInCluster = (target: string) =>

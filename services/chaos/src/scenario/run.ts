@@ -8,7 +8,7 @@ import { pollIntervalMs, StepRunner } from './steps.js';
 import { undoChanges } from './undo.js';
 import { UndoLog } from './undo-log.js';
 
-/** LiveVerdict.report() takes at most this long. */
+/** How long the run waits for the reports of its faults. LiveVerdict.report() takes at most this long. */
 const reportTimeoutMs = 35_000;
 /** How long the first step waits at most for the live verdict's test clients to start. */
 const warmUpTimeoutMs = 20_000;
@@ -33,7 +33,10 @@ export class ScenarioRun {
   readonly #undoLog: UndoLog;
   #resume: (() => void) | undefined;
 
-  /** With `stepwise`, the run waits for proceed() before each step that has a lesson. */
+  /**
+   * With `stepwise`, the run waits for proceed() before each step that has a lesson (an explanation for the
+   * learner). `leftovers` records the changes that must be undone.
+   */
   constructor(
     dependencies: ScenarioDependencies,
     scenario: Scenario,
@@ -62,6 +65,7 @@ export class ScenarioRun {
 
   async run(signal: AbortSignal): Promise<void> {
     const { verdict, world, tracer } = this.#dependencies;
+    // `hasClient` marks a failover test, in which the CLI measures the user's own client during the steps.
     const { hasVerdict, hasClient, steps, title } = this.#scenario;
     const startsVerdict = hasVerdict && verdict.status().state === 'off';
     const startedAtMs = world.clock.monotonicMs();
@@ -75,6 +79,7 @@ export class ScenarioRun {
         text,
         ...extraFields,
       });
+    // An event with a `loan` ID asks the user's client to create a temporary RBAC grant.
     const runner = new StepRunner(this.#dependencies, title, this.#undoLog, (grant) =>
       this.#requestGrant(grant, signal, (id) =>
         emitStep(passedCount + 1, 'running', steps[passedCount]?.text ?? '', { loan: id }),

@@ -11,11 +11,11 @@ export interface Scenario {
   readonly look: readonly string[];
   /** What the dashboard shows and highlights during the scenario. */
   readonly stage: Illustration;
-  /** Whether the live verdict runs alongside the steps. */
+  /** Whether the live verdict (kubelab's continuous consistency check) runs alongside the steps. */
   readonly hasVerdict: boolean;
   /**
-   * True for a failover test, in which the caller measures its client during the steps. Objects to delete
-   * must then exist, and timed faults run for their full duration.
+   * True for a failover test, in which the CLI measures a client of the user's application during the steps.
+   * Objects to delete must then exist, and timed faults run for their full duration.
    */
   readonly hasClient: boolean;
   /** Whether the scenario works in the cluster that runs in a browser tab. */
@@ -30,7 +30,9 @@ interface StepBase {
   readonly text: string;
   /** An explanation for users who run the scenario step by step. */
   readonly lesson?: Lesson;
-  /** The step's part in an incident. It is recorded only if the step passes. */
+  /**
+   * The step's role in the report of an outage (an incident). The role is recorded only if the step passes.
+   */
   readonly incident?: { readonly role: (typeof incidentRoles)[number]; readonly text: string };
 }
 
@@ -71,7 +73,7 @@ export type Step = StepBase &
     | { readonly do: 'delete'; readonly targets: readonly ObjectName[] }
     /** `as` is a name by which a later step can heal the fault. */
     | { readonly do: 'fault'; readonly fault: Fault; readonly as: string | undefined }
-    /** The name of the fault. Undefined: heal all faults of this scenario. */
+    /** Heals the fault that was named with `as`, or all faults of this scenario if `as` is undefined. */
     | { readonly do: 'heal'; readonly as: string | undefined }
     /** Sets or removes the taint `node.kubernetes.io/out-of-service`. */
     | { readonly do: 'outOfService' | 'inService'; readonly node: string }
@@ -117,7 +119,8 @@ export type Condition =
   | { readonly is: 'ready' }
   | { readonly is: 'leader'; readonly what: 'changes' | 'stays' | 'is absent' }
   /**
-   * `through` sends the writes through a single member. `former leader` is the leader before the last fault.
+   * `through` sends the test writes through a single etcd member. `former leader` is the leader before the
+   * last fault.
    */
   | { readonly is: 'writes'; readonly what: 'go on' | 'stop'; readonly through: string | undefined }
   | {
@@ -133,7 +136,10 @@ export type Condition =
   | { readonly is: 'node'; readonly name: string; readonly ready: boolean }
   /** All nodes have a taint with this key, or `KEY:EFFECT`. Without a key: no node is cordoned. */
   | { readonly is: 'nodes'; readonly taint: string | undefined }
-  /** A GET from a new connection through each Ready node: to the node port, or else to the cluster IP. */
+  /**
+   * Whether the Service responds to a GET through each Ready node. The request goes to the node port, or to
+   * the cluster IP if there is no node port.
+   */
   | { readonly is: 'service'; readonly namespace: string; readonly name: string; readonly answers: boolean }
   /**
    * The rollout is complete, with at least `count` pods. If `image` is set, a container must run that image
@@ -167,7 +173,7 @@ export type Condition =
       readonly kind: ObjectName['kind'];
       readonly serves: boolean;
     }
-  /** The NetworkPolicies' decision about TCP between each pair of these pods. Both sets must have a pod. */
+  /** Whether NetworkPolicies allow TCP from every `from` pod to every `to` pod. Neither set may be empty. */
   | {
       readonly is: 'policies';
       readonly allow: boolean;
@@ -177,7 +183,7 @@ export type Condition =
       readonly to: PodSet;
       readonly port: number;
     }
-  /** The authorizers' decision about a request of a service account in its own namespace. */
+  /** Whether a ServiceAccount may make this request in its own namespace. */
   | {
       readonly is: 'account';
       readonly name: string;

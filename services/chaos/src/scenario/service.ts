@@ -25,8 +25,9 @@ interface ServiceDependencies {
 }
 
 /**
- * Serves the scenario and lab RPCs of chaos-0. Runs one scenario at a time. If a crash or an outage
- * interrupted the last scenario's cleanup, the cleanup is retried in the background.
+ * Serves the RPCs with which clients run scenarios and labs (built-in scenarios for learners) in the chaos
+ * service, chaos-0. Runs one scenario at a time. If a crash or an outage interrupted the last scenario's
+ * cleanup, the cleanup is retried in the background.
  */
 export class ScenarioService {
   readonly #dependencies: ServiceDependencies;
@@ -53,6 +54,10 @@ export class ScenarioService {
     );
   }
 
+  /**
+   * Returns the RPC handlers. `head` is the JSON part of a message. `loan` returns the temporary RBAC grant
+   * that the scenario is waiting for. `proceed` confirms such a grant, or resumes a stepwise run.
+   */
   createWireService(): WireService {
     const toResponse = (head: unknown) => ({ head, payload: noBytes });
     const idOf = (head: unknown) => (isRecord(head) ? head.id : undefined);

@@ -37,7 +37,7 @@ export class StepRunner {
     return [...this.#faultNamesById.keys()];
   }
 
-  /** Runs a step and returns what was observed, if anything. */
+  /** Runs a step, and returns a description of its result, which may be empty. */
   async run(step: Step, signal: AbortSignal): Promise<string> {
     if (signal.aborted) throw new StepFailure('interrupted');
     switch (step.do) {
@@ -100,8 +100,10 @@ export class StepRunner {
   async #inject(step: Step & { do: 'fault' }): Promise<string> {
     const { engine, verdict } = this.#dependencies;
     await this.#undoLog.add({ is: 'faults', reason: this.#faultReason });
+    // The verdict, kubelab's continuous consistency check, also tracks the etcd leader.
     this.#leaderBeforeFault = verdict.raft.leader;
     const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#faultReason });
+    // `as` is the optional name by which a later step can heal this fault.
     this.#faultNamesById.set(record.id, step.as);
     const summary = record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
     return [summary, ...(record.warnings ?? [])].join('; ');

@@ -17,6 +17,7 @@ export async function maintainStore({ calls }: ScenarioDependencies, request: St
   const members = calls.componentNames.filter((name) => kindOf(name) === 'etcd-raft');
   if (members.length === 0) throw new StepFailure("this cluster does not use kubelab's built-in etcd");
   const responses = members.map((name) => calls.call(name, 'store.maintain', request, maintenanceMsMax));
+  // Wait for all members before the next line throws the first error.
   await Promise.allSettled(responses);
   const databaseSizes = (await Promise.all(responses)).map((response) =>
     isRecord(response) ? Number(response.dbBytes) : 0,
@@ -45,8 +46,9 @@ export async function rewriteConfigMap(
 }
 
 /**
- * Restores each member's quota and clears the NOSPACE alarm. Rejects with WireError, which makes the caller
- * retry, only if no member could clear the alarm.
+ * Restores each member's quota and clears the NOSPACE alarm. If no member could clear the alarm, this rejects
+ * with WireError, which makes the caller retry. If only some members are unreachable, it rejects with
+ * StepFailure.
  */
 export async function restoreQuota({ calls }: ScenarioDependencies): Promise<void> {
   const members = calls.componentNames.filter((name) => kindOf(name) === 'etcd-raft');

@@ -5,7 +5,8 @@ import type { ObjectName } from './scenario.js';
 
 /**
  * A change that a scenario has made to the cluster, and that must be undone afterwards. A `loan` is a
- * temporary RBAC grant from the user to chaos-0. A `symptom` is an open incident.
+ * temporary RBAC grant from the user to the chaos service (chaos-0). A `symptom` is a reported outage that
+ * must be marked as recovered. `quota` means that etcd's quota was lowered.
  */
 export type UndoEntry =
   | { readonly is: 'faults'; readonly reason: string }
@@ -18,7 +19,9 @@ export type UndoEntry =
   | {
       readonly is: 'patch';
       readonly target: ObjectName;
+      /** The merge patch that restores the original values. */
       readonly inverse: unknown;
+      /** The length of the log when the patch was recorded. It keeps identical patches from sharing a key. */
       readonly position: number;
     }
   | { readonly is: 'taint'; readonly node: string }
@@ -50,7 +53,7 @@ export class UndoLog {
     return this.#entries.has(keyOf(entry));
   }
 
-  /** Rejects with DamagedDocumentError. */
+  /** Loads the entries from the file, which stores them as `leftovers`. Rejects with DamagedDocumentError. */
   async load(): Promise<void> {
     if (this.#file === undefined) return;
     const { disk, path } = this.#file;

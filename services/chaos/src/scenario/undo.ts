@@ -16,7 +16,8 @@ import type { UndoEntry, UndoLog } from './undo-log.js';
 
 /**
  * Faults, a full etcd and objects such as webhooks can block the other cleanup requests, so they are undone
- * first. A `loan` is a temporary RBAC grant, and a `lentObject` was created with such a grant.
+ * first. A `loan` is a temporary RBAC grant, and a `lentObject` was created with such a grant. A `symptom` is
+ * a reported outage that must be marked as recovered.
  */
 const undoOrder: readonly UndoEntry['is'][] = [
   'faults',
@@ -29,7 +30,10 @@ const undoOrder: readonly UndoEntry['is'][] = [
   'symptom',
 ];
 
-/** Controllers need the finalizers of these kinds to delete the data behind them. */
+/**
+ * The cleanup never removes finalizers from these kinds, because their controllers must first delete the
+ * custom resources or the volume's data.
+ */
 const kindsThatNeedFinalizers = ['CustomResourceDefinition', 'PersistentVolume'];
 
 /**

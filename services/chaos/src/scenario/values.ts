@@ -6,7 +6,10 @@
 import { type FieldType, findKind, isKubeObject, objectType, type YamlNode } from '@kubelab/api';
 import { FaultError, parseFault } from '@kubelab/chaos';
 
-/** Converts a node that has no schema. Bigints become numbers. */
+/**
+ * Converts a node that has no schema. An ambiguous scalar has its original text in `word` and its parsed form
+ * in `value`, and the text wins. Bigints become numbers.
+ */
 export function toPlainValue(node: YamlNode): unknown {
   return convertNode(node, undefined, ({ word, value }) => word ?? bigintToNumber(value));
 }

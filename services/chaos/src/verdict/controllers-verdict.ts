@@ -25,7 +25,7 @@ import type { Timer, World } from '@kubelab/world';
 import type { ReadinessLog } from '../report/readiness-log.js';
 import { checkedKindCount, controllerUidOf, describeUnconverged, isReady } from './convergence.js';
 
-/** The interval of checks while objects change. */
+/** How often convergence is checked. A check is skipped if no object has changed. */
 const checkIntervalMs = 250;
 /** Limit of reported problems. */
 const reportedProblemsMax = 20;
@@ -34,6 +34,7 @@ export interface ControllersVerdictDependencies {
   readonly world: World;
   readonly log: Logger;
   readonly client: Client;
+  /** Receives the number of ready pods of each workload, for fault reports. */
   readonly readiness: ReadinessLog;
 }
 
@@ -47,7 +48,10 @@ export interface ControllersStatus {
   readonly sinceMs: number;
 }
 
-/** Watches the objects that controllers manage, and reports those that differ from their specs. */
+/**
+ * The controller part of the verdict, kubelab's continuous correctness check. Watches the objects that
+ * controllers manage, and reports those that differ from their specs.
+ */
 export class ControllersVerdict {
   readonly #dependencies: ControllersVerdictDependencies;
   readonly #informers;

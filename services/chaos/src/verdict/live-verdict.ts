@@ -28,13 +28,13 @@ import { WatchVerdict } from './watch-verdict.js';
 export const verdictNamespace = 'kubelab-verdict';
 const clientsDefault = 3;
 export const clientsMax = 16;
-/** The interval at which the store's members are polled: during faults, and otherwise. */
+/** How often the etcd members are polled for their Raft state. */
 const raftPollMs = { duringFault: 50, normal: 250 };
 /** After a fault has changed, the members are polled at the faster rate for this long. */
 const fastPollingWindowMs = 10_000;
 const followEveryMs = 500;
 /**
- * How long a fault's report waits at most, after the healing, for the cluster to recover and the etcd
+ * After a fault is healed, its report waits at most this long for the cluster to recover and the etcd
  * operations to be checked.
  */
 const recoveryMaxMs = 30_000;
@@ -42,11 +42,15 @@ const pollIntervalMs = 100;
 /** If controllers have not converged this long after the last fault, the verdict becomes undecided. */
 const convergenceMaxMs = 120_000;
 
-/** Without any one of these components, the verdict's Service gets no pods or no address that works. */
+/** The test Service needs all of these components to get pods and a working address. */
 const kindsForServices = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy'] as const;
 
 export interface LiveVerdictDependencies {
   readonly operationsPerSecond?: number | undefined;
+  /**
+   * Replaces the HTTP probe of the test Service. It resolves with an error message, or with undefined on
+   * success.
+   */
   readonly httpFailure?: typeof probeHttp | undefined;
   readonly context: WireContext;
   readonly tls: TlsMaterial;
@@ -193,7 +197,10 @@ export class LiveVerdict {
     }
   }
 
-  /** Must be called before a fault begins, because its report names the leader from before the fault. */
+  /**
+   * Records the current etcd leader. Call this before each fault, because the fault's report names the
+   * previous leader.
+   */
   async beforeFault(): Promise<void> {
     if (this.#pollTimer === undefined) await this.#sampleRaftState();
   }
@@ -276,6 +283,7 @@ export class LiveVerdict {
 
   #buildReport({ store, watch, controllers, services, startedAtMs }: RunningCheckers): VerdictReport {
     const storeStatus = store.status();
+    // A finding is a consistency violation. Its `story` describes the operations that show the violation.
     const { finding } = storeStatus;
     const counterexample =
       finding === undefined

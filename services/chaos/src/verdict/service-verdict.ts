@@ -43,8 +43,9 @@ export interface ServiceVerdictDependencies {
 }
 
 /**
- * Checks that Services stay available during faults. Creates two pods and a Service, and sends the Service
- * twenty requests a second through the NodePort of each Ready node in turn, like a load balancer.
+ * The part of the verdict (kubelab's continuous correctness check) that tests whether Services stay available
+ * during faults. Creates two pods and a Service, and sends the Service twenty requests a second through the
+ * NodePort of each Ready node in turn, like a load balancer.
  */
 export class ServiceVerdict {
   readonly #dependencies: ServiceVerdictDependencies;
@@ -135,8 +136,8 @@ export class ServiceVerdict {
   }
 
   /**
-   * Retries until the object exists. Objects of an earlier verdict are reused, but a namespace that
-   * is being deleted is waited for.
+   * Retries until the object exists. Objects from an earlier run are reused. If their namespace is
+   * terminating, the retries continue until it is gone.
    */
   async #createWithRetry(create: () => Promise<unknown>): Promise<void> {
     const { world } = this.#dependencies;

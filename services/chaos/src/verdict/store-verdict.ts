@@ -25,7 +25,7 @@ const windowMs = 4_000;
  */
 const operationsPerSecondDefault = 50;
 const deadlineMs = 3_000;
-/** Time for a window's last write, and for its watches to report it. */
+/** How long the check of a window waits for the watches to report the window's final write. */
 const watchCatchUpMs = 4_000;
 const pollMs = 50;
 /**
@@ -60,6 +60,7 @@ export interface StoreStatus {
   readonly linearizable: boolean | null;
   /** Keys for which the search reached its limit. */
   readonly undecided: readonly string[];
+  /** The consistency violation that was found, if any. */
   readonly finding: Finding | undefined;
 }
 
@@ -81,8 +82,8 @@ interface Window {
  * earlier window. To detect it by the order of revisions, the latest response is carried over to the next
  * window.
  *
- * Limits: a window lasts `windowMs`, at most `closingWindowsMax` windows wait to be checked, and each
- * contains the operations of a moderate load.
+ * Memory is bounded, because a window lasts `windowMs` and at most `closingWindowsMax` windows wait to be
+ * checked.
  */
 export class StoreVerdict {
   readonly #dependencies: StoreVerdictDependencies;
@@ -104,7 +105,10 @@ export class StoreVerdict {
   #rotationTimer: Timer | undefined;
   #operationCount = 0;
   #unknownCount = 0;
-  /** Milliseconds since the epoch. `judgedToMs` is the same moment in monotonic time. */
+  /**
+   * All operations that completed before this time have been checked. The next field holds the same moment in
+   * monotonic time.
+   */
   #checkedToMs = 0;
   #judgedToMs = Number.NEGATIVE_INFINITY;
   #checkedWindowCount = 0;
@@ -241,7 +245,7 @@ export class StoreVerdict {
     this.#closeWindow(previousWindow);
   }
 
-  /** After end(), the client finishes its operation and disconnects. */
+  /** Starts a test client. After end(), the client finishes its operation and disconnects. */
   #startClient(name: string, member?: Address): { end(): void } {
     const store = this.#dependencies.connect(member);
     let isFinished = false;

@@ -26,6 +26,7 @@ export interface LedgerCounts {
 
 interface StoredEvent {
   readonly event: SeenEvent;
+  /** The watch or writer that reported the event first. */
   readonly source: string;
   readonly seenBy: Set<string>;
 }
@@ -39,13 +40,14 @@ interface WatchPosition {
   completeTo: number;
 }
 
-/** Limit of stored events: half an hour of the verdict's writes. */
+/** The ledger stores at most this many events, which covers at least half an hour of test writes. */
 const storedEventsMax = 20_000;
 /**
  * Events are checked for gaps once they are this many versions old. A busy store advances that far within
  * seconds.
  */
 const checkLagVersions = 1_000;
+/** The check for gaps runs only after the watches have advanced by this many versions. */
 const checkIntervalVersions = 50;
 
 /**

@@ -9,10 +9,10 @@ import { type LedgerCounts, type SeenEvent, WatchLedger } from './watch-ledger.j
 
 const objectCount = 8;
 const writeEveryMs = 200;
-/** One of this many writes deletes an object. */
+/** Every 15th write deletes an object. */
 const writesPerDelete = 15;
 const retryMs = 100;
-/** Half of the watches disconnect at random times and then resume. */
+/** A watch with `disconnectsRandomly` disconnects after a random time up to this limit, and then resumes. */
 const disconnectAfterMsMax = 3_000;
 const labelSelector = 'kubelab.dev/verdict=watch';
 const labels = { 'kubelab.dev/verdict': 'watch' };
@@ -26,7 +26,7 @@ export interface WatchVerdictDependencies {
    */
   readonly transport: ApiTransport;
   readonly apiservers: Addresses;
-  /** Returns a transport to one apiserver, which the verdict closes. */
+  /** Returns a transport to one apiserver, which `WatchVerdict` closes after use. */
   readonly connect: (address: Address) => ApiTransport;
   /**
    * Records how long the failover watch received no events after an interruption. Watches of a single
@@ -75,6 +75,10 @@ export class WatchVerdict {
     );
   }
 
+  /**
+   * Starts two watches of one apiserver. `stop` only aborts them. `end` is called when the apiserver is
+   * removed, and also drops the watches from the ledger.
+   */
   #watchApiserver(apiserver: string, address: Address): { stop(): void; end(): void } {
     const transport = this.#dependencies.connect(address);
     const controller = new AbortController();

@@ -39,8 +39,8 @@ export interface IngressOptions extends FrontOptions {
 
 /**
  * Serves the Ingresses whose class names this controller (docs/design/decisions/0003-ingress-controller.md).
- * The proxy code is loaded with the first such Ingress, and the proxy and its Service are removed with the
- * last.
+ * The reverse proxy is loaded when the first such Ingress appears. The proxy and its Service are removed when
+ * the last such Ingress is deleted.
  */
 export function ingressController(options: IngressOptions): CloudController {
   return {
@@ -165,7 +165,8 @@ class IngressReconciler {
     });
     const address = await front.start();
     if (address === undefined) return undefined;
-    // Watch the slice, because a former leader that was paused may write its own address once more.
+    // Watch the proxy's EndpointSlice, because a former leader that was paused may write its own address once
+    // more.
     const onSliceChanged = (slice: EndpointSlice) =>
       keyOf(slice) === ingressServiceKey && this.#reconcileSoon();
     this.#context

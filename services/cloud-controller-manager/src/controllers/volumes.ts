@@ -13,10 +13,9 @@ import type { CloudContext, CloudController } from '../controller.js';
 import type { Disks } from '../provider.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from '../volumes/kinds.js';
 
-/**
- * Two special work queue keys: this one creates the StorageClass, and `loadKey` loads the volume controllers.
- */
+/** The work queue key that requests the creation of the StorageClass. */
 const storageClassKey = 'offer';
+/** The work queue key that requests the loading of the volume controllers. */
 const loadKey = 'load';
 
 /**

@@ -60,6 +60,7 @@ export function resolveBackends(
   return usableEndpoints.flatMap(({ endpoint, number: portNumber }) => {
     const [host] = endpoint.addresses;
     const { nodeName, targetRef } = endpoint;
+    // A hollow endpoint belongs to a simulated pod, which has no process that could serve a request.
     return host === undefined || isHollowEndpoint(endpoint)
       ? []
       : [{ host, port: portNumber, name: targetRef?.name, ...(nodeName === undefined ? {} : { nodeName }) }];

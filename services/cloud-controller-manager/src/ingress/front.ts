@@ -35,8 +35,8 @@ export interface FrontOptions {
 }
 
 /**
- * The front end of the Ingress controller: a reverse proxy that routes requests by the Ingress rules. The
- * proxy and its informers run only while Ingresses exist.
+ * The Ingress controller's reverse proxy, which routes requests by the Ingress rules. The proxy and its
+ * informers run only while Ingresses exist.
  */
 export class IngressFront {
   readonly #context: ControllerDependencies & ControllerRun;

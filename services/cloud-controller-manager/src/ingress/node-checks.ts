@@ -5,7 +5,9 @@ import type { World } from '@kubelab/world';
 import type { Backend } from './backends.js';
 
 export interface CheckedNodes {
+  /** The names of the nodes to check. The list can change at run time. */
   readonly names: MaybeLive<readonly string[]>;
+  /** Opens the connection over which a kubelet is health-checked. */
   readonly openProbe: OpenProbe;
 }
 

@@ -76,6 +76,8 @@ export class RequestReports {
         recordOutcome(route?.deniedBackend === undefined ? 'failed' : 'denied', status);
       },
       responseClosed: (isComplete) => {
+        // The trace counts from the client's point of view: the bytes that this socket read were sent by the
+        // client.
         trace?.countBytes('sent', socket.bytesRead - (this.#bytesReadBefore.get(socket) ?? 0));
         trace?.countBytes('received', socket.bytesWritten - bytesWrittenBefore);
         this.#bytesReadBefore.set(socket, socket.bytesRead);

@@ -18,14 +18,17 @@ import type { Certificate } from './certificates.js';
 import type { RequestReports } from './request-report.adapter.js';
 import { RoundRobin } from './round-robin.js';
 
-/** Limit of connections per port. Further ones are closed. */
+/** The maximum number of connections per port. The server closes any further connection. */
 const connectionsMax = 4_096;
-/** Limit of backends that are tried for one request. */
+/** The maximum number of backends that are tried for one request. */
 const attemptsMax = 4;
 /** The timeout for a backend's response headers, and for pauses in its body. */
 const backendTimeoutMs = 120_000;
 
-/** Limit of the headers of a request or a response. Cookies of login services exceed Node.js's 16 KiB. */
+/**
+ * The maximum size of request or response headers, in bytes. Cookies of login services exceed Node.js's 16
+ * KiB.
+ */
 const maxHeaderSize = 64 * 1024;
 
 /** The headers with which a client requests a protocol upgrade. */
@@ -38,7 +41,7 @@ export interface IngressServerOptions {
   readonly host: string;
   /** For clients that name no host, and for hosts without a certificate. */
   readonly defaultCertificate: Certificate | undefined;
-  /** Runs the callback as soon as `route` has current data. By default, the callback runs immediately. */
+  /** Runs the callback as soon as `findRoute` has current data. By default, the callback runs immediately. */
   readonly whenRoutesReady?: ((callback: () => void) => void) | undefined;
   /** Returns undefined if no rule matches. */
   readonly findRoute: (host: string, path: string) => Route | undefined;

@@ -34,6 +34,7 @@ export function displayedPortsOf({
     : [httpPorts, { port: https.port, alternative: httpsAlt.port }];
 }
 
+/** The host and the two ports on which the Ingress controller's proxy listens. */
 export interface ServerAddress {
   readonly host: string;
   readonly http: number;
@@ -100,7 +101,7 @@ export async function ensureNodePorts(
   }
 }
 
-/** Deletes the Service and its endpoint. */
+/** Deletes the Service and its EndpointSlice. */
 export async function deleteIngressService(client: Client, callContext: CallContext): Promise<void> {
   for (const kind of [serviceKind, endpointSliceKind])
     try {

@@ -11,6 +11,7 @@ const providerIdPrefix = 'kubelab://';
  * unknown, and none counts as deleted.
  */
 export class MachineInstances implements Instances {
+  /** Either a fixed list or a live value, which can change at run time. */
   readonly #nodeNames: MaybeLive<readonly string[]>;
 
   constructor(nodeNames: MaybeLive<readonly string[]>) {

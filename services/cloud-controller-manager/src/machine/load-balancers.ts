@@ -4,7 +4,7 @@ import { lowPortsCommand } from '@kubelab/world/helpers';
 import { CloudError, type LoadBalancers } from '../provider.js';
 import { AddressPool } from './address-pool.js';
 
-/** The reason why a program of this machine cannot listen at an address and port. */
+/** The reason why a program on this machine cannot listen at an address and port. */
 export type PortProblem = 'inUse' | 'notAllowed' | 'noSuchAddress';
 
 /** Binds the port and releases it. Returns undefined on success. */
@@ -18,8 +18,8 @@ export interface MachineNetwork {
   /** The addresses for load balancers: a CIDR, or one of each IP family, separated by a comma. */
   readonly range: string;
   /**
-   * Checks that kube-proxies of this machine can serve a port. Not set if each node has a separate network,
-   * where no other program can occupy the ports.
+   * Checks that the kube-proxies on this machine can serve a port. Not set if each node has a separate
+   * network, where no other program can occupy the ports.
    */
   readonly tryPort?: TryPort;
 }
@@ -46,6 +46,10 @@ export class MachineLoadBalancers implements LoadBalancers {
     this.#tryPort = tryPort;
   }
 
+  /**
+   * Returns whether this provider assigned the Service's published addresses, and also reserves them in the
+   * pools.
+   */
   ownsAddresses(service: Service): boolean {
     const serviceId = serviceIdOf(service);
     const addresses = publishedAddresses(service);

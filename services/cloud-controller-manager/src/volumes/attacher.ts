@@ -18,7 +18,8 @@ import { volumeKind } from './kinds.js';
  */
 const volumeHandleAnnotation = 'kubelab.dev/volume-handle';
 /**
- * Attachments are rechecked periodically, because after a restore they may not match the disks' real state.
+ * Attachments are rechecked periodically, because after the cluster is restored from a backup, they may not
+ * match the disks' real state.
  */
 const recheckLater: ReconcileResult = { requeueAfterMs: 15_000 };
 
@@ -97,8 +98,8 @@ async function detach(
 }
 
 /**
- * Detaches a disk from nodes that have no attachment for it, because a restore or a user removed the
- * VolumeAttachment.
+ * Detaches a disk from nodes that have no attachment for it, because a user or a restore from a backup
+ * removed the VolumeAttachment.
  */
 export async function detachFromStaleNodes(
   context: VolumeContext,

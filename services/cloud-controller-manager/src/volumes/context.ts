@@ -5,7 +5,7 @@ import { GrpcError, grpcErrorText } from '@kubelab/wire/grpc';
 import type { CloudContext } from '../controller.js';
 import { CloudError } from '../provider.js';
 
-/** What the CSI volume controllers (provisioner, attacher, resizer and deleter) share. */
+/** The dependencies that the CSI volume controllers (provisioner, attacher, resizer and deleter) share. */
 export interface VolumeContext extends CloudContext {
   readonly driver: string;
   readonly csi: ControllerClient;

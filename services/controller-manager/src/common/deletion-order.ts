@@ -20,6 +20,10 @@ function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] | undefined {
  * more recently, have restarted more often, or are newer.
  */
 export function sortForDeletion(pods: readonly Pod[], costsOf: (pod: Pod) => number[] = () => []): Pod[] {
+  /**
+   * Returns a pod's sort keys, lowest first. A missing timestamp counts as the year 9999, that is, as the
+   * newest.
+   */
   const rankOf = (pod: Pod): number[] => [
     (pod.spec?.nodeName ?? '') === '' ? 0 : 1,
     phaseOrder.indexOf(pod.status?.phase ?? 'Pending'),

@@ -6,20 +6,24 @@ import { controllerOf } from '../owners.js';
 import { isActive } from '../pods.js';
 
 /**
- * A pod that is created later than this after a loss does not count as its replacement. A Job may wait 10
+ * A new pod counts as the replacement of a lost pod only if it is created within this time. A Job may wait 10
  * minutes.
  */
 const replacementWindowMs = 660_000;
 /** Maximum number of lost pods that are tracked. The oldest entry is dropped first. */
 const trackedLossesMax = 1_000;
 
-/** Explains in an incident report why a Job's pod was replaced with a delay. */
+/**
+ * Explains in an incident report why a Job's pod was replaced with a delay. The report compares kubelab's
+ * value with the value in Kubernetes.
+ */
 const jobBackOff = {
   setting: "the Job's back-off",
   value: '10 s, doubled after each failure',
   kubernetes: 'the same',
 };
 
+/** A pod that failed, or that was deleted by someone other than its owner, and so needs a replacement. */
 interface Loss {
   readonly pod: Pick<Pod, 'metadata'>;
   readonly ownerUid: string | undefined;
@@ -88,6 +92,7 @@ export class LostPodTracker {
     const inferred = loss?.predatesLeadership === true ? true : undefined;
     const causeKinds = ['pod.evicted', 'pod.deleted', 'container.crashed'] as const;
     const subject = podSubject(loss?.pod ?? pod);
+    // The causes are alternatives: the tracer uses the first kind for which it has recorded a step.
     const causes = causeKinds.map((kind): StepCause => ({ kind, subject, inferred, otherwise: true }));
     // A StatefulSet reuses the name, so the old pod's removal is a cause too.
     if (loss?.pod.metadata.name === pod.metadata.name) causes.unshift({ kind: 'pod.removed', subject });

@@ -11,11 +11,11 @@ import type { ControllerContext } from '../controller.js';
 import { controllerReference } from '../owners.js';
 import { getLostPodTracker } from './lost-pods.js';
 
-/** Limit of creations and deletions per reconciliation of an owner. */
+/** The maximum number of pods that one reconciliation creates or deletes. */
 export const burstMax = 500;
 /**
- * Limit of concurrent creations. More would exceed the apiserver's limit of concurrent requests, and
- * rejected requests wait for a second.
+ * The maximum number of concurrent pod creations. More would exceed the apiserver's limit of concurrent
+ * requests, and rejected requests wait for a second.
  */
 const inFlightMax = 64;
 /**
@@ -24,7 +24,7 @@ const inFlightMax = 64;
  */
 const tracedRequestsMax = 16;
 
-/** Creates a pod from a template. Without `name`, the server generates one. */
+/** Builds a Pod object from a template. Without `name`, the server generates one. */
 export function podFromTemplate(
   owner: KubeObject,
   ownerKind: KindInfo,

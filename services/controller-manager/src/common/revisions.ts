@@ -72,9 +72,9 @@ export interface Revisions {
 }
 
 /**
- * Returns the revision of the current template. If an old revision has the same template (after a rollback),
- * it gets the highest number; otherwise a new one is created. If the name is already taken by another
- * template, a new hash is computed.
+ * Ensures that the current template has a revision, and returns it with the history. If an old revision has
+ * the same template (after a rollback), it gets the highest number; otherwise a new one is created. If the
+ * name is already taken by another template, a new hash is computed.
  */
 export async function syncRevisions(
   context: ControllerContext,

@@ -187,7 +187,7 @@ async function processFinalizers(
 
 /**
  * Deletes an object if none of its owners exists, or if the existing ones are waiting for its deletion. If a
- * live owner remains, only the stale owner references are removed (attemptToDeleteItem).
+ * live owner remains, only the stale owner references are removed (like Kubernetes' attemptToDeleteItem).
  */
 async function collectIfUnowned(
   context: ControllerContext,
@@ -269,6 +269,7 @@ function resolveOwnerKind(
   context: ControllerContext,
   { apiVersion, kind }: OwnerReference,
 ): KindInfo | undefined {
+  // An apiVersion is `GROUP/VERSION`, or only `VERSION` for the core group.
   const [first = '', second] = apiVersion.split('/');
   const group = second === undefined ? '' : first;
   // Kubernetes also knows each kind by its name in lowercase.

@@ -262,6 +262,8 @@ function parseExitStatus(text: string): { message: string; code: number | null }
  * pod: 'default/web' }). Throws ApiError.
  */
 export async function callComponent<T>(component: string, method: string, head: object = {}): Promise<T> {
+  // In kubelab's RPC protocol, the JSON part of a message is called its `head`, and `answer` holds the
+  // method's result.
   const { answer } = await requestJson<{ answer: T }>('/dashboard/call', {
     method: 'POST',
     body: { component, method, head },

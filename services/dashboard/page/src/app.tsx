@@ -20,8 +20,10 @@ import { Notice } from './ui/notice.js';
 import type { MenuEntry, View } from './view.js';
 import { findView, menu } from './views.js';
 
+/** The guide is the side panel that shows a course chapter, lab or exercise. */
 const lazyGuide: LazyModule = { title: 'The guide', load: () => import('./learn/guide.js') };
 const lazyStartup: LazyModule = { title: 'The cluster', load: () => import('./workbench/startup.js') };
+/** The workbench is the panel with the terminal. It exists only if the cluster runs in the browser. */
 const lazyWorkbench: LazyModule = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
 
 /**
@@ -38,6 +40,8 @@ export function App() {
   useEffect(() => {
     if (browserCluster.value === undefined) return;
     preloadView(lazyWorkbench);
+    // A site that has only a teacher's own labs and exercises opens the exercises instead of the built-in
+    // start page.
     if (location.hash === '') navigate(hasOnlyCustomMaterial ? '#/exercises' : '#/start', { replace: true });
   }, []);
   useEffect(() => {

@@ -1,7 +1,7 @@
 /**
- * The session of this browser is stored in localStorage, which only this scheme, host and port can read, and
- * sent in a header. A cookie would be sent to every port of the host. On 127.0.0.1 that would include other
- * programs and pods behind NodePorts.
+ * The dashboard's session token is stored in localStorage, which only this scheme, host and port can read,
+ * and sent in a header. A cookie would be sent to every port of the host. On 127.0.0.1 that would include
+ * other programs and pods behind NodePorts.
  */
 const storageKey = 'kubelab-session';
 
@@ -38,7 +38,7 @@ export function storeSession(sessionToken: string): void {
   localStorage.setItem(storageKey, sessionToken);
 }
 
-/** Removes the session of a rejected request, unless another tab has signed in since then. */
+/** Removes the token that the server has rejected, unless another tab has signed in since then. */
 export function clearSession(rejectedHeaders: { readonly authorization?: string }): void {
   if (rejectedHeaders.authorization === authorizationHeader().authorization)
     localStorage.removeItem(storageKey);

@@ -1,3 +1,5 @@
+// The entry point of the dashboard's web page.
+
 import '@fontsource-variable/inter';
 import './styles/tokens.css';
 import './styles/base.css';

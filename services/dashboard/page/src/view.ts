@@ -21,6 +21,10 @@ export interface View {
    * Set if the view is unavailable in a test cluster. Names what is missing, such as "the history service".
    */
   readonly requiredService?: string;
+  /**
+   * Whether only operators may open the view. Operators are users who may read component messages and inject
+   * faults.
+   */
   readonly isForOperators?: boolean;
   readonly needsBrowserCluster?: boolean;
   readonly load: () => Promise<{ readonly default: ComponentType }>;

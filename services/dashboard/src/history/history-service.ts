@@ -17,9 +17,9 @@ export interface HistorySources {
 }
 
 /**
- * Handles the requests below /dashboard/history/, only for operators, because the store has no finer
- * permissions. The response format is fixed for backward compatibility. /dashboard/past/ exposes the full API
- * of the history service.
+ * Handles the requests below /dashboard/history/, for operators only, because these requests read etcd
+ * directly and bypass RBAC. The response format is fixed for backward compatibility. /dashboard/past/ exposes
+ * the full API of the history service.
  * - `changes` { group?, resource?, namespace?, name?, after?, without? } -> { revision, changes, ... }
  * - `object` { group, resource, namespace, name, revision } -> { revision, object?, modRevision? }
  * - `between` { from, to, namespace? } -> { differences }
@@ -33,9 +33,11 @@ export async function handleHistory(sources: HistorySources, path: string, body:
 
 /** Handles /dashboard/traces. The extra response fields exist for backward compatibility. */
 export async function listTraces({ query }: Pick<HistorySources, 'query'>): Promise<unknown> {
+  // `routine` includes the traces of reads and heartbeats.
   const { traces } = (await query('traces', { routine: true })) as TraceList;
   return {
     traces: traces.map((trace) => {
+      // `first` is the trace's first span, and `about` is that span's request path or object.
       const { name, instance, about, user } = trace.first;
       const kind = about.startsWith('/') ? `${name.split(' ')[0]} ${about}` : name;
       return { ...trace, messages: trace.spans, from: user || instance, to: instance, kind, key: about };

@@ -21,9 +21,10 @@ import type { HistorySources } from './history-service.js';
 const collectionPathPattern = /^\/(?:api|apis\/([^/]+))\/([^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)$/;
 
 /**
- * Handles the requests below /dashboard/last-known/, which replace API reads during an outage. history-0
- * checks the user's permissions.
- * - `table` { path, labelSelector?, fieldSelector? } -> a Table with whole objects, and LastKnownFacts
+ * Handles the requests below /dashboard/last-known/, which replace API reads during an outage. The history
+ * service supplies the last known objects and checks the user's permissions.
+ * - `table` { path, labelSelector?, fieldSelector? } -> a Table with whole objects, plus `asOfMs` and
+ *   `isComplete`
  * - `kinds` -> { kinds }
  */
 export async function handleLastKnown(

@@ -110,8 +110,8 @@ function extractAcceptParameter(path: string): Pick<Target, 'path' | 'accept'> {
 }
 
 /**
- * Creates a proxy to the Kubernetes API that impersonates the signed-in user in every request. dashboard-0
- * has no API permission other than impersonation.
+ * Creates a proxy to the Kubernetes API that impersonates the signed-in user in every request. The dashboard
+ * itself has no API permission other than impersonation.
  */
 export function createApiProxy(options: ApiProxyOptions): ApiProxy {
   const pool = new UpstreamPool(options);

@@ -31,6 +31,7 @@ export function rejectionReason(facts: RequestFacts): string | undefined {
   return undefined;
 }
 
+/** The security headers for the dashboard's own files. */
 export const pageHeaders: Readonly<Record<string, string>> = {
   'content-security-policy': [
     "default-src 'none'",

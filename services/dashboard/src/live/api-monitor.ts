@@ -5,7 +5,10 @@ import { type ComponentState, isResponding } from './status-polls.js';
 
 const checkIntervalMs = 500;
 
-/** Derives from the components' states whether the API can serve current objects. */
+/**
+ * Derives the health of the Kubernetes API from the components' states: `current` if it works, `cached` if
+ * apiservers respond but only from their watch caches, and otherwise `unreachable`.
+ */
 export class ApiMonitor {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #getStates: () => readonly ComponentState[];

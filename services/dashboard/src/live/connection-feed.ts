@@ -30,6 +30,8 @@ export class ConnectionFeed {
     if (!this.#joiner.add(record, this.#clock.monotonicMs())) return [record];
     const { hop, ...message } = record;
     if (hop !== undefined && serviceOf(hop) === systemServices.dns) return [message];
+    // A hop through the API endpoint or the load balancer is drawn as two messages: from the client to that
+    // proxy, and from the proxy to its backend.
     if (hop?.role !== 'endpoint' && hop?.role !== 'load-balancer') return [];
     return [
       { ...message, direction: 'receive', from: 'client', to: hop.by },

@@ -16,8 +16,9 @@ const liveWindowMs = 2_000;
 const messagesPerList = 100;
 
 /**
- * Reads `debug.messages` of every component while a browser is connected. Each message counts once: as
- * recorded by its sender or, if the sender is not a component, by its receiver.
+ * Collects the messages that components exchange, by reading each component's `debug.messages` stream while a
+ * browser is connected. Each message counts once: as recorded by its sender or, if the sender is not a
+ * component, by its receiver.
  */
 export class MessageFeed {
   readonly traffic = new Traffic();

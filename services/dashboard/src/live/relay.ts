@@ -6,8 +6,8 @@ import type { SocketHandler } from './socket.adapter.js';
 
 /**
  * Forwards a component's RPC stream to a browser's WebSocket. The browser's first frame contains the request
- * parameters. The browser then receives { head } for each message, then { end: true } or { error: { code,
- * message } }.
+ * parameters. The browser then receives { head } with the JSON part of each message, then { end: true } or {
+ * error: { code, message } }.
  */
 export function relay(
   clients: Pick<ComponentClients, 'openStream'>,
@@ -42,8 +42,8 @@ export function relay(
     onMessage: (head) => {
       if (hasStarted) return;
       hasStarted = true;
-      // Overwrite the request's `as` field with the authenticated user, because chaos-0 authorizes scenarios
-      // with that identity.
+      // Overwrite the request's `as` field with the authenticated user, because the chaos service authorizes
+      // scenarios with that identity.
       const as = user && { commonName: user.commonName, organizations: user.organizations };
       void forwardStream(as === undefined ? head : { ...propertiesOf(head), as });
     },

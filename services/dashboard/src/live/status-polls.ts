@@ -17,7 +17,7 @@ const startupGraceMs = 30_000;
 
 export interface ComponentState {
   readonly name: string;
-  /** `etcd-raft`, `apiserver`, `kubelet`, ...: the last reported value. */
+  /** The component's kind as last reported, such as `etcd-raft`, `apiserver` or `kubelet`. */
   readonly component: string;
   /**
    * `silent`: the process exists but does not respond (busy, paused or disconnected). `down`: nothing

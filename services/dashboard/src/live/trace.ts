@@ -11,8 +11,8 @@ export interface TraceResponse {
   /** Spans whose parent span is missing. */
   readonly orphans: readonly TraceNode[];
   /**
-   * Components that did not respond, so their spans are missing. Empty unless history-0 is down or lacks the
-   * trace.
+   * Components that did not respond, so their spans are missing. Empty unless the history service is down or
+   * lacks the trace.
    */
   readonly silent: readonly string[];
   /** Whether the trace was truncated because it is too large. */

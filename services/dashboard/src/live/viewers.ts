@@ -16,7 +16,9 @@ const statesIntervalMs = 1_000;
  */
 const lingerMs = 10_000;
 const viewersMax = 50;
-/** Limit of messages of one edge per frame. */
+/**
+ * A frame contains at most this many messages of the selected edge, which is the link between two components.
+ */
 const edgeMessagesMax = 200;
 const backlogMessagesMax = 3_000;
 

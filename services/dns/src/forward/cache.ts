@@ -24,6 +24,7 @@ export class ResponseCache {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
     this.#drop(key, entry);
+    // An entry that has not expired is inserted again, which marks it as the most recently used.
     if (nowMs >= entry.expiresAtMs) return undefined;
     this.#put(key, entry);
     return { answer: entry.answer, ageSeconds: Math.floor((nowMs - entry.storedAtMs) / 1_000) };

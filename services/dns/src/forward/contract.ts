@@ -4,7 +4,7 @@ import type { UpstreamResponse } from '../wire/upstream-response.js';
 
 export type Transport = 'udp' | 'tcp';
 
-/** Sends one query to one upstream server. */
+/** Sends DNS queries for names outside the cluster to an upstream DNS server. */
 export interface Exchange {
   /**
    * Resolves with the server's response, whatever its status. Packets that do not match this query are

@@ -38,8 +38,9 @@ export interface PublisherOptions {
   readonly address: Address;
   /** The address of the Service. */
   readonly clusterIp: string;
-  /** The other servers, with their wire addresses. */
+  /** The other DNS servers, with their RPC addresses. */
   readonly peers: MaybeLive<Readonly<Record<string, Address>>>;
+  /** Opens a connection to another DNS server and reports when its process exits. */
   readonly watch: WatchProcess;
 }
 
@@ -64,7 +65,7 @@ export class Publisher {
     this.#options = options;
   }
 
-  /** The informers must be synced. */
+  /** Call this only after the informers have synced. */
   start(): void {
     const { slices, name, peers } = this.#options;
     this.#enqueue(() => this.#createService());

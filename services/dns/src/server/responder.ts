@@ -31,13 +31,15 @@ export interface ResponderOptions {
   readonly objects: () => ClusterObjects | undefined;
   readonly forwarder: Forwarder;
   readonly random: Random;
+  /** Records each query for kubelab's message trace. */
   readonly messages: MessageCollector;
   readonly metrics: Metrics;
   /** The name of this instance. */
   readonly name: string;
-  /** The TTL of responses about the cluster. Default: 5. */
+  /** The TTL of responses about the cluster. Default: 5 seconds. */
   readonly ttlSeconds?: number;
   readonly timers: Timers;
+  /** Returns the DNS faults that chaos testing has injected. */
   readonly faults: () => readonly DnsFault[];
 }
 

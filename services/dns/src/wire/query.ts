@@ -117,7 +117,7 @@ function tryDecode(message: Buffer) {
   try {
     return decode(message);
   } catch {
-    // As documented: dns-packet throws for packets that break the format. The client gets FORMERR.
+    // dns-packet throws for a malformed packet. The client gets FORMERR.
     return undefined;
   }
 }

@@ -67,6 +67,7 @@ export function writeError({ id, flags, rcode }: { id: number; flags: number; rc
 
 /** Returns the same query for another name. */
 export function withQueryName(query: Query, name: string): Query {
+  // The last four bytes of a question are its type and class.
   const bytes = Buffer.concat([encodeName(name), query.questionBytes.subarray(-4)]);
   return { ...query, questionBytes: bytes, question: { ...query.question, labels: name.split('.') } };
 }

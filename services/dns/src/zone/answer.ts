@@ -5,7 +5,8 @@ import { findPtrNames, parseReverseName } from './reverse.js';
 import { findTargets, type Target } from './targets.js';
 
 /**
- * How long clients may cache a response, including a negative response. CoreDNS has 5 s, kubeadm sets 30 s.
+ * How long clients may cache a response, including a negative response. This is the default of CoreDNS,
+ * although kubeadm configures 30 s.
  */
 export const ttlSeconds = 5;
 const versionTtlSeconds = 28_800;
@@ -44,7 +45,10 @@ export type Answer =
 const noData: Answer = { kind: 'noData' };
 const noName: Answer = { kind: 'noName' };
 
-/** Answers a question from the cluster's objects; README.md lists the rules. `zone` is `cluster.local`. */
+/**
+ * Answers a question from the cluster's objects; README.md lists the rules. `zone` is the cluster domain,
+ * such as `cluster.local`.
+ */
 export function answerQuestion(objects: ClusterObjects, zone: string, question: Question): Answer {
   return resolve(objects, zone, question, 0);
 }

@@ -119,7 +119,8 @@ function sliceTargets(
 
 /**
  * publishNotReadyAddresses needs no handling here: the EndpointSlice already marks such endpoints as ready.
- * Hollow pods never count as ready, because a connection to their addresses could leave the cluster.
+ * Hollow pods, which are only simulated, never count as ready, because a connection to their addresses could
+ * leave the cluster.
  */
 export function isReady(endpoint: Endpoint): boolean {
   return endpoint.conditions?.ready !== false && !isHollowEndpoint(endpoint);

@@ -13,7 +13,7 @@ const bootstrapMethod = 'peer.founding';
 const requestDeadlineMs = 1_000;
 const retryMs = 20;
 
-/** What the queried member knows about the etcd cluster. Null if that member has no log. */
+/** The queried member's view of the etcd cluster. Null if that member has no log. */
 export type BootstrapState = {
   /** Empty if a store exists, but the member cannot read it. */
   readonly clusterId: ClusterId;

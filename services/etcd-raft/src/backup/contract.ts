@@ -2,7 +2,8 @@ import type { Address } from '@kubelab/world';
 
 /**
  * The steps of a restore on one member (docs/tasks/backup.md). The caller finishes each step on all members
- * before it begins the next. So no member of the old store runs when the first one of the new store starts.
+ * before it begins the next. Therefore, no member of the old etcd cluster is still running when the first
+ * member of the restored cluster starts.
  *
  * `id` names one attempt. A member accepts install() only with the `id` of its latest fence() call, so two
  * attempts at the same time cannot both get a majority. Each step can be repeated.
@@ -21,6 +22,7 @@ export interface RestorableMember {
   install(id: string, store: NewStore): Promise<void>;
 }
 
+/** The members and the starting revision of the etcd cluster that a restore creates. */
 export interface NewStore {
   /** A member that is not listed is left with an empty folder, so that it can join later. */
   readonly members: Readonly<Record<string, Address>>;
@@ -34,13 +36,14 @@ export interface NewStore {
  */
 export const backupMethods = {
   /**
-   * A stream: { serializable } -> the head { revision, bytes }, then the file of `etcdctl snapshot save` as
-   * payloads. Without `serializable`, the snapshot includes every acknowledged write, which needs a quorum.
+   * A streaming call that takes { serializable }. It responds with { revision, bytes }, followed by the
+   * chunks of a file in the format of `etcdctl snapshot save`. Without `serializable`, the snapshot includes
+   * every acknowledged write, which needs a quorum.
    */
   snapshot: 'backup.snapshot',
   /**
-   * A stream: { id }, then the snapshot as payloads. The member closes the stream when the file is on its
-   * disk.
+   * A streaming call in which the client sends { id }, followed by the chunks of the snapshot. The member
+   * closes the stream when the file is on its disk.
    */
   stage: 'restore.stage',
   /** { id } */

@@ -31,9 +31,9 @@ const joinRetryMs = 500;
 
 export interface GuardedConfig extends EtcdRaftConfig {
   /**
-   * If true, a member without data bootstraps a store only after all others have responded. If false, it
-   * queries them once, as etcd does. Two wiped members can then bootstrap an empty store while the third is
-   * down.
+   * If true, a member without data bootstraps a new etcd cluster only after all other members have responded.
+   * If false, it queries each member once, as etcd does, so two wiped members can bootstrap an empty cluster
+   * while the third is down.
    */
   readonly waitForMembers?: boolean;
   /** Serves the steps of a restore. A member with unusable data then stays reachable instead of exiting. */

@@ -36,6 +36,7 @@ export function restoreService(
       [backupMethods.unstage]: ({ head }) => runStep(head, (id) => folder.unstage(id)),
       [backupMethods.fence]: ({ head }) => runStep(head, (id) => folder.fence(id)),
       [backupMethods.install]: ({ head }) => {
+        // A member that is standing by runs neither Raft nor the store. Only then can its data be replaced.
         if (!isStandingBy) throw new WireError('failedPrecondition', 'the member still uses its data');
         return runStep(head, (id) => folder.install(id, parseNewStore(head)));
       },

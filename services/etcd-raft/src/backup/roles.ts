@@ -1,8 +1,6 @@
 import type { Step } from '@kubelab/telemetry';
 
-/**
- * The role that an etcd member reports during a restore, when it was started after RestorableMember.fence().
- */
+/** The role that an etcd member reports during a restore, while it waits for its data to be replaced. */
 export const fencedRole = 'restoring';
 
 /** The role of a member whose data is missing or damaged. It does not vote, and only serves a restore. */

@@ -18,7 +18,7 @@ import {
 import { Version } from '../mvcc/version.js';
 import { BoltError } from './format.js';
 
-/** The trace context is stored in an additional field that etcd ignores. */
+/** kubelab stores the tracing context of each write in this additional protobuf field, which etcd ignores. */
 const traceField = 1001;
 /** The protobuf tag of `traceField`, with wire type 2 (length-delimited). */
 const traceTag = traceField * 8 + 2;
@@ -40,6 +40,8 @@ export function encodeRevisionKey(main: number): Buffer {
 
 export function readRevisionKey(key: Buffer): RevisionKey {
   const deleted = key.byteLength === tombstoneBytes && key[revisionBytes] === tombstoneMark;
+  // A revision key consists of the main revision (8 bytes), a separator, the sub-revision (8 bytes) and, for
+  // a deletion, a tombstone mark.
   const main = key.byteLength < revisionBytes ? -1 : Number(key.readBigUInt64BE(0));
   const sub = key.byteLength < revisionBytes ? -1 : Number(key.readBigUInt64BE(9));
   const isValid = Number.isSafeInteger(main) && main > 0 && sub >= 0 && sub <= 0xffff_ffff;

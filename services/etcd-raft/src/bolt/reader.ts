@@ -98,6 +98,7 @@ export class BoltReader {
     const root = readUint64(value, 0);
     if (root === 0 && value.byteLength < bucketBytes + pageHeaderBytes)
       throw this.#corruptionError(`bucket ${bucket} is too short`);
+    // Root page 0 marks an inline bucket, whose only leaf is stored in the bucket's value.
     const leaves =
       root === 0
         ? [this.#parseLeaf(value.subarray(bucketBytes), readPageHeader(value, bucketBytes))]
@@ -162,6 +163,7 @@ export class BoltReader {
   /** Reads a page with its overflow. */
   async #readPage(page: number): Promise<Buffer> {
     const { pageBytes, pageCount } = this.#meta;
+    // Pages 0 and 1 are the meta pages, and are never part of a tree.
     if (page < 2 || page >= pageCount) throw this.#corruptionError(`there is no page ${page}`);
     const firstPage = await this.#read(page * pageBytes, pageBytes);
     const header = readPageHeader(firstPage);

@@ -46,7 +46,7 @@ export async function saveState(
 
 /**
  * Yields one chunk per turn of the event loop, and calls `release` at the end. This is not an async
- * generator, because one that was never started would not call `release`.
+ * generator, because a generator that is closed before its first step would not call `release`.
  */
 function releasingIterator(
   chunks: Generator<Uint8Array, void, undefined>,

@@ -22,7 +22,7 @@ import {
 } from './layout.js';
 
 const chunkBytes = 64 * pageBytes;
-/** Pages 0 and 1 are metas, page 2 is the freelist. */
+/** Pages 0 and 1 are the meta pages, and page 2 is the freelist. */
 const reservedPages = 3;
 
 interface PlannedBucket extends BucketLayout {

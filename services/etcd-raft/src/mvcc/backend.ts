@@ -40,13 +40,13 @@ export interface Backend {
   /** The part of `bytes` that is not free for reuse. */
   readonly bytesInUse: number;
   /**
-   * Committed but not yet durable data, which is kept in memory. Above `backlogBytesMax` no
+   * The size of the committed but not yet durable data, which is kept in memory. Above `backlogBytesMax` no
    * new entries should be proposed.
    */
   readonly backlogBytes: number;
   /**
-   * The state at the last durable commit, and all versions in the order of (main, sub). Must be called once,
-   * before any other method.
+   * The state at the last durable commit, and all versions ordered by revision and sub-revision. Must be
+   * called once, before any other method.
    */
   load(): { readonly state: BackendState; readonly versions: Iterable<Version> };
   /** Copies the parts (key, value, trace), so the caller may reuse its buffers. */

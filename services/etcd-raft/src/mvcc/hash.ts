@@ -7,16 +7,18 @@ import type { Version } from './version.js';
  * in etcd's own database (key-value.ts), in the order of revisions.
  */
 export interface HashedVersions {
+  /** All stored key versions in the order of their revisions, as segments of the version log. */
   readonly segments: readonly (readonly Version[])[];
   readonly isIncluded: (version: Version) => boolean;
+  /** Returns the stored bytes of a version: its key, followed by its value. */
   readonly readBody: (version: Version) => Uint8Array;
 }
 
 /**
  * Selects the versions that the hash at `revision` covers. Of the versions up to the compacted revision, the
  * hash includes only those that still define the state of a key at `revision`; so it does not matter how many
- * compacted versions a member has already freed. If no key exists at `revision`, etcd hashes all versions
- * that it stores, so this selects all that the compaction keeps.
+ * compacted versions a member has already freed. If no key exists at `revision` (`isEmpty`), etcd hashes all
+ * versions that it stores, so the filter then accepts every version that survives the compaction.
  */
 export function createHashFilter(options: {
   readonly revision: number;

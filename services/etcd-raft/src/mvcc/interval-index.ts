@@ -2,7 +2,7 @@ import type { KeyName } from './version.js';
 
 export interface Interval {
   readonly low: KeyName;
-  /** Undefined: the interval has no end. */
+  /** The exclusive upper bound, or undefined if the interval is unbounded. */
   readonly high: KeyName | undefined;
 }
 
@@ -11,9 +11,9 @@ const unboundedEnd = '\u0100';
 
 /**
  * Finds all key ranges that contain a given key, in O(log n + found). It is an augmented tree in a sorted
- * list (see Cormen et al., Interval trees): the middle of each slice is its root, and `maxHigh` there is the
- * largest end in the slice. Changes only mark the index as unsorted. It is sorted at the next lookup, so
- * thousands of changes between two lookups cost a single sort.
+ * list (see Cormen et al., Interval trees): the middle of each slice is its root, and `#maxHigh` at that
+ * index is the largest upper bound in the slice. Changes only mark the index as unsorted. It is sorted at the
+ * next lookup, so thousands of changes between two lookups cost a single sort.
  */
 export class IntervalIndex<T extends Interval> {
   readonly #intervals = new Set<T>();

@@ -10,7 +10,10 @@ export const now = Number.POSITIVE_INFINITY;
 /** A key's versions, oldest first. Most keys have only one, which needs no list. */
 type Versions = Version | Version[];
 
-/** Parallel lists, in the byte order of names. `liveCount` is the number of keys that currently exist. */
+/**
+ * `versions[i]` belongs to `names[i]`. A name is a key's bytes as a string, and names are in byte order.
+ * `liveCount` is the number of keys that currently exist.
+ */
 interface Leaf {
   readonly names: KeyName[];
   readonly versions: Versions[];
@@ -40,9 +43,10 @@ export function nameRange(range: KeyRange): NameRange | undefined {
 }
 
 /**
- * Versions by key, with keys in byte order, in leaves of up to 512 keys. This is a B+ tree with two levels:
- * 10 million keys take about 30,000 leaves, and a binary search finds the right one. Each leaf knows how many
- * of its keys exist, so to count a range, only its first and last leaf must be searched.
+ * The MVCC store's in-memory index from each key to its versions. Keys are in byte order, in leaves of up to
+ * 512 keys. This is a B+ tree with two levels: 10 million keys take about 30,000 leaves, and a binary search
+ * finds the right one. Each leaf knows how many of its keys exist, so to count a range, only its first and
+ * last leaf must be searched.
  */
 export class KeyIndex {
   readonly #leaves: Leaf[] = [];
@@ -235,7 +239,9 @@ export class KeyIndex {
     this.#firstNames.splice(leafIndex, 1);
   }
 
-  /** Merges a leaf that has become small into the previous one, if that leaves enough room. */
+  /**
+   * Merges a leaf that is at most one-eighth full into the previous leaf, if the result is at most half full.
+   */
   #mergeIfSmall(leafIndex: number, leaf: Leaf): void {
     const previousLeaf = this.#leaves[leafIndex - 1];
     if (previousLeaf === undefined || leaf.names.length * 8 > leafLengthMax) return;

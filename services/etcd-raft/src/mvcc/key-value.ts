@@ -48,6 +48,7 @@ export function keyValueBytes(version: Version): number {
   const { name, valueLength, createRevision, main, lease } = version;
   const keyBytes = 1 + fieldBytes(name.length);
   if (version.deleted) return keyBytes;
+  // Each of the three numeric fields has a one-byte tag.
   const numberBytes = 3 + varintBytes(createRevision) + varintBytes(main) + varintBytes(version.version);
   const valueBytes = valueLength === 0 ? 0 : 1 + fieldBytes(valueLength);
   return keyBytes + numberBytes + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(toUnsigned(lease)));

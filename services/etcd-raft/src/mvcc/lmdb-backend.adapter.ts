@@ -39,8 +39,9 @@ const defaults = { writeIntervalMs: 100, cacheBytesMax: 16 * 1024 * 1024 };
 const batchBytesMax = 1024 * 1024;
 
 /**
- * Keys of the database: 1 for the state; 2 and the first 16 bytes of SHA-256 over the key for meta; 3, f64
- * main and u32 sub for versions (big-endian, so that they sort by revision).
+ * The first byte of a database key is its kind. 1 is the store's state. 2 is a metadata entry, followed by
+ * the first 16 bytes of the SHA-256 of the entry's key. 3 is a key version, followed by its f64 main revision
+ * and u32 sub revision (big-endian, so that versions sort by revision).
  *
  * Values: the state is a u8 format version and three f64 (revision, compactRevision, appliedIndex); meta is
  * the u32 length of the key, key and value; versions are records (version.ts). A database without a state is
@@ -56,7 +57,8 @@ const versionKeyBytes = 13;
 /** Changes for one transaction. */
 interface WriteBatch {
   /**
-   * Undefined: unchanged. An undefined `value` deletes the stored state, which marks an unfinished restore.
+   * Undefined if the batch does not change the state. An undefined `value` deletes the stored state, which
+   * marks an unfinished restore.
    */
   state: { readonly value: BackendState | undefined } | undefined;
   readonly addedVersions: Set<Version>;
@@ -91,7 +93,10 @@ export class LmdbBackend implements Backend {
   readonly #writeIntervalMs: number;
   readonly #cacheBytesMax: number;
   #arena = new Arena();
-  /** Incremented by each clear(). Results of earlier work are then ignored. */
+  /**
+   * Incremented by each clear(). A write that began in an earlier epoch updates neither the cache nor
+   * `durableIndex` when it finishes.
+   */
   #epoch = 0;
   #database: RootDatabase<Buffer, Buffer>;
   /** Versions added after the last commit(). */
@@ -179,6 +184,7 @@ export class LmdbBackend implements Backend {
     for (const version of versions) {
       if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
       version.slab = undefined;
+      // A version that has not been written yet only needs to be dropped from the queue.
       if (this.#queue.some(({ addedVersions }) => addedVersions.delete(version))) continue;
       batch.removedVersions.push(version);
       this.#addQueuedBytes(batch, versionKeyBytes);
@@ -228,11 +234,14 @@ export class LmdbBackend implements Backend {
     this.#isClearPending = true;
   }
 
-  /** Bodies in memory are a first-in, first-out cache, so slabs do not stay sparse for long. */
+  /**
+   * Bodies in memory are a first-in, first-out cache, so their slabs (blocks of memory) do not stay mostly
+   * empty for long.
+   */
   readonly hasSparseSlabs = false;
 
   moveBody(_version: Version): void {
-    // See `hasSparseSlabs`.
+    // This backend reports no sparse slabs, so no body needs to move.
   }
 
   /** Copies the data in use to a new file, which then replaces the old one. Reads continue meanwhile. */

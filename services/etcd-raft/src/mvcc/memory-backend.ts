@@ -9,8 +9,9 @@ import type { Version } from './version.js';
 const versionOverheadBytes = 200;
 
 /**
- * The default backend of the MVCC store, which holds all data in memory. After a restart, the Raft log and
- * its snapshots restore the state.
+ * The default backend of the MVCC store, which holds all data in memory. The body (key and value bytes) of
+ * each version is in a slab, a large block of memory that the arena allocates. After a restart, the Raft log
+ * and its snapshots restore the state.
  */
 export class MemoryBackend implements Backend {
   readonly meta = new MetaMap();
@@ -41,6 +42,8 @@ export class MemoryBackend implements Backend {
   }
 
   readBody(version: Version): Uint8Array {
+    // The store calls this method only for a body that is not in memory, which must not happen with this
+    // backend.
     throw new Error(`version ${version.main}.${version.sub} has lost its slab`);
   }
 
@@ -53,6 +56,7 @@ export class MemoryBackend implements Backend {
   }
 
   commit(_state: BackendState | undefined): void {
+    // Nothing is written to disk, so the list of changed keys is discarded.
     this.meta.takeDirtyKeys();
   }
 

@@ -55,7 +55,7 @@ export interface HashResult {
  * etcd's multi-version key-value store (https://etcd.io/docs/v3.5/learning/data_model/).
  * An empty store is at revision 1.
  *
- * txn(), deleteKeys() and compact() carry out log entries. They are deterministic, and reads see their
+ * txn(), deleteKeys() and compact() apply Raft log entries. They are deterministic, and reads see their
  * effects immediately. commit() then makes a batch of them durable as one unit, and notifies watchers. Reads
  * use the index in memory and load bodies (the key and value bytes) from memory or the backend. A compaction
  * takes effect immediately and frees its space gradually.
@@ -131,7 +131,7 @@ export class MvccStore {
     return this.#compactRevision;
   }
 
-  /** Index of the last commit(), or of the loaded or restored state. */
+  /** The Raft log index of the last commit(), or of the loaded or restored state. */
   get appliedIndex(): number {
     return this.#appliedIndex;
   }
@@ -154,7 +154,7 @@ export class MvccStore {
     return this.#backend.bytesInUse;
   }
 
-  /** Committed but not yet durable data, which is kept in memory. */
+  /** The size of the data that is committed but not yet durable, which is kept in memory. */
   get backlogBytes(): number {
     return this.#backend.backlogBytes;
   }
@@ -317,6 +317,7 @@ export class MvccStore {
         this.#addToIndexAndLog(version);
       },
       afterFrame: async () => {
+        // A commit without a state marks the restore as unfinished.
         this.#backend.commit(undefined);
         if (this.#backend.backlogBytes > restoreBacklogBytesMax) await this.#backend.flush();
         else await this.#readers.nextTurn();
@@ -362,7 +363,7 @@ export class MvccStore {
     return { ...result, hash: hashMeta(runToCompletion(hashVersions(hashInput)), this.meta.entries('')) };
   }
 
-  /** Moves bodies out of sparse memory, and lets the backend free space. */
+  /** Moves bodies out of mostly empty slabs (blocks of memory), and lets the backend free space. */
   async defragment(): Promise<void> {
     await this.waitForCompaction();
     await this.#sweeper.drainSparseSlabs();

@@ -59,7 +59,7 @@ function readKey(
   return { kvs: [request.keysOnly === true ? withoutValue(kv) : kv], more: false, count: 1 };
 }
 
-/** Returns undefined if the request accepts all keys. */
+/** Returns undefined if the request has no revision filter. */
 function createRevisionFilter(request: RangeRequest): ((version: Version) => boolean) | undefined {
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
   if (minModRevision === 0 && maxModRevision === 0 && minCreateRevision === 0 && maxCreateRevision === 0)

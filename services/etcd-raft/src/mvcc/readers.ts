@@ -3,8 +3,8 @@ import type { Timers } from '@kubelab/world';
 
 /**
  * Tracks the readers that need a consistent view of the MVCC store for several turns of the event loop:
- * hashes and snapshots. While there are readers, compaction frees nothing. When the state is replaced, all
- * such work is aborted.
+ * hashes and snapshots. While there are readers, compaction frees nothing. When a restore replaces the
+ * store's state, all readers are aborted.
  */
 export class ReaderTracker {
   readonly #timers: Pick<Timers, 'setImmediate'>;

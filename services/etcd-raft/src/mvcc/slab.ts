@@ -12,8 +12,8 @@ const slabBytesMax = 1024 * 1024;
 /** A larger body gets a slab of its own, so that at most a quarter of a slab stays unused. */
 const sharedBodyBytesMax = slabBytesMax / 4;
 /**
- * An arena above this size compresses no slabs, because scattered reads would have to decompress too much
- * data.
+ * If all slabs together exceed this size, none is compressed, because scattered reads would have to
+ * decompress too much data.
  */
 const compressibleBytesMax = 64 * slabBytesMax;
 
@@ -60,8 +60,8 @@ export class Slab {
   }
 
   /**
-   * Compresses a full slab, if that halves it. Returns false if the slab is small, or if compression was
-   * already tried.
+   * Compresses a full slab, and uses the result if it is at most half the size. Returns whether compression
+   * was attempted: false if the slab is small, or if compression was already tried.
    */
   compress(): boolean {
     if (!this.#mayCompress) return false;
@@ -121,7 +121,10 @@ export class Arena {
     if (slab.liveBytes === 0 && slab !== this.#currentSlab) this.#releaseSlab(slab);
   }
 
-  /** Less than half of the slab is in use, so moving the rest costs less memory than it frees. */
+  /**
+   * Whether less than half of the slab is in use, so that moving its remaining bodies costs less memory than
+   * it frees.
+   */
   isSparse(slab: Slab): boolean {
     return slab !== this.#currentSlab && slab.liveBytes * 2 < slab.size;
   }

@@ -7,6 +7,7 @@ interface SweeperDependencies {
   readonly backend: Backend;
   readonly index: KeyIndex;
   readonly log: VersionLog;
+  /** Tracks running hashes and snapshots, during which nothing may be freed. */
   readonly readers: ReaderTracker;
   /** No sweep begins while this is true. */
   readonly isPaused: () => boolean;
@@ -51,6 +52,7 @@ export class Sweeper {
 
   async #sweep(): Promise<void> {
     const { backend, index, log, readers } = this.#dependencies;
+    // The generation changes when the store is restored or closed, which aborts the sweep.
     const { generation } = readers;
     const compactRevision = this.#targetRevision;
     await readers.nextTurn();

@@ -26,7 +26,10 @@ import { type KeyName, keyName, Version } from './version.js';
 export interface Leases {
   exists(id: LeaseId): boolean;
   attach(key: Key, id: LeaseId): void;
-  /** The key was deleted or put with another lease. Also called while the lease `id` is being revoked. */
+  /**
+   * Called when the key was deleted or put with another lease. Also called while the lease `id` is being
+   * revoked.
+   */
   detach(key: Key, id: LeaseId): void;
 }
 
@@ -43,13 +46,17 @@ export interface TxnTarget {
   currentVersion(name: KeyName): Version | undefined;
   visit(range: NameRange, visitor: (version: Version) => boolean): void;
   toKv(version: Version): KeyValue;
+  /** Stores a new version. `parts` are its key, its value (except for a delete) and its traceparent. */
   write(version: Version, parts: readonly Uint8Array[]): void;
   readonly leases: Leases;
 }
 
 const noLease: LeaseId = 0n;
 const noBytes = new Uint8Array(0);
-/** The length must fit into one byte of a stored version's header. A valid traceparent has 55 characters. */
+/**
+ * The traceparent's length must fit into one byte of a stored version's header. A valid traceparent has 55
+ * characters.
+ */
 const traceLengthMax = 255;
 
 /**

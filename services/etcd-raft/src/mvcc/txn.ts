@@ -17,7 +17,10 @@ import {
 } from '@kubelab/store';
 import { type KeyName, keyName } from './version.js';
 
-/** etcd's default (--max-txn-ops). The servers limit the size of requests. */
+/**
+ * The limit is etcd's default for --max-txn-ops. A request's size in bytes is checked by the server that
+ * receives it.
+ */
 export const txnLimits = { operationsMax: 128 } as const;
 
 const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value'];

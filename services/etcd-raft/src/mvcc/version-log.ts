@@ -6,7 +6,7 @@ const chunkLength = 2048;
 /**
  * The history of the MVCC store: every version of every key, ordered by main and sub revision, like etcd's
  * key bucket. Watches, snapshots and hashes read it. Compaction processes one chunk at a time. Readers that
- * need several turns of the event loop must pause compaction (see readers.ts).
+ * need several turns of the event loop must pause compaction (see `ReaderTracker`).
  */
 export class VersionLog {
   #chunks: Version[][] = [];
@@ -36,8 +36,8 @@ export class VersionLog {
   }
 
   /**
-   * Returns the current content in segments of at most `chunkLength`. Later additions and compactions do not
-   * change the result.
+   * Returns the log's chunks, which callers know as segments. Later additions and compactions do not change
+   * the result.
    */
   segments(): readonly (readonly Version[])[] {
     const lastChunk = this.#chunks.at(-1);

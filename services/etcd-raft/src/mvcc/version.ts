@@ -13,7 +13,9 @@ export function keyName(key: Key): KeyName {
 
 export interface VersionFields {
   readonly name: KeyName;
+  /** The revision of the transaction that made this change. */
   readonly main: number;
+  /** The position of this change within its transaction. */
   readonly sub: number;
   readonly createRevision: number;
   readonly version: number;
@@ -39,7 +41,7 @@ export class Version implements VersionFields {
   readonly traceLength: number;
   /** Main revision of the key's next change; 0 for the newest version. */
   supersededAt = 0;
-  /** Undefined if the backend has the body. */
+  /** Undefined if the body is only on disk. */
   slab: Slab | undefined = undefined;
   /** Offset of the body in the slab. */
   offset = 0;
@@ -56,6 +58,7 @@ export class Version implements VersionFields {
   }
 
   get deleted(): boolean {
+    // The field `version` counts the puts since the key was created, as in etcd's KeyValue.
     return this.version === 0;
   }
 

@@ -37,7 +37,7 @@ const versionsPerTurn = 4096;
  * State of a watch:
  * - synced: it has received everything up to `#publishedRevision`, and belongs to its group.
  * - reading: it is behind, and history is being read for it in batches.
- * - waiting: its reader is behind; the watch continues when the sink is writable.
+ * - waiting: its client is too slow to accept responses; the watch continues when the sink is writable.
  * - future: it starts at a revision that does not exist yet.
  * - ended: it was canceled.
  */
@@ -68,7 +68,7 @@ interface Group extends WatchFilter {
 
 /**
  * Delivers changes to watches, like etcd's watchableStore. It finds the watches of a change by a map of keys
- * and an index of intervals. Equal watches form a group and share responses. A watch whose reader is behind
+ * and an index of intervals. Equal watches form a group and share responses. A watch whose client is too slow
  * leaves its group, and later reads from history, so it does not delay other watches and needs no queue.
  */
 export class WatchHub {
@@ -82,7 +82,7 @@ export class WatchHub {
   /** The watches that are catching up from history, in round-robin order. */
   readonly #readingWatchers = new Set<Watcher>();
   readonly #futureWatchers = new Set<Watcher>();
-  /** The smallest start of all future watches. */
+  /** The smallest start revision of all future watches. */
   #futureRevisionMin = Number.POSITIVE_INFINITY;
   #publishedRevision: number;
   #isReading = false;
@@ -135,7 +135,7 @@ export class WatchHub {
     const revision = this.#source.revision();
     if (revision <= this.#publishedRevision) return;
     const groups = this.#groups.size === 0 ? [] : this.#collectVersions();
-    // Copy the members, because a sink may register or cancel watches while it is called.
+    // Copy each group's watchers, because a sink may register or cancel watches while it is called.
     const recipients = groups.map((group) => ({ group, members: [...group.members] }));
     this.#publishedRevision = revision;
     for (const { group, members } of recipients) this.#deliverToGroup(group, members);
@@ -176,7 +176,7 @@ export class WatchHub {
     }
   }
 
-  /** Cancels all watches, because this member is stopping. */
+  /** Cancels all watches, because this etcd member is stopping. */
   close(message: string): void {
     for (const watcher of [...this.#watchers]) this.#cancel(watcher, { compactRevision: 0, message });
   }
@@ -258,7 +258,7 @@ export class WatchHub {
       () => {
         if (watcher.state === 'waiting') this.#resume(watcher);
       },
-      // The reader is gone.
+      // The client has disconnected.
       () => this.#removeWatcher(watcher),
     );
   }

@@ -8,7 +8,8 @@ export function votersExcept(configuration: Configuration, excludedId: MemberId)
 }
 
 /**
- * Requests votes from the other voters; replies.ts builds their replies. A pre-vote carries the next term.
+ * Sends a Raft candidate's vote requests to the other voters. A pre-vote carries the next term. `transfer` is
+ * true if the leader requested this election to transfer its leadership.
  */
 export function requestVotes(core: Core, type: 'preVote' | 'requestVote', transfer: boolean): void {
   const { lastIndex, lastTerm } = core.log;

@@ -175,6 +175,7 @@ export function describeMessage(fields: Uint8Array): { kind: string; key: string
     case 'appendEntries': {
       const prevIndex = reader.uint();
       reader.uint();
+      // The discarded number above is `prevTerm`, which the label does not show.
       const commit = reader.uint();
       const entryCount = reader.uint();
       return {

@@ -21,8 +21,8 @@ export function isJoint(configuration: Configuration): boolean {
 
 /**
  * Returns the next configuration. If at most one voter is added or removed, it takes effect directly, because
- * every majority before the change overlaps with every majority after it (dissertation, 4.1). Larger changes
- * go through a joint configuration (paper, section 6). Throws InvalidMembershipChangeError.
+ * every majority before the change overlaps with every majority after it (Raft dissertation, 4.1). Larger
+ * changes go through a joint configuration (Raft paper, section 6). Throws InvalidMembershipChangeError.
  */
 export function changed(current: Configuration, changes: readonly MembershipChange[]): Configuration {
   const voters = new Set(current.voters);
@@ -74,7 +74,10 @@ export function readConfiguration(reader: ByteReader): Configuration {
   return { voters: readIds(), votersOutgoing: readIds(), learners: readIds() };
 }
 
-/** Encodes the data of a configuration entry. */
+/**
+ * Encodes the data of a configuration entry. `context` is application data that Raft does not interpret, such
+ * as the members' addresses.
+ */
 export function encodeConfigurationData(configuration: Configuration, context: Uint8Array): Uint8Array {
   return writeConfiguration(new ByteWriter(), configuration).bytes(context).finish();
 }

@@ -55,8 +55,8 @@ export class Core {
   }
 
   /**
-   * The configuration of the last applied entry, not of the last entry in the log; docs/design/raft.md
-   * explains why.
+   * The cluster's voters and learners as of the last applied entry, not of the last entry in the log;
+   * docs/design/raft.md explains why.
    */
   get configuration(): Configuration {
     return this.#configuration;

@@ -20,8 +20,8 @@ export class ElectionTimer {
    */
   #isLeaderless: boolean;
   /**
-   * A new term began while the member had no leader. Members then write votes to disk, which takes longer
-   * than pre-votes, so the timeouts are longer.
+   * True if a new term began while the member had no leader, or if its election timeout passed. Members may
+   * then be writing votes to disk, which takes longer than pre-votes, so the timeouts are longer.
    */
   #isVoting = false;
 
@@ -30,6 +30,9 @@ export class ElectionTimer {
     this.#isLeaderless = this.#mayElectEarly;
   }
 
+  /**
+   * Whether a member that knows of no leader may start an election before a full election timeout has passed.
+   */
   get #mayElectEarly(): boolean {
     const { leaseMs, electsEarly = true } = this.#core.config;
     return leaseMs === 0 && electsEarly;

@@ -7,6 +7,7 @@ import type { Entry } from './types.js';
  * proposed together are adjacent in one buffer, so that a batch is a single view.
  */
 const typeCodes = { normal: 0, configuration: 1 } as const;
+/** The header has one byte for the type, and three numbers of up to 8 bytes each. */
 const headerBytesMax = 1 + 3 * 8;
 
 /**
@@ -52,6 +53,7 @@ export function toEncodedRuns(entries: readonly Entry[]): Uint8Array[] {
     if (buffer !== undefined) runs.push(new Uint8Array(buffer, start, end - start));
   };
   for (const originalEntry of entries) {
+    // A header length of 0 means that the entry has not been encoded yet.
     const entry = originalEntry.headBytes > 0 ? originalEntry : reencode(originalEntry);
     const entryStart = entry.data.byteOffset - entry.headBytes;
     if (entry.data.buffer !== buffer || entryStart !== end) {

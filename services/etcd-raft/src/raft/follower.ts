@@ -3,9 +3,12 @@ import type { Core } from './core.js';
 import type { ReadyTracker } from './ready-tracker.js';
 import type { RaftMessage } from './types.js';
 
-/** The follower's side of replication (paper, section 5.3). All messages are from the current leader. */
+/**
+ * The follower's side of log replication (Raft paper, section 5.3). All messages are from the current leader.
+ */
 export class Follower {
   readonly #core: Core;
+  /** Tracks which log entries must still be written to disk, and whether a snapshot is being restored. */
   readonly #readyTracker: ReadyTracker;
   /**
    * The leader numbers its heartbeats in rounds, and needs one reply per round. This is the latest round that

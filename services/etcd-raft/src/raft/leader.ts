@@ -15,12 +15,20 @@ import { Quorum } from './quorum.js';
 import { ReadBarriers } from './reads.js';
 import { type Entry, type RaftMessage, raftLimits } from './types.js';
 
+/**
+ * The index and term of the first appended entry, or the reason for the refusal. `tooMuch` means that too
+ * much data is uncommitted.
+ */
 export type ProposalOutcome =
   | { readonly first: number; readonly term: number }
   | 'notLeader'
   | 'tooMuch'
   | 'transferring';
 
+/**
+ * `changing` means that an earlier change is unfinished, and `unhealthy` that the change would endanger the
+ * quorum.
+ */
 export type MembershipOutcome = ProposalOutcome | 'changing' | 'learnerNotReady' | 'unhealthy';
 
 const noBytes = new Uint8Array(0);
@@ -35,8 +43,8 @@ export class Leader {
   #uncommittedBytes = 0;
   readonly #reads = new ReadBarriers();
   /**
-   * A configuration change is proposed only when this index has been applied here. Initially it is the end of
-   * the log, including the no-op, for two reasons: the log may contain a previous leader's change, and
+   * A configuration change is proposed only when this index has been applied locally. Initially it is the end
+   * of the log, including the no-op, for two reasons: the log may contain a previous leader's change, and
    * #risksQuorum() needs replies from a majority, which the no-op's commit guarantees.
    */
   #pendingConfigIndex = 0;
@@ -56,7 +64,7 @@ export class Leader {
     for (const member of this.#peers()) this.#trackFollower(member, false);
   }
 
-  /** Appends a no-op. Committing it also commits the entries of earlier terms (5.4.2). */
+  /** Appends a no-op. Committing it also commits the entries of earlier terms (Raft paper, 5.4.2). */
   begin(): void {
     this.#append([noBytes], 'normal');
     this.#pendingConfigIndex = this.#core.log.lastIndex;
@@ -127,7 +135,7 @@ export class Leader {
 
   /* ------------------------------------------------------------ proposals */
 
-  /** Appends entries here and sends them to the followers. */
+  /** Appends entries to the local log and sends them to the followers. */
   replicate(data: readonly Uint8Array[]): ProposalOutcome {
     if (this.#transferee !== undefined) return 'transferring';
     let bytes = 0;
@@ -204,8 +212,8 @@ export class Leader {
   }
 
   /**
-   * Proposes to leave a joint configuration that is applied here. Any leader does so, not only
-   * the one that started the change.
+   * Proposes to leave a joint configuration that this member has applied. Any leader does so, not only the
+   * one that started the change.
    */
   leaveJointWhenApplied(): void {
     const { configuration, log } = this.#core;
@@ -240,7 +248,7 @@ export class Leader {
     return 'ok';
   }
 
-  /** Sends TimeoutNow once the new leader has the whole log: then it can win the election. */
+  /** Sends TimeoutNow once the transferee has the whole log, so that it can win the election. */
   #maybeSendTimeoutNow(member: MemberId, progress: Progress): void {
     if (this.#transferee !== member || progress.match !== this.#core.log.lastIndex) return;
     this.#isLeaseDisabled = true;

@@ -14,7 +14,9 @@ const typesAfterPersist: ReadonlySet<RaftMessage['type']> = new Set([
 interface OutboxContent {
   readonly messages: readonly RaftMessage[];
   readonly messagesAfterPersist: readonly RaftMessage[];
+  /** The linearizable reads whose read index the leader has confirmed. */
   readonly readStates: readonly ReadState[];
+  /** The followers to which a snapshot must be sent. */
   readonly snapshotsWanted: readonly MemberId[];
 }
 

@@ -4,8 +4,8 @@ import type { Configuration } from '../contract.js';
 type VoteOutcome = 'won' | 'lost' | 'open';
 
 /**
- * Decides votes and commits: by a majority of the voters, and during a joint configuration also by a majority
- * of the outgoing voters (paper, section 6). Without voters nothing is ever decided.
+ * Decides Raft elections and commits by a majority of the voters, and during a joint configuration also by a
+ * majority of the outgoing voters (Raft paper, section 6). Without voters nothing is ever decided.
  */
 export class Quorum {
   readonly #voterSets: readonly (readonly MemberId[])[];
@@ -20,7 +20,10 @@ export class Quorum {
     return Math.min(...this.#voterSets.map((voters) => majorityValueOf(voters, valueOfMember)));
   }
 
-  /** The result of a vote so far. */
+  /**
+   * Returns the result of a vote so far; `open` means undecided. `voteOf` returns undefined for a member that
+   * has not replied.
+   */
   voteOutcome(voteOf: (member: MemberId) => boolean | undefined): VoteOutcome {
     const outcomes = this.#voterSets.map((voters) => tallyVotes(voters, voteOf));
     if (outcomes.includes('lost')) return 'lost';

@@ -27,7 +27,7 @@ export class Raft {
   readonly #electionTimer: ElectionTimer;
   #votes = new Map<MemberId, boolean>();
   readonly #readyTracker: ReadyTracker;
-  /** The disk does not respond, so this member must not lead. */
+  /** True while the disk does not respond. This member must then not be the leader. */
   #isDiskStalled = false;
   /**
    * This member may have heard from a leader shortly before it restarted. It then gives no vote for one
@@ -209,8 +209,8 @@ export class Raft {
   }
 
   /**
-   * The state machine has applied the entries up to `index`. Configurations among them were reported
-   * before, by applyConfiguration().
+   * Called when the state machine has applied the entries up to `index`. Configurations among them were
+   * reported before, by applyConfiguration().
    */
   appliedTo(index: number): void {
     assertRaft(
@@ -227,8 +227,8 @@ export class Raft {
   }
 
   /**
-   * A configuration entry has been applied. The configuration counts only from here
-   * on; docs/design/raft.md explains why.
+   * A configuration entry has been applied. A configuration takes effect when it is applied, not when it is
+   * appended; docs/design/raft.md explains why.
    */
   applyConfiguration(configuration: Configuration): void {
     this.#core.setConfiguration(configuration);
@@ -244,7 +244,7 @@ export class Raft {
     this.#readyTracker.beginRestore();
   }
 
-  /** The state machine has loaded a leader's snapshot, and the snapshot is on disk. */
+  /** Called when the state machine has loaded a leader's snapshot, and the snapshot is on disk. */
   finishRestore(snapshot: SnapshotMetadata): void {
     this.log.reset(snapshot);
     this.#readyTracker.finishRestore(snapshot.index);
@@ -267,7 +267,7 @@ export class Raft {
     return true;
   }
 
-  /** Reports the end of this log to the leader, after a snapshot. */
+  /** Sends this member's last index to the leader after a snapshot has been received. */
   acknowledgeSnapshot(index: number): void {
     if (this.leader !== undefined && this.role === 'follower')
       this.#core.send(this.leader, { type: 'appendReply', ok: true, matchIndex: index });

@@ -2,6 +2,7 @@ import type { MemberId } from '@kubelab/store';
 import { raftLimits } from './types.js';
 
 export interface PendingRead {
+  /** The id of the ReadIndex request. */
   readonly context: number;
   /** The member that requested the read: this leader itself, or a follower. */
   readonly from: MemberId;

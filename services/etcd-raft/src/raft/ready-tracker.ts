@@ -46,7 +46,9 @@ export class ReadyTracker {
     this.#isRestoring = true;
   }
 
-  /** The state now contains the entries up to `index`, and the log begins after it. */
+  /**
+   * Called when the restored state machine contains the entries up to `index`, and the log begins after it.
+   */
   finishRestore(index: number): void {
     this.#isRestoring = false;
     this.#writingIndex = index;
@@ -62,6 +64,7 @@ export class ReadyTracker {
     this.#writingIndex = Math.min(this.#writingIndex, index - 1);
   }
 
+  /** Whether the next Ready would have nothing to persist or apply. */
   isEmpty(hardState: HardState, isDiskIdle: boolean): boolean {
     const mustPersist = this.#writingIndex < this.#log.lastIndex || this.#hasChanged(hardState);
     return !(isDiskIdle && mustPersist) && this.#maxAppliableIndex() <= this.#applyingIndex;

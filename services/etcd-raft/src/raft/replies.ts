@@ -1,3 +1,5 @@
+// Sends a Raft member's replies to vote requests and to messages from earlier terms.
+
 import type { Core } from './core.js';
 import type { RaftMessage } from './types.js';
 
@@ -26,7 +28,7 @@ export function replyToPreVote(core: Core, message: RaftMessage & { type: 'preVo
 }
 
 /**
- * Grants one vote per term, to the first candidate whose log is at least as up-to-date (paper, 5.2 and
+ * Grants one vote per term, to the first candidate whose log is at least as up-to-date (Raft paper, 5.2 and
  * 5.4.1). Returns whether the vote was granted.
  */
 export function replyToVote(core: Core, message: RaftMessage & { type: 'requestVote' }): boolean {

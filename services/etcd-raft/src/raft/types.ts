@@ -100,7 +100,9 @@ export type RaftMessage = Envelope &
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 
-/** The read with this context may be served once everything up to `index` has been applied here. */
+/**
+ * The read whose request id is `context` may be served once this member has applied the log up to `index`.
+ */
 export interface ReadState {
   readonly context: number;
   readonly index: number;
@@ -111,7 +113,7 @@ export interface ReadState {
  * order:
  * 1. Send `messages` at any time.
  * 2. Write `hardState` and `entries` to disk, and sync.
- * 3. Call persisted(), then send `messagesAfterPersist`, which promise what step 2 made durable.
+ * 3. Call `Raft.persisted`, then send `messagesAfterPersist`, which promise what step 2 made durable.
  * `committed` entries are already on this member's disk. They are applied in order, at any time.
  */
 export interface Ready {
@@ -134,7 +136,7 @@ export interface RaftConfig {
   readonly heartbeatTicks: number;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** Monotonic; used only for leases. */
+  /** Returns the monotonic time, which only leader leases use. */
   readonly nowMs: () => number;
   /**
    * How long after sending a heartbeat a leader may serve reads locally, if a majority acknowledged that

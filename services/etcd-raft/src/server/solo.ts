@@ -1,3 +1,5 @@
+// A solo store is an in-memory etcd with a single member, which runs inside the calling process.
+
 import {
   encodeTxn,
   type Store,
@@ -67,6 +69,7 @@ export function openSoloServer(
   world: World,
   telemetry: Telemetry,
 ): { readonly server: EtcdServer; readonly snapshots: SoloSnapshots; close(): Promise<void> } {
+  // Nothing listens on this port. The address only serves to compute the member's id.
   const memberRecord = createMemberRecord({
     name: 'solo',
     initialCluster: { solo: { host: world.host, port: 1 } },

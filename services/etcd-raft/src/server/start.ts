@@ -58,8 +58,8 @@ export interface EtcdRaftConfig
    */
   readonly initialClusterState?: 'new' | 'existing' | undefined;
   /**
-   * `false`: a leader's exit is noticed only after the election timeout, as in the paper and in etcd. Default
-   * `true`.
+   * `false`: a leader's exit is noticed only after the election timeout, as in the Raft paper and in etcd.
+   * Default `true`.
    */
   readonly electOnDisconnect?: boolean | undefined;
   /** Address for etcd's gRPC API over mutual TLS; absent: it is not served. */
@@ -120,6 +120,7 @@ export async function startMember(
   const { state, header, trackStatus, leader } = openState(world, record, backend);
   const { transport, peers } = connectToPeers(context, tls, record, state, knownMembers);
   let onDiskFailure: (error: Error) => void = () => undefined;
+  // This promise resolves with the error if a disk write fails.
   const failed = new Promise<Error>((resolve) => {
     onDiskFailure = resolve;
   });
@@ -375,7 +376,7 @@ async function joinCluster(
   return { name, id: localMember.id, clusterId, initialMembers: [], joined };
 }
 
-/** Uses the first valid address of each member. */
+/** Maps each member's id to its name and its first valid peer address. */
 function peersOf(members: readonly InitialMember[]): ReadonlyMap<MemberId, Peer> {
   return new Map(
     members.flatMap(({ id, name, peerUrls }): [MemberId, Peer][] => {

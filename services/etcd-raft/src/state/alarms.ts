@@ -16,6 +16,7 @@ const alarmTypes = ['noSpace', 'corrupt'] as const satisfies readonly AlarmType[
  * noSpace refuses puts and new leases, but allows deletes and compactions; corrupt refuses all writes.
  */
 export class AlarmTable {
+  /** Returns the store's metadata table, in which the alarms are saved. */
   readonly #meta: () => BackendMeta;
   #alarms: readonly Alarm[] = [];
 

@@ -30,6 +30,7 @@ export interface Role {
 export interface Principal {
   readonly user: string | undefined;
   readonly authRevision: number;
+  /** True if etcd itself makes the request, which then needs no user. */
   readonly internal: boolean;
 }
 
@@ -48,6 +49,7 @@ const fullAccess: Permission = { type: 'readWrite', key: new Uint8Array(0), rang
  * under an older revision is refused, so that no revoked permission can still be used.
  */
 export class AuthStore {
+  /** Returns the store's metadata table, in which users and roles are saved. */
   readonly #meta: () => BackendMeta;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
@@ -169,7 +171,7 @@ export class AuthStore {
 
   /* ------------------------------------------------------------ changes */
 
-  /** Applies a change. A refused one changes nothing. */
+  /** Applies a change. If the change is refused, returns the error and leaves the state as it was. */
   apply(operation: AuthOperation): StoreError | undefined {
     switch (operation.type) {
       case 'enable':

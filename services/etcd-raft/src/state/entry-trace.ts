@@ -1,5 +1,9 @@
 import { isSampled, type Traceparent } from '@kubelab/telemetry';
 
+/**
+ * A traced log entry begins with a type byte, a flags byte with this bit set, a length byte, and the
+ * 55-character traceparent.
+ */
 const traceFlag = 1;
 const flagsOffset = 1;
 const traceLengthOffset = 2;

@@ -16,8 +16,8 @@ export interface Origin {
    */
   readonly user: string | undefined;
   /**
-   * Auth revision of the member that checked the request. If the state has a newer one, the entry is refused
-   * (`authOldRevision`).
+   * Auth revision of the member that checked the request. If users or roles have changed since then, the
+   * entry is refused (`authOldRevision`).
    */
   readonly authRevision: number;
   /**

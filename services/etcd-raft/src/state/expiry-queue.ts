@@ -12,6 +12,7 @@ interface Item<T> {
  */
 export class ExpiryQueue<T> {
   readonly #scheduledItems = new Map<T, Item<T>>();
+  /** The items that were already returned as due, with their original deadlines. */
   readonly #takenItems = new Map<T, Item<T>>();
   readonly #heap = new Heap<Item<T>>({ isBefore: (a, b) => a.atMs < b.atMs });
 
@@ -64,6 +65,7 @@ export class ExpiryQueue<T> {
   #insert(item: Item<T>): void {
     this.#scheduledItems.set(item.id, item);
     this.#heap.push(item);
+    // The margin of 16 avoids frequent rebuilds of a small heap.
     if (this.#heap.size > 2 * this.#scheduledItems.size + 16) this.#rebuild();
   }
 

@@ -11,7 +11,10 @@ export const leaseLimits = {
   /** Time after which the revocation of a lease is proposed again if it still exists. */
   revokeRetryMs: 3_000,
   checkpointIntervalMs: 300_000,
-  /** Checkpoints per entry. */
+  /**
+   * The maximum number of checkpoints per log entry. A checkpoint replicates a lease's remaining TTL for the
+   * next leader.
+   */
   checkpointsMax: 1_000,
 } as const;
 
@@ -47,12 +50,15 @@ export class Lessor {
   #extendMs: number | undefined;
   #grantListener: () => void = () => undefined;
 
-  /** `meta` is a function, because restore() may replace the object. */
+  /**
+   * `meta` returns the store's metadata table. It is a function, because restoring a snapshot may replace the
+   * table.
+   */
   constructor(meta: () => BackendMeta) {
     this.#meta = meta;
   }
 
-  /* ------------------------------------------------------------ replicated: called by apply() only */
+  /* ------------------------------------------------------------ applying log entries */
 
   /**
    * Loads the leases from `meta`. Their keys are added by attach(), which may be called before or after this

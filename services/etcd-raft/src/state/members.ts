@@ -77,6 +77,7 @@ interface StoredMember extends MemberInfo {
  * members are never used again.
  */
 export class MemberTable {
+  /** Returns the store's metadata table, in which the members are saved. */
   readonly #meta: () => BackendMeta;
   readonly #members = new Map<MemberId, StoredMember>();
   readonly #removedIds = new Set<MemberId>();
@@ -156,7 +157,10 @@ export class MemberTable {
     this.#meta().put(configurationKey, writeConfiguration(new ByteWriter(), configuration).finish());
   }
 
-  /** Returns false if there is no such member. */
+  /**
+   * Records the name and client URLs that a member announces when it starts. Returns false if there is no
+   * such member.
+   */
   publish(id: MemberId, name: string, clientUrls: readonly string[]): boolean {
     return this.#patchMember(id, { name, clientUrls });
   }

@@ -6,11 +6,14 @@ const scryptCost = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 } as const
 const hashBytes = 32;
 /** Number of hashes computed at the same time, since each needs 32 MiB. Others wait. */
 const concurrencyMax = 2;
-/** Limit of waiting hashes, a few seconds' worth; further ones are refused with `tooManyRequests`. */
+/**
+ * At most this many hashes may be queued, which is a few seconds of work. Further requests are refused with
+ * `tooManyRequests`.
+ */
 const waitingMax = 100;
 
 /**
- * Hashes passwords, so that the log contains only hashes: `scrypt$N$r$p$salt$hash`,
+ * Hashes the passwords of etcd users, so that the Raft log contains only hashes: `scrypt$N$r$p$salt$hash`,
  * with salt and hash in base64url.
  */
 export interface PasswordHasher {
@@ -51,6 +54,7 @@ export function createPasswordHasher(): PasswordHasher {
         );
       });
     } finally {
+      // A waiting request takes over this slot, so the count only drops if none waits.
       const wakeNext = waiters.shift();
       if (wakeNext === undefined) activeCount -= 1;
       else wakeNext();

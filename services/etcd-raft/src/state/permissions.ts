@@ -1,3 +1,5 @@
+// Merges the key ranges that an etcd user's roles grant, and checks requests against them.
+
 import { compareKeys, isUnbounded, type Key, type KeyRange } from '@kubelab/store';
 import type { Permission } from '../etcd-server.js';
 

@@ -67,7 +67,7 @@ export class StoreState implements StateMachine {
     this.#load();
   }
 
-  /** Index of the last complete batch. */
+  /** The index of the last log entry in the latest finished batch. */
   get appliedIndex(): number {
     return this.#appliedIndex;
   }
@@ -76,6 +76,10 @@ export class StoreState implements StateMachine {
     return this.store.bytesInUse;
   }
 
+  /**
+   * The last applied index that the backend has on disk, and the Raft configuration at that index. Undefined
+   * if nothing is on disk.
+   */
   get durable(): { readonly index: number; readonly configuration: Configuration } | undefined {
     const index = this.store.durableIndex;
     if (index === 0) return undefined;

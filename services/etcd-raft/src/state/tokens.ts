@@ -4,8 +4,8 @@ import type { AuthStore } from './auth.js';
 /** Lifetime of a token after its last use on a member, as for etcd's simple tokens (--auth-token-ttl). */
 export const tokenTtlMs = 300_000;
 /**
- * The size of the LRU cache of verified tokens. An evicted token loses its extensions, and expires at its
- * original `expiresAtMs`.
+ * The size of the LRU cache of verified tokens. Only this cache records that use has extended a token's
+ * lifetime, so an evicted token expires at its original `expiresAtMs`.
  */
 const cachedTokensMax = 1_000;
 
@@ -18,14 +18,14 @@ interface TokenClaims {
 
 /**
  * Issues and verifies etcd auth tokens, which have the form `user.passwordRevision.expiresAtMs.HMAC-SHA256`,
- * with the user in base64url. The key is replicated, and renewed by the entry that enables authentication. So
- * every member accepts tokens that other members issued, even after a restart, and logins need no log
- * entries. As in etcd, each use extends the token on the member that handled the request. Tokens become
- * invalid when the user gets a new password or is deleted, or when authentication is enabled again.
+ * with the user in base64url. The signing key is replicated, and replaced by the Raft log entry that enables
+ * authentication. So every member accepts tokens that other members issued, even after a restart, and logins
+ * need no log entries. As in etcd, each use extends the token on the member that handled the request. Tokens
+ * become invalid when the user gets a new password or is deleted, or when authentication is enabled again.
  */
 export class Tokens {
   readonly #auth: AuthStore;
-  /** In the order of their last use. */
+  /** The claims of each verified token, least recently used first. */
   readonly #verifiedTokens = new Map<string, TokenClaims>();
   #cachedSigningKey: Uint8Array | undefined;
 

@@ -64,6 +64,7 @@ function checkPut(
   return error ?? (lease === 0n ? undefined : checkLeaseKeys(lease, 'write', principal, { auth, lessor }));
 }
 
+/** Checks that the user may access every key that is attached to the lease. */
 export function checkLeaseKeys(
   lease: bigint,
   access: 'read' | 'write',

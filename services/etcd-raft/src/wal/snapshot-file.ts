@@ -8,9 +8,9 @@ import type { SnapshotMetadata } from '../raft/types.js';
 /*
  * Format of a snapshot, on disk and in transfer: frames of [u32 length][u32 crc32 of the payload][payload],
  * little endian. The first frame holds the metadata (magic, version, index, term, configuration), followed by
- * the state machine's chunks. The last frame has no payload; its second number is a CRC-32 over the checksums
- * of all frames before it, which proves that none is missing and their order is right. Snapshots are written
- * and read one frame at a time, so they never have to fit in memory.
+ * the state machine's chunks. The last frame has no payload; its checksum field is a CRC-32 over the
+ * checksums of all frames before it, which proves that none is missing and their order is right. Snapshots
+ * are written and read one frame at a time, so they never have to fit in memory.
  */
 const magic = 0x504e534b; // "KSNP"
 const formatVersion = 2;
@@ -84,6 +84,7 @@ export class SnapshotStore {
   /** Finds the newest undamaged snapshot. Damaged ones are logged and skipped. */
   findNewestIntact(): Promise<SnapshotFile | undefined> {
     return this.load(async (chunks) => {
+      // Reading all chunks verifies the file.
       for await (const _ of chunks);
     });
   }

@@ -33,7 +33,7 @@ export interface WalRecord {
   readonly snapshot?: SnapshotMetadata | undefined;
 }
 
-/** Flags in the first byte of a record. */
+/** Flags in the first byte of a record. `segmentHead` marks the first record of a segment. */
 const recordFlags = { hardState: 1, snapshot: 2, segmentHead: 4 } as const;
 
 export interface WalContents {
@@ -147,7 +147,7 @@ export class Wal {
         : { segment: lastSegment, file: await disk.open(lastSegment.path) };
     if (lastSegment === undefined) segments.push(activeSegment.segment);
     const wal = new Wal({ disk, directory, segments, file: activeSegment.file, position, size }, hardState);
-    // The segment is new, or the process crashed before it wrote the segment's head.
+    // The segment is new, or the process crashed before it wrote the segment's first record.
     if (position === 0) await wal.#writeSegmentHead();
     return { wal, contents: { hardState, snapshot, entries } };
   }
@@ -249,7 +249,7 @@ async function truncate(disk: Disk, path: string, size: number): Promise<void> {
 /* ---------------------------------------------------------------- frames */
 
 /**
- * Format: [u8 flags][version, if it is a segment's head][hard state][snapshot][number of entries], then the
+ * Format: [u8 flags][version, in a segment's first record][hard state][snapshot][number of entries], then the
  * entries as encoded by entries.ts.
  */
 function encodeRecord(record: WalRecord, isSegmentHead: boolean): Uint8Array[] {

@@ -7,6 +7,10 @@ import { bytes, nextTurn, openLmdb, put, text, txnRequest } from './mvcc-stores.
 const [directory = '', mode = 'write'] = process.argv.slice(2);
 const { store } = openLmdb(directory, () => undefined);
 
+/**
+ * Sets the key `n` to the next index and adds that index to the key `sum`, so that the test can detect
+ * partial or duplicated commits.
+ */
 function commitNext(): void {
   const index = store.appliedIndex + 1;
   const result = store.range({ key: bytes('sum') });
@@ -35,6 +39,7 @@ async function crashDuringRestore(): Promise<void> {
   const chunks = [...store.snapshot()];
   async function* chunksThenCrash() {
     yield* chunks.slice(0, -1);
+    // The backend gets time to write part of the restored state to disk.
     for (let i = 0; i < 200; i += 1) await nextTurn();
     process.kill(process.pid, 'SIGKILL');
   }

@@ -12,6 +12,7 @@ import type { Leases } from '../../src/mvcc/transaction.js';
 
 export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
 export const text = (data: Uint8Array): string => Buffer.from(data).toString('latin1');
+/** In etcd, the range from a zero byte to a zero byte means all keys. */
 export const allKeys = { key: bytes('\0'), rangeEnd: bytes('\0') };
 
 export const timers = {

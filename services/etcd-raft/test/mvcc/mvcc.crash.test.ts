@@ -43,6 +43,7 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
       appliedIndex,
       'the metadata is from the same commit',
     );
+    // A store starts at revision 1, and each commit contains two transactions.
     t.equal(store.revision, 1 + 2 * appliedIndex);
     await store.waitForCompaction();
     previousIndex = appliedIndex;

@@ -13,6 +13,7 @@ t.test('CRC-32C matches the RFC 3720 test vectors, and can be computed increment
   t.equal(crc32c(bytes('6789'), crc32c(bytes('12345'))), 0xe3069283);
 });
 
+/** Returns the hash at `revision` (0 means the current revision), or the error code. */
 async function hashKv(store: MvccStore, revision: number): Promise<number | string> {
   const result = await store.hashKv(revision);
   return result instanceof StoreError ? result.code : result.hash;
@@ -47,6 +48,7 @@ for (const kind of backendKinds)
   });
 
 t.test('hash() covers the metadata, too', async (t) => {
+  // Both stores use the first backend, which is in memory.
   const [firstFixture, secondFixture] = [backendKinds, backendKinds].map(([kind]) => kind?.open());
   if (firstFixture === undefined || secondFixture === undefined) throw new Error('there is no backend');
   t.strictSame(firstFixture.store.hashSync(), secondFixture.store.hashSync());

@@ -33,6 +33,10 @@ function readRange(store: MvccStore, request: RangeRequest) {
   return result instanceof StoreError ? result : { type: 'range', ...result };
 }
 
+/**
+ * Applies one random action to the store and the model. `compactBack` compacts that many revisions before the
+ * newest, and `settles` commits and waits for the compaction.
+ */
 async function applyStep({ store }: TestStore, model: Model, action: Step, index: number): Promise<void> {
   if ('txn' in action) {
     // Skip malformed requests, which the server rejects before they reach the store.

@@ -6,6 +6,10 @@ import { allKeys, backendKinds, bytes, put, remove, text, txnRequest } from './m
 
 fc.configureGlobal({ seed: 1 });
 
+/**
+ * Applies a random action from mvcc-arbitraries.ts if it is a write. `compactBack` compacts that many
+ * revisions before the newest.
+ */
 function applyStep(store: MvccStore, action: Step): void {
   if ('txn' in action) store.txn(action.txn, undefined);
   else if ('deleteKeys' in action) store.deleteKeys(action.deleteKeys.map(bytes), undefined);
@@ -104,7 +108,7 @@ for (const kind of backendKinds)
 
 for (const kind of backendKinds)
   t.test(
-    `${kind.name}: a damaged, truncated or foreign snapshot is refused, and leaves an empty store`,
+    `${kind.name}: a damaged, truncated or overlong snapshot is refused, and leaves an empty store`,
     async (t) => {
       const source = kind.open();
       for (let index = 0; index < 50; index += 1)

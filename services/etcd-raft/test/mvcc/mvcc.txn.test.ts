@@ -110,6 +110,7 @@ t.test('nested comparisons see the state before the transaction; reads see its w
 });
 
 t.test('one transaction can delete all keys and put them again, in one revision', async (t) => {
+  // In etcd, the range from a zero byte to a zero byte means all keys.
   const { store, dispose } = memoryBackend.open();
   store.txn(txnRequest(put('a', '1'), put('b', '1')), undefined);
   const result = store.txn(txnRequest(remove('\0', '\0'), put('b', '2')), undefined);

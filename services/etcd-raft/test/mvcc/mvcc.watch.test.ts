@@ -129,6 +129,10 @@ function startWatch(
   }
 }
 
+/**
+ * Applies a random action to the store and the model. `compactBack` compacts that many revisions before the
+ * newest. `batchEnds` and `settles` commit, which notifies the watches.
+ */
 function applyStoreStep(store: MvccStore, model: Model, action: Step, index: number): void {
   if ('txn' in action) {
     if (!(store.txn(action.txn, undefined) instanceof StoreError)) model.txn(action.txn);
@@ -411,6 +415,8 @@ t.test('an interval index finds the same intervals as a full scan', async (t) =>
     low: name,
     high: fc.option(name, { nil: undefined }),
   });
+  // In the generated steps, an interval is added, a number removes the interval at that position, and a
+  // string is looked up.
   const property = fc.property(fc.array(fc.oneof(interval, fc.nat(20), name), { maxLength: 60 }), (steps) => {
     const index = new IntervalIndex<Interval>();
     const intervals: Interval[] = [];

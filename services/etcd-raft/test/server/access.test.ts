@@ -1,3 +1,5 @@
+// Tests which client certificates may use etcd, over both gRPC and kubelab's own RPC protocol (wire).
+
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { connectStore, type TxnRequest } from '@kubelab/store';
@@ -33,6 +35,8 @@ async function waitForStreamError(stream: Readable): Promise<unknown> {
 }
 
 t.test('certificates of nodes, proxies, schedulers and members give no access over gRPC', async (t) => {
+  // Each row is a certificate's common name, followed by its groups. The last row only imitates the allowed
+  // groups.
   const identities: readonly (readonly [string, ...string[]])[] = [
     ['system:node:node-1', 'system:nodes'],
     ['system:kube-proxy'],
@@ -72,7 +76,7 @@ t.test('an apiserver may write to the store; the dashboard may only read', async
   );
 });
 
-t.test('the chaos controller can only access keys under /kubelab-verdict/', async (t) => {
+t.test('the chaos controller can only access its test keys under /kubelab-verdict/', async (t) => {
   const realWorld = createRealWorld({ host: 'access-test' });
   const world = { ...realWorld, network: createInProcessNetwork(realWorld.timers) };
   const telemetry = silentTelemetry(world, 'etcd-raft', 'access-test');

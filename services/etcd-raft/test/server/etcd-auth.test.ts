@@ -1,3 +1,6 @@
+// Tests etcd's authentication. `rejectionMessage` returns a request's error message, or 'it was not refused'
+// if the request succeeds.
+
 import t from 'tap';
 import { bytes, caller, EtcdCluster, put, readValue, rejectionMessage, txnOf } from './etcd-cluster.js';
 

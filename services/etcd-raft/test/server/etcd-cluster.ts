@@ -24,6 +24,7 @@ export function tlsOf(commonName: string, organization: string): TlsMaterial {
 export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 export const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 
+/** Builds the identity of a test request: a client certificate without groups, and an optional auth token. */
 export function caller(token?: string): Caller {
   const identity = { commonName: 'somebody', organizations: [] };
   return { identity, token, trace: undefined, signal: new AbortController().signal };
@@ -42,8 +43,10 @@ export interface RunningMember {
   readonly server: EtcdServer;
   readonly state: ReplicatedState;
   role: string;
+  /** Injects faults, such as delays, into this member's connections. */
   readonly links: Links;
   stop(): Promise<void>;
+  /** Resolves with the error if the member fails, for example because of its disk. */
   failed(): Promise<Error> | undefined;
 }
 

@@ -27,6 +27,7 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
   const cluster = await startCluster(1);
   await cluster.run(async () => {
     const server = cluster.follower();
+    // With the id 0, the server chooses the lease id.
     const shortLease = await server.leaseGrant({ id: 0n, ttl: 0 }, caller());
     t.equal(shortLease.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
     t.ok(shortLease.id > 0n && shortLease.id < 2n ** 63n);
@@ -106,11 +107,13 @@ t.test('after a leader change, a long lease resumes from its last checkpoint', a
   const cluster = await startCluster(5, { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 });
   await cluster.run(async () => {
     const { id } = await cluster.leader().leaseGrant({ id: 0n, ttl: 1_000 }, caller());
+    // The leader checkpoints the remaining TTL after 300 s, when 700 s are left.
     await cluster.wait(310_000);
     const leader = cluster.leaderName() ?? '';
     cluster.crash(leader);
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     const { ttl } = await cluster.leader().leaseTimeToLive({ id, keys: false }, caller());
+    // The new leader adds one election timeout of 3 s to the checkpointed TTL.
     t.ok(ttl <= 704 && ttl > 690, `${ttl} s left`);
     t.equal((await cluster.leader().leaseKeepAlive(id, caller())).ttl, 1_000);
     await cluster.start(leader, memberNames);

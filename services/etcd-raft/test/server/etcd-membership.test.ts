@@ -1,3 +1,6 @@
+// Tests etcd's membership API. `rejectionMessage` returns a request's error message, or 'it was not refused'
+// if the request succeeds.
+
 import t from 'tap';
 import { clientAddress } from '../../src/server/bootstrap/new-cluster.js';
 import { caller, EtcdCluster, put, readValue, rejectionMessage, txnOf } from './etcd-cluster.js';
@@ -26,7 +29,7 @@ async function findMemberId(cluster: EtcdCluster, name: string): Promise<string>
   return member?.id ?? '0'.repeat(16);
 }
 
-t.test('members identify each other by name, and all compute the same ids', async (t) => {
+t.test('members publish their names, share one cluster id, and have distinct member ids', async (t) => {
   const cluster = await startCluster(1);
   await cluster.run(async () => {
     const members = await listMembers(cluster);
@@ -134,6 +137,7 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
       await rejectionMessage(server.memberAdd({ peerUrls: ['nonsense'], isLearner: false }, caller())),
       'etcdserver: given member URLs are invalid',
     );
+    // The voter d is added, but never started.
     await server.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: false }, caller());
     t.equal(
       await rejectionMessage(server.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: false }, caller())),

@@ -1,3 +1,6 @@
+// Tests etcd's client API on a simulated cluster of three members. `rejectionMessage` returns a request's
+// error message, or 'it was not refused' if the request succeeds.
+
 import { createHash } from 'node:crypto';
 import { decodeTxn, type StoreEvent } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -242,6 +245,7 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
     for (let i = 0; i < 100 && response !== noSpaceMessage; i += 1)
       response = await rejectionMessage(cluster.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
     t.equal(response, noSpaceMessage);
+    // The member id zero selects all members, and 'none' selects all alarm types.
     const { alarms } = await cluster
       .follower()
       .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
@@ -355,6 +359,8 @@ t.test('old history is compacted automatically, by age or number of revisions', 
     await cluster.run(async () => {
       for (let i = 0; i < 20; i += 1) await cluster.leader().txn(txnOf(put('k', `${i}`)), caller());
       t.equal((await cluster.leader().status(caller())).compactRevision, 0);
+      // In revision mode, compaction runs every five minutes. The 20 writes have taken the store to revision
+      // 21.
       await cluster.wait(autoCompaction.mode === 'revision' ? 310_000 : 25_000);
       const { compactRevision } = await cluster.follower().status(caller());
       t.equal(compactRevision, autoCompaction.mode === 'revision' ? 16 : 21);
@@ -362,7 +368,7 @@ t.test('old history is compacted automatically, by age or number of revisions', 
   }
 });
 
-t.test("a client finds the leader from the members' responses", async (t) => {
+t.test("a store client finds the leader, and can use keys, leases and watches", async (t) => {
   const cluster = await startCluster(11);
   await cluster.run(async () => {
     const store = cluster.connectClient('client');

@@ -1,3 +1,5 @@
+// Tests the gateway, which serves etcd's gRPC API to clients such as etcdctl.
+
 import { once } from 'node:events';
 import { prefixEnd } from '@kubelab/store';
 import { etcdMessages, etcdServices, grpcCodes, protobuf } from '@kubelab/store/etcd';
@@ -109,7 +111,7 @@ t.test('watches continue when their client sends no further requests', async (t)
 });
 
 const int64Max = 2n ** 63n - 1n;
-/** Encodes a message whose fields are all int64. */
+/** Encodes a protobuf message whose fields are all int64. The keys of `fields` are field numbers. */
 const encodeInt64Fields = (fields: Readonly<Record<number, bigint>>) => {
   const writer = new protobuf.ProtobufWriter();
   for (const [id, value] of Object.entries(fields).toReversed()) {

@@ -41,7 +41,7 @@ async function stageEverywhere(cluster: EtcdCluster, id: string): Promise<void> 
     await folderOf(cluster, name).stage(id, appendHash((await cluster.leader().snapshot(caller())).chunks));
 }
 
-t.test('a copy that was corrupted in transit is refused before the old data is removed', async (t) => {
+t.test('a snapshot that was corrupted in transit is refused before the old data is removed', async (t) => {
   const cluster = new EtcdCluster(1);
   await cluster.run(async () => {
     await startWithData(cluster);
@@ -101,7 +101,7 @@ t.test('an initial member that starts late still joins', async (t) => {
   });
 });
 
-t.test('with --remote-restore a lost member stays reachable, but only for administrators', async (t) => {
+t.test('with --remote-restore a member that lost its data accepts restore calls from administrators only', async (t) => {
   const cluster = new EtcdCluster(4, { remoteRestore: true, waitForMembers: true });
   await cluster.run(async () => {
     await startWithData(cluster);
@@ -188,6 +188,7 @@ async function violationsAfterRestore(revision: number): Promise<string[]> {
 }
 
 t.test('after a restore no revision repeats, and watchers read everything again', async (t) => {
+  // This revision is far above any that the store has reached.
   t.strictSame(await violationsAfterRestore(3_110_215_400_000), []);
   t.strictSame(
     await violationsAfterRestore(0),

@@ -55,6 +55,10 @@ async function recoverTwiceAfter(snapshot: { index: number; term: number }): Pro
   return results;
 }
 
+/**
+ * Each row has a title, the snapshot's last entry, and the expected bounds of the recovered log. In an empty
+ * log, `firstIndex` is one above `lastIndex`.
+ */
 const cases = [
   ['a log that agrees with the snapshot is kept', { index: 5, term: 1 }, { firstIndex: 3, lastIndex: 6 }],
   ['a log that ends before the snapshot is dropped', { index: 8, term: 2 }, { firstIndex: 9, lastIndex: 8 }],

@@ -54,6 +54,7 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
   const store = openStore(t);
   await write(store, put('b', '0'));
   const watch = store.watch({ ...lettersRange, startRevision: 2 });
+  // The large values exceed the watch's buffer of 4 MiB, so the watch must pause and catch up from history.
   const padding = 'x'.repeat(400 * 1024);
   for (let index = 1; index < 40; index += 1) await write(store, put('b', `${index} ${padding}`));
   const receivedNumbers: number[] = [];

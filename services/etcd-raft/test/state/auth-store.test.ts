@@ -191,6 +191,7 @@ t.test('a password matches only its own hash, and a missing hash matches nothing
 t.test('logins wait in a limited queue, and cancelled ones are not hashed', async (t) => {
   const hasher = createPasswordHasher();
   const cancellation = new AbortController();
+  // The hasher computes two hashes at a time and queues 100 more, so 150 logins overflow its queue.
   const logins = Array.from({ length: 150 }, () => hasher.matches('secret', '', cancellation.signal));
   await t.rejects(hasher.matches('secret', ''), { code: 'tooManyRequests' });
   cancellation.abort();

@@ -1,5 +1,6 @@
 // Tests the Lessor, which holds etcd's leases. TTLs are in seconds, and the current time is passed in
-// milliseconds. promote() makes the lessor act as the leader.
+// milliseconds. grant() takes an id, a TTL and the time. promote() makes the lessor act as the leader, and
+// takes the time and the election timeout. A checkpoint, made every 300 s, saves a lease's remaining TTL.
 
 import t from 'tap';
 import { MetaMap } from '../../src/mvcc/backend.js';

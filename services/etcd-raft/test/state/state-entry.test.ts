@@ -10,6 +10,10 @@ import {
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const id = '00000000000000ff';
+/**
+ * An origin records on whose behalf a log entry was proposed: here an anonymous client, etcd itself, and a
+ * user with a trace.
+ */
 const origins: readonly Origin[] = [
   { trace: undefined, user: undefined, authRevision: 0, internal: false },
   { trace: undefined, user: undefined, authRevision: 0, internal: true },
@@ -64,6 +68,7 @@ t.test('an entry of an unknown type, or an incomplete one, is refused', async (t
   t.throws(() => decodeEntry(new Uint8Array([2, 128])), decodeError);
   const [origin] = origins;
   if (origin === undefined) return;
+  // The transaction is skipped, because its bytes are not parsed when the entry is decoded.
   for (const command of commands.slice(1)) {
     const encodedEntry = encodeEntry(command, origin);
     t.throws(() => decodeEntry(encodedEntry.subarray(0, encodedEntry.byteLength - 1)), decodeError);

@@ -166,6 +166,8 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
 t.test('alarms block the affected operations until they are deactivated', async (t) => {
   const state = openState();
   bootstrap(state);
+  // Returns the error message if the command is refused. Success is 'txn' for a transaction and 'done' for
+  // any other command.
   const applyCommand = (index: number, command: Command) => {
     const result = state.apply(index, encodeEntry(command, anonymousOrigin));
     state.finishBatch(index);
@@ -198,6 +200,7 @@ t.test('alarms block the affected operations until they are deactivated', async 
   t.equal(applyCommand(6, { type: 'compact', revision: 2 }), 'done');
   applyCommand(7, alarmCommand('activate', 'corrupt'));
   t.equal(applyCommand(8, { type: 'compact', revision: 3 }), 'etcdserver: corrupt cluster');
+  // The type 'none' selects all alarms.
   applyCommand(9, alarmCommand('deactivate', 'none'));
   t.strictSame(state.alarms.list(), []);
   t.equal(applyCommand(10, put('a')), 'txn');

@@ -15,6 +15,10 @@ const changesMax = 2_000;
 const differencesMax = 10_000;
 const excludedResourcesMax = 100;
 
+/**
+ * Returns the latest matching writes. `more` counts the omitted writes, and `gaps` lists where records of
+ * writes were lost.
+ */
 export async function listChanges(log: ChangeLog, gaps: Gaps, query: Query): Promise<ChangeList> {
   const { fields } = query;
   const { position, oldestMs } = log.log;
@@ -123,8 +127,10 @@ async function* matchingChanges(
     resource ? tags.resource(resource) : [],
     namespace ? tags.namespace(namespace) : [],
   ].flat();
+  // `byPeople` leaves out the writes of components and service accounts.
   const filter = { requiredTags, byPeople: fields.byPeople === true, ...readPeriod(fields) };
   for await (const { change } of log.search({ signal, ...filter, ...search })) {
+    // Heartbeat records stand for periodic status writes, which are not listed.
     if (change.heartbeats !== undefined || !matchesFilter(change)) continue;
     if (filterFields.some((field) => (objectFilter[field] ?? change[field]) !== change[field])) continue;
     if (

@@ -53,8 +53,8 @@ export const tags = {
 const objectFieldMarker = ',"object":';
 
 /**
- * Stores and searches the writes to API objects, which the apiservers report in the `changes` stream of their
- * journals.
+ * Stores and searches the writes to API objects, which the apiservers stream to the history service in
+ * batches.
  */
 export class ChangeLog implements LaneSink {
   readonly log: TaggedLog<ChangeHead>;
@@ -64,6 +64,10 @@ export class ChangeLog implements LaneSink {
     this.log = log;
   }
 
+  /**
+   * Returns the position of the last record stored from the component `source`, after which its stream
+   * resumes.
+   */
   cursor(source: string): Cursor | undefined {
     return this.log.cursor(source);
   }

@@ -6,8 +6,8 @@ import { linesOf, splitLines, type TaggedHead, TaggedLog, tagHashes } from './ta
 const diskShare = 0.005;
 
 /**
- * One record in the `decisions` stream of a scheduler's journal: a pod's uid, and the scheduler's
- * DecisionRecord that placed it.
+ * One record that a scheduler streams to the history service: a pod's uid, and the scheduler's DecisionRecord
+ * that placed it.
  */
 interface Placement {
   readonly uid: string;
@@ -22,6 +22,8 @@ const parsePlacement = (line: string): Placement => JSON.parse(line);
  */
 export async function recordDecisions({ world, folder }: RecorderContext): Promise<Recorder> {
   const log = new TaggedLog(world, await folder.openLog<TaggedHead>('decisions', diskShare));
+  // This sink stores the batches of the `decisions` lane (record stream). It tags each batch with its pod
+  // uids, so that searches can skip other batches.
   const decisions: LaneSink = {
     cursor: (source) => log.cursor(source),
     append: (head, body) => {

@@ -28,10 +28,15 @@ export async function listEdits(
   if (group === undefined || !resource || namespace === undefined || name === '')
     throw new WireError('invalidArgument', 'expected { group, resource, namespace, name? }');
   const scope = { group, resource, namespace, name };
+  // This call throws if the user may not read the scope, so the returned per-object check is not needed.
   await createAccessCheck(reader, scope);
   return { edits: await findEdits(log, scope, signal, nowMs) };
 }
 
+/**
+ * Returns the latest edits in `scope`, oldest first. An edit is a write together with the object's state
+ * before and after it.
+ */
 export async function findEdits(
   log: ChangeLog,
   scope: EditScope,

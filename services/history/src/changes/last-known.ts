@@ -20,14 +20,15 @@ const isApiserver = ({ name }: Source) => name.startsWith('apiserver');
 
 /**
  * Serves `history.objects`, which returns the last known objects of a kind without querying an apiserver. It
- * replays the recorded writes on top of the kind's latest snapshot.
+ * replays the recorded writes on top of the kind's latest snapshot (a periodic full list). It stores no
+ * record streams of its own.
  */
 export function recordLastKnown(context: RecorderContext, api: ApiTransport, changes: ChangeLog): Recorder {
   const { sources, telemetry } = context;
   const snapshots = new Snapshots(context, api, changes);
   /**
-   * Estimates when an apiserver last responded. `silentMs` only starts to count after the connection has been
-   * idle for `quietMs`, so both are subtracted.
+   * Estimates when an apiserver last responded. An RPC connection counts as unresponsive only after it has
+   * been idle for `quietMs`. `silentMs` is the time since then, so both are subtracted.
    */
   const lastContactAtMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.quietMs;
   let contactLostAtMs = 0;

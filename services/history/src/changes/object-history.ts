@@ -39,6 +39,8 @@ export async function getObjectAtRevision(log: ChangeLog, query: Query): Promise
   const record = records.findLast(({ heartbeats }) => heartbeats === undefined);
   if (record === undefined) return {};
   const { object, ...change } = record;
+  // A record's `previous` is the revision that it replaced. Heartbeats after the change still raise the
+  // object's modRevision.
   const followingHeartbeats = records.find(({ previous }) => previous === change.revision);
   const metadata = { ...propertiesOf(object?.metadata), resourceVersion: String(change.revision) };
   return {

@@ -4,7 +4,10 @@ import type { ObjectLocation } from '@kubelab/history/changes';
 import { WireError } from '@kubelab/wire';
 import type { Permission, Reader } from '../reader.js';
 
-/** Limit of collections whose permissions one query checks. Each check costs a request to an apiserver. */
+/**
+ * One query checks the permissions of at most this many collections (a resource in one namespace). Each check
+ * costs a request to an apiserver.
+ */
 const collectionsMax = 1_000;
 
 /** Throws `permissionDenied` unless the reader may list the object's collection or get the object. */

@@ -15,8 +15,9 @@ const notableSpansDiskShare = 0.09;
 const routineSpansDiskShare = 0.01;
 
 /**
- * Stores the writes to API objects, including Events, and the spans of sampled traces. Returns the sinks for
- * these two journal streams, and the RPC methods that query them.
+ * Stores the writes to API objects, including Events, and the spans of sampled traces. Components send each
+ * kind of record in a separate stream, called a lane. Returns the sinks that store these two lanes, and the
+ * RPC methods that query them.
  */
 export async function recordChanges({
   world,

@@ -12,7 +12,7 @@ const checkEveryMs = 5_000;
 /** A kind is listed again this long after a write, which limits the writes that a query has to replay. */
 const refreshDelayMs = 300_000;
 const pageSize = 200;
-/** Limit of one kind's compressed pages. Further objects are omitted. */
+/** The size limit of one kind's compressed snapshot. Further objects are omitted. */
 const snapshotBytesMax = 2 * 2 ** 20;
 
 /** All objects of a kind at one revision, without credentials. */
@@ -36,7 +36,7 @@ export function* decodeObjects({ pages }: Snapshot): Generator<KubeObject> {
   }
 }
 
-/** Removes the field sets of managedFields, which are often half of an object. */
+/** Removes `fieldsV1` from each managedFields entry, which often halves an object's size. */
 export function withoutFieldSets(object: KubeObject): KubeObject {
   const managedFields = object.metadata.managedFields?.map(({ fieldsV1: _, ...entry }) => entry);
   return managedFields ? { ...object, metadata: { ...object.metadata, managedFields } } : object;
@@ -67,6 +67,7 @@ export class Snapshots {
       const kind = listedKinds.find(
         (candidate) => candidate.resource === resource && candidate.group === group,
       );
+      // Heartbeats, such as a Node's periodic status writes, do not trigger a new snapshot.
       if (kind === undefined || heartbeats !== undefined) return;
       this.#lastRevisions.set(qualifiedResource(kind), revision);
       if (!this.#refreshAtMs.has(kind))

@@ -41,7 +41,8 @@ export class SpanLog implements LaneSink {
   cursor(source: string): Cursor | undefined {
     const [notableCursor, routineCursor] = [this.notable.cursor(source), this.routine.cursor(source)];
     if (notableCursor === undefined || routineCursor === undefined) return notableCursor ?? routineCursor;
-    // Return the later cursor: compare the source's runs first, and then the positions within a run.
+    // Return the later cursor. `run` identifies one start of the component's process, and `last` is the last
+    // record stored from that run.
     return (Number(notableCursor.run) - Number(routineCursor.run) ||
       notableCursor.last - routineCursor.last) > 0
       ? notableCursor
@@ -76,7 +77,7 @@ const routinePaths = /^\/apis\/(coordination|authorization|authentication)\.k8s\
 /** Spans that routine requests have too, so they do not make a trace notable. */
 const commonSpanNames = /^(raft |admission |watch leases$|store txn$)/;
 
-/** Reports whether the span shows that its trace does more than read, review, or renew a Lease. */
+/** Reports whether the span shows that its trace is notable, as defined at the top of this file. */
 function isNotable({ name, attributes }: SpanRecord): boolean {
   const method = attributes['http.request.method'];
   if (method === undefined) return !commonSpanNames.test(name);

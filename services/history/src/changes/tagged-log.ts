@@ -47,6 +47,10 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     this.#log = log;
   }
 
+  /**
+   * Returns the position of the last record stored from the component `source`, after which its stream
+   * resumes.
+   */
   cursor(source: string): Cursor | undefined {
     return this.#log.cursor(source);
   }

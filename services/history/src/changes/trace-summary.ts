@@ -4,11 +4,12 @@ import type { SpanRecord } from '@kubelab/telemetry';
 
 /**
  * The maximum length of a summary's `components` and `mentions` (the objects and users in its requests). A
- * trace may reach thousands of hollow nodes.
+ * trace may reach thousands of simulated (hollow) nodes.
  */
 const namesMax = 50;
 /** Write conflicts are common and are retried, so they do not count as errors. */
 const conflictPattern = /^(a condition did not hold|Operation cannot be fulfilled)/;
+/** The span attributes that can name the object that a span is about, in order of preference. */
 const subjectAttributes = ['k8s.object', 'url.path', 'k8s.pod.name', 'kubelab.store.key'];
 
 /** Returns a summary for each trace that the spans belong to. */
@@ -35,6 +36,7 @@ function summarizeSpan(span: SpanRecord): TraceSummary {
   };
   if (user === '') return summary;
   const [action, object] = [readAttribute('kubelab.request') || name, readAttribute('k8s.object')];
+  // An action is a verb and a kind, such as `create Pod`.
   const [, kind] = action.split(/[ /]/);
   const request = { startMs, action, object, user, code: Number(readAttribute('http.response.status_code')) };
   return { request, mentions: kind === 'Event' ? [] : [`${kind} ${object}`, user], ...summary };

@@ -59,6 +59,10 @@ async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query
   return [...summaries.values()].filter(matchesQuery);
 }
 
+/**
+ * Returns the spans of the given traces. The response's `isCut` is true if it was truncated at the size
+ * limit.
+ */
 export async function listSpans(log: SpanLog, { fields, reader, signal }: Query): Promise<SpanList> {
   reader.requireOperator('traces');
   const traceIds = readStrings(fields, 'traceIds', traceIdsMax);

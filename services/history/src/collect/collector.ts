@@ -26,8 +26,8 @@ export interface CollectorDependencies {
 
 /**
  * Copies a component's journal (its buffered records, such as object changes and spans) into the history
- * until the source's signal aborts. Each kind of record has a sink, whose cursor determines where a new
- * connection resumes.
+ * until the source's signal aborts. Each lane (kind of record) has a sink, whose cursor determines where a
+ * new connection resumes.
  */
 export async function collectJournal(
   dependencies: CollectorDependencies,
@@ -61,17 +61,18 @@ async function storeBatches(
   const unackedBytes = new Map<Lane, number>();
   let run: number | undefined;
   for await (const { head, payload } of stream) {
-    // The first message has no records. It identifies the component's current run.
+    // The first message has no records. Its `run` identifies the current start of the component's process.
     if (run === undefined) {
       run = Number(propertiesOf(head).run);
       for (const sink of Object.values(sinks)) sink.onJournalOpened?.(source, run);
       continue;
     }
-    // The head is not validated: the source is an authenticated component of a compatible version.
+    // `last` is the number of the batch's last record. The header is not validated: the source is an
+    // authenticated component of a compatible version.
     const { lane, last, dropped, fromMs, toMs } = (head ?? {}) as JournalHead;
     const cursor = { source, run, last };
-    // Report how far this source's incident timeline steps may lag. A component sends steps before other
-    // records, so only the current batch can delay them.
+    // Report the time from which this component's steps (events for incident timelines) may still be missing.
+    // A component sends its steps first, so a batch of another lane means that no earlier step is waiting.
     progress.markWaiting(source, lane === 'steps' ? fromMs : toMs);
     const isStored = await folder.tryWrite(async () => {
       await sinks[lane]?.append({ fromMs, toMs, cursor }, payload);

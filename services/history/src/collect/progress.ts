@@ -19,7 +19,10 @@ export class CollectionProgress {
     this.#waitingSinceMs.delete(source);
   }
 
-  /** `listener` gets the earliest time of each batch that has been stored. */
+  /**
+   * After each batch is stored, `listener` gets its lane (kind of record) and the time of its earliest
+   * record.
+   */
   onStored(listener: (lane: Lane, fromMs: number) => void): void {
     this.#listeners.push(listener);
   }

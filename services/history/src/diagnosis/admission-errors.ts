@@ -1,5 +1,6 @@
 // Maps the admission error that rejected a pod to the changes that may have caused it, such as a new quota or
-// webhook. A `Suspect` is a filter for such changes.
+// webhook. A `Suspect` is a filter for such changes. Its `creation` says whether creating the object counts
+// as a change, and `isInferred` marks a cause that the error does not name.
 
 import type { ValidatingWebhook } from '@kubelab/api';
 import { blame, deletionOf, type Suspect } from './blame.js';

@@ -24,8 +24,15 @@ export interface Suspect extends Scope {
   readonly untilMs?: number | undefined;
   /** An edit is ruled out if its workload was healthy for longer than this after the edit. Default: 0. */
   readonly ruledOutAfterMs?: number;
-  /** Every object was created once, so by default a creation counts only if nothing else is found. */
+  /**
+   * Every object was created once, so by default a creation is reported only if nothing else is found. With
+   * `counts` it is treated like any other change, and with `never` it is ignored.
+   */
   readonly creation?: 'counts' | 'never';
+  /**
+   * True if no error message or rule ties these edits to the failure, so that a match is only a probable
+   * cause.
+   */
   readonly isInferred?: boolean;
 }
 
@@ -78,7 +85,7 @@ export function mentionsChange(output: string, { field, new: value = '' }: Field
   const [, variable, key] = /\.env\[([^\]]+)\]|^data\.(.+)/.exec(field) ?? [];
   const text = value.startsWith('"') ? value.slice(1, -1) : '';
   const normalizeWords = (line: string) => ` ${line.replace(/\W+/g, ' ').trim()} `;
-  // Such values occur in many log lines by chance.
+  // Short values, booleans and log levels occur in many log lines by chance.
   const isCommon = text.length < 3 || /^(true|false|debug|info|warn|warning|error|fatal)$/i.test(text);
   return [variable, key, isCommon ? '' : text].some(
     (part) => part && /\w/.test(part) && normalizeWords(output).includes(normalizeWords(part)),

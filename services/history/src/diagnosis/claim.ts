@@ -92,6 +92,7 @@ export async function diagnoseClaims(
 ): Promise<Finding | undefined> {
   if (claimNamesOf(pod).length === 0) return undefined;
   const { namespace } = source;
+  // Each chain joins one of the pod's PVCs with its PersistentVolume and VolumeAttachments.
   const volumeChains = claimChainsOf(pod, {
     claims: await evidence.list('PersistentVolumeClaim', namespace),
     volumes: await evidence.list('PersistentVolume'),

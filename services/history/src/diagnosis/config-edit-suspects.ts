@@ -3,7 +3,9 @@ import type { Suspect } from './blame.js';
 import type { Ref } from './contract.js';
 
 /**
- * Returns the filters with which `blame` finds updates of the ConfigMaps and Secrets that a container reads.
+ * Returns suspects (search filters for edits that may have caused a failure) that match updates of the
+ * ConfigMaps and Secrets that a container reads. They ignore the objects' creation, and mark each match as
+ * inferred rather than proven.
  */
 export function configEditSuspects(pod: Pod, container: Container): (Suspect & Ref)[] {
   const { env = [], envFrom = [], volumeMounts = [] } = container;

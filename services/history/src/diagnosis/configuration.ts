@@ -14,6 +14,7 @@ const objectsMax = 20;
  * a misconfigured program often stays ready.
  */
 export async function findConfigChanges(evidence: Evidence, pods: readonly Pod[]): Promise<ObjectChange[]> {
+  // A suspect is a search filter for the recorded edits of one object.
   const suspectsByName = new Map<string, Suspect>();
   for (const pod of pods) {
     const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
@@ -38,5 +39,6 @@ export async function findConfigChanges(evidence: Evidence, pods: readonly Pod[]
       return { ...suspect, creation, ruledOutAfterMs: Number.POSITIVE_INFINITY, isInferred: true };
     });
   const changes = await blame(evidence, ...(await Promise.all(suspects)));
+  // Only their timing links these changes to the failure.
   return changes.map((change) => ({ ...change, isCircumstantial: true }));
 }

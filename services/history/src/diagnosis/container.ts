@@ -1,3 +1,6 @@
+// Diagnoses one container of a pod. A `Suspect` is a search filter for the edits that may have caused a
+// failure.
+
 import type { Probe } from '@kubelab/api';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
 import { configEditSuspects } from './config-edit-suspects.js';
@@ -26,6 +29,7 @@ const stableReadyMs = 10_000;
 /** A ConfigMap or Secret is suspected if it changed at most this long before the container began to fail. */
 const configWindowMs = 300_000;
 const logLineLengthMax = 300;
+/** The kubelet's longest delay between two restarts of a container. */
 const backOffMsMax = 300_000;
 /** A regular expression for the container fields that affect how its program runs. */
 const programFields = 'image$|command|args|env|workingDir|volumeMounts|securityContext|lifecycle';

@@ -94,8 +94,8 @@ export interface Reachability {
 }
 
 /**
- * The input of a diagnosis: it has no other input, and changes nothing. The same query always gets the
- * same result. Results are promises, so that only what a case needs is fetched.
+ * The input of a diagnosis: it has no other input, and changes nothing. The same query always gets the same
+ * result. Results are promises, so that a diagnosis fetches only the data that it needs.
  */
 export interface Evidence {
   readonly nowMs: number;
@@ -106,7 +106,10 @@ export interface Evidence {
     kind: Kind,
     namespace?: string,
   ): Promise<readonly ObjectsByKind[Kind][]>;
-  /** Oldest first, without credentials. Empty if the history has none. */
+  /**
+   * Returns the recorded edits of the objects in `scope`, oldest first and without credentials. Empty if the
+   * history has none.
+   */
   edits(scope: Scope): Promise<readonly Edit[]>;
   traffic(service: string): Promise<Traffic>;
   /**
@@ -116,12 +119,18 @@ export interface Evidence {
   sockets(namespace: string): Promise<readonly ObservedPod[]>;
   /** Latest first. */
   failedConnections(): Promise<readonly FailedConnection[]>;
-  /** Not redacted. Always undefined in history-0, so that no log line can reach an incident report. */
+  /**
+   * Returns the container's last log line in the period, not redacted. Always undefined in history-0, so that
+   * no log line can reach an incident report.
+   */
   lastLogLine(
     pod: api.Pod,
     run: { readonly container: string; readonly sinceMs: number; readonly untilMs: number },
   ): Promise<string | undefined>;
-  /** Has no `type` if the Secret does not exist. Undefined if Secrets cannot be read. */
+  /**
+   * Looks up a Secret's type. The result has no `type` if the Secret does not exist. Undefined if Secrets
+   * cannot be read.
+   */
   secretType(secret: Ref): Promise<{ readonly type?: string } | undefined>;
 }
 
@@ -167,7 +176,7 @@ export interface Finding {
   readonly changes: readonly ObjectChange[];
   /** Advice for the user, other than undoing a change. */
   readonly remedy?: string | undefined;
-  /** Replaces the suggestion to undo the change. */
+  /** Advice that is shown instead of the suggestion to undo the change. */
   readonly fix?: string | undefined;
   /** The machine-readable class of the failure. `unexplained`: connections fail, and no object shows why. */
   readonly symptom?:

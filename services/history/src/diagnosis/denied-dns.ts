@@ -1,3 +1,5 @@
+// Diagnoses pods whose DNS queries a NetworkPolicy denies, for `kubelab why` and incident reports.
+
 import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
@@ -23,7 +25,8 @@ export function deniedDnsClients(failures: readonly FailedConnection[]): string[
 
 /**
  * Finds the NetworkPolicy change that blocked DNS for a pod that already existed and still sends queries.
- * Such a pod cannot resolve Service names, so the outage appears in no Service's failed connections.
+ * Such a pod cannot resolve Service names, so it never attempts a connection, and the Services that it uses
+ * record no failures.
  */
 export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<Finding | undefined> {
   const deniedQuery = (await evidence.failedConnections()).find(

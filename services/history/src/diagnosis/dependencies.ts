@@ -32,6 +32,8 @@ export async function diagnoseDependencies(
   const failedConnections = (await evidence.failedConnections()).filter(
     ({ clientPod, timeMs }) => clientPod === keyOf(pod) && timeMs >= sinceMs,
   );
+  // A flow summarizes the pod's sampled connections to one peer, and `stalled` counts those that make no
+  // progress.
   const stalledFlows = ((await getSocketSample(evidence, pod))?.flows ?? []).filter(
     (flow) => flow.stalled > 0,
   );

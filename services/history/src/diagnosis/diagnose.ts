@@ -43,6 +43,7 @@ export async function diagnose(
   if (isKind('Node', object)) return [await diagnoseNode(evidence, object)];
   if (isKind('CronJob', object)) return [await diagnoseCronJob(evidence, object)];
   if (object !== undefined && isWorkload(object)) return [await diagnoseWorkload(evidence, object)];
+  // The state `off` means that the object was deleted or scaled to zero, rather than broken.
   return [{ ...(await diagnoseMissing(evidence, target)), state: 'off' }];
 }
 
@@ -58,6 +59,7 @@ export async function findLastChange(
   evidence: Evidence,
   objects: readonly Ref[],
 ): Promise<ObjectChange | undefined> {
+  // These filters match every edit, including the creation, however long the object was healthy afterwards.
   const suspects = objects.map(({ kind, namespace, name }) => ({
     kind,
     namespace,

@@ -4,9 +4,9 @@ import { timeOf } from './findings.js';
 import { isKind, isReady, isRolloutComplete, isWorkload, podCountsOf } from './workload-state.js';
 
 /**
- * Converts recorded writes to edits, skipping status updates and heartbeats. Each edit has the object before
- * and after the write, and `workedMs`: the object's longest healthy period after the edit. `records` are in
- * the order of their revisions.
+ * Converts recorded writes to edits, skipping status updates and heartbeats (periodic writes that only show
+ * liveness). Each edit has the object before and after the write, and `workedMs`: the object's longest
+ * healthy period after the edit. `records` are in the order of their revisions.
  */
 export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[] {
   const stateByRevision = new Map<number | undefined, KubeObject | undefined>();
@@ -28,8 +28,8 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
   }
   const edits: Edit[] = [];
   /**
-   * By uid, while iterating from newest to oldest: when the current healthy period ends, and the longest
-   * healthy period so far.
+   * The loop below goes from newest to oldest. For each uid, this map holds when the current healthy period
+   * ends, and the longest healthy period so far.
    */
   const healthyPeriods = new Map<string, { readonly endMs: number; readonly workedMs: number }>();
   for (const { object: _, heartbeats, ...change } of records.toReversed()) {

@@ -103,6 +103,7 @@ export function gatherEvidence(
         const { type = 'Opaque' } = await client.for<Secret>(secretKind).get(namespace, name, { deadlineMs });
         return { type };
       } catch (error) {
+        // A result without a type means that the Secret does not exist.
         if (error instanceof ApiError && error.code === 404) return {};
         throw error;
       }

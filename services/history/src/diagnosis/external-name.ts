@@ -15,6 +15,7 @@ export async function diagnoseExternalName(evidence: Evidence, service: Service)
   if (name === undefined || namespace === undefined) return createFinding('works', ref, text);
   const target = { kind: 'Service', namespace, name };
   if ((await get(evidence, 'Service', target)) !== undefined) return createFinding('works', ref, text);
+  // The cause is either the deletion of the target, or an update (not the creation) of this Service.
   const changes = await blame(evidence, deletionOf(target), {
     ...ref,
     fields: /^spec\.(type|externalName)$/,

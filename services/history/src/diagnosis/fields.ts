@@ -13,6 +13,7 @@ const atomicFields =
  * Lists the fields that an edit has changed. List items are identified by name: `spec.containers[web].image`.
  */
 export function changedFields({ change, before, after }: Edit): FieldChange[] {
+  // The history does not store secret values, only the names of the data keys that changed.
   const changes: FieldChange[] = (change.changedKeys ?? []).map((key) => ({
     field: `data.${key}`,
     old: hiddenValue,

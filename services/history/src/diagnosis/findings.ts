@@ -6,6 +6,10 @@ import { redactText } from '@kubelab/telemetry/redaction';
 import type { Evidence, Finding, ObjectChange, ObjectsByKind, Ref } from './contract.js';
 
 const textLengthMax = 400;
+/**
+ * `doubtful` means that something looks wrong but is unconfirmed. `off` means deliberately inactive, such as
+ * deleted or scaled to zero.
+ */
 const statesBySeverity: readonly Finding['state'][] = ['broken', 'doubtful', 'waiting', 'off', 'works'];
 
 export function refOf({ kind, metadata: { namespace = '', name } }: KubeObject): Ref {
@@ -64,6 +68,7 @@ export function appendProbableCause(symptom: Finding, cause: Finding): Finding {
   };
 }
 
+/** Marks a finding as normal rather than a failure, for example a pod that is still starting. */
 export function markExpected(diagnosis: Finding, isExpected = true): Finding {
   return { ...diagnosis, isExpected: isExpected || undefined };
 }

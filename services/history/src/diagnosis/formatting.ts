@@ -4,28 +4,31 @@ import type { FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 
 const verbs = { created: 'create', updated: 'change', deleted: 'delete' } as const;
 
-/** `Service default/web` */
+/** Formats a reference like `Service default/web`. */
 export function nameOf({ kind, namespace, name }: Ref): string {
   return `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
 
-/** `service/web -n shop` */
+/** Returns the kubectl arguments that select the object, such as `service/web -n shop`. */
 export function kubectlArgsOf({ kind, namespace, name }: Ref): string {
   return `${kind.toLowerCase()}/${name}${namespace === '' ? '' : ` -n ${namespace}`}`;
 }
 
-/** `1 pod`, `2 pods` */
+/** Formats a count like `1 pod` or `2 pods`. */
 export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** `changes Service default/web with kubectl-patch`. The caller prepends the author of the change. */
+/**
+ * Formats a change like `changes Service default/web with kubectl-patch`. The caller prepends the author of
+ * the change.
+ */
 export function formatAction(change: ObjectChange, tense: 'present' | 'past' = 'present'): string {
   const verb = `${verbs[change.type]}${tense === 'past' ? 'd' : 's'}`;
   return `${verb} ${nameOf(change)}${change.manager === '' ? '' : ` with ${change.manager}`}`;
 }
 
-/** `spec.replicas: 3 -> 0` */
+/** Returns one line per changed field, such as `spec.replicas: 3 -> 0`. */
 export function formatFieldChanges({ kind, type, fields }: ObjectChange): string[] {
   const oldValuePrefix = ({ old = '(not set)' }: FieldChange) => (type === 'created' ? '' : `${old} -> `);
   return fields.map((change) =>
@@ -36,8 +39,9 @@ export function formatFieldChanges({ kind, type, fields }: ObjectChange): string
 }
 
 /**
- * Returns the suggested fix for a finding, including the command to run. Undoing a change is not suggested if
- * the evidence against the change is only circumstantial.
+ * Returns the suggested fix for a finding, including the command to run. A finding's `fix` replaces the
+ * advice to undo the last change, and its `remedy` is appended. A change that is suspected only because of
+ * its timing gets no undo advice.
  */
 export function suggestRemedy({ changes, remedy, fix }: Finding): string | undefined {
   const lastChange = changes.findLast(({ isCircumstantial }) => !isCircumstantial);

@@ -8,7 +8,7 @@ import { podCountsOf, type Workload } from './workload-state.js';
 
 /**
  * Explains a rollout whose pods are all ready, but which the OnDelete strategy or a partition keeps from
- * finishing.
+ * finishing. The finding's state is `off`, which means stopped on purpose.
  */
 export function diagnoseStrategy(workload: Workload): Finding | undefined {
   const { type, rollingUpdate: { partition = 0 } = {} } = workload.spec?.updateStrategy ?? {};

@@ -36,6 +36,7 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
   const ref = refOf(ingress);
   const name =
     ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.['kubernetes.io/ingress.class'];
+  // A suspect is a search filter for the recorded edits that may have caused the problem.
   const classSuspect = { ...ref, fields: /ingressClassName/ };
   if (!name) return createFinding('broken', ref, 'has no ingress class', await blame(evidence, classSuspect));
   const classRef = { kind: 'IngressClass', namespace: '', name };
@@ -61,6 +62,8 @@ async function diagnoseCertificate(
   secret: Ref,
 ): Promise<Finding | undefined> {
   const secretInfo = await evidence.secretType(secret);
+  // No result means that Secrets cannot be read. A result without a type means that the Secret does not
+  // exist.
   if (secretInfo === undefined) return undefined;
   if (secretInfo.type === undefined) return diagnoseMissing(evidence, secret, refOf(ingress));
   if (secretInfo.type === 'kubernetes.io/tls' || hasOtherController(ingress)) return undefined;

@@ -37,7 +37,8 @@ export async function checkListening(
   // since. The extra second allows for the rounded timestamp.
   if (sample.timeMs < timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) + 1_000)
     return { state: 'unknown' };
-  // On the host network, any process of the node may serve the port.
+  // An incomplete sample may have missed the socket. On the host network, any process of the node may serve
+  // the port.
   if (sample.isTruncated || (protocol === 'UDP' && sample.lacksUdp) || pod.spec?.hostNetwork)
     return { state: 'unknown' };
   if (socketsOnPort.length > 0) {

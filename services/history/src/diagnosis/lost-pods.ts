@@ -21,8 +21,11 @@ export async function diagnoseLostPod(
     .sort((a, b) => b.lostAtMs - a.lostAtMs);
   for (const { pod, lostAtMs } of remainingPods) {
     const podFinding = await diagnosePod(evidence, pod);
+    // `isFault` means that the cause is a failure of the cluster, such as a failed node.
     if (podFinding.isFault && (removal === undefined || removal.kind === 'Pod')) return podFinding;
     if (pod.metadata.deletionTimestamp || lostAtMs < (removal?.timeMs ?? 0)) continue;
+    // A pod that has completed no longer serves the Service, so it is reported as `off` (stopped without a
+    // failure).
     return podFinding.state === 'works' ? { ...podFinding, state: 'off' } : podFinding;
   }
   if (removal !== undefined && removal.kind !== 'Pod') return undefined;

@@ -3,7 +3,10 @@ import { becameTrue, blame, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { createFinding } from './findings.js';
 
-/** Returns a filter for `blame` that matches the edits that made `source` refer to one of these names. */
+/**
+ * Returns a suspect (a search filter) for `blame` that matches the edits that made `source` refer to one of
+ * these names.
+ */
 export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
   return {
     ...source,

@@ -3,7 +3,10 @@ import { blame } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { conditionOf, createFinding, refOf } from './findings.js';
 
-/** Returns the finding for a NotReady node, or undefined if the node is Ready. */
+/**
+ * Returns the finding for a NotReady node, or undefined if the node is Ready. `isFault` marks the cause as a
+ * failure of the cluster rather than a user's change.
+ */
 export function diagnoseNotReady(node: Node): Finding | undefined {
   const { status, message = 'its kubelet has never reported' } = conditionOf(node, 'Ready') ?? {};
   if (status === 'True') return undefined;
@@ -20,7 +23,10 @@ export function customTaints({ spec }: Node) {
   );
 }
 
-/** Reports whether a node can run new pods, from its readiness, pressure conditions, cordon and taints. */
+/**
+ * Reports whether a node can run new pods, from its readiness, pressure conditions, cordon and taints. A
+ * cordoned node has the state `off`, which means disabled on purpose.
+ */
 export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Finding> {
   const ref = refOf(node);
   const failure = diagnoseNotReady(node);

@@ -32,7 +32,10 @@ export function trafficOfPort(traffic: Traffic, { name = '' }: ServicePort): Tra
         {});
 }
 
-/** Whether a new connection has succeeded recently, after `sinceMs` and in spite of any failures. */
+/**
+ * Whether the last successful connection, at the time `succeededMs`, is recent, came after both `sinceMs` and
+ * the first failure, and is not much older than the last failure.
+ */
 export function acceptsConnections(
   { succeededMs = 0, failures }: Traffic,
   period: { nowMs: number; sinceMs: number },
@@ -43,7 +46,10 @@ export function acceptsConnections(
   );
 }
 
-/** Returns undefined if the pod's sockets are not observed. */
+/**
+ * Returns the latest sample of a pod's listening sockets and connections (flows), or undefined if there is
+ * none.
+ */
 export async function getSocketSample(evidence: Evidence, pod: Pod): Promise<ObservedPod | undefined> {
   const samples = await evidence.sockets(pod.metadata.namespace ?? '');
   return samples.find((sample) => sample.pod === keyOf(pod) && sample.uid === pod.metadata.uid);

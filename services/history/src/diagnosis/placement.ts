@@ -6,7 +6,7 @@ import { customTaints, diagnoseNotReady } from './node.js';
 import { isRecentlyCreated } from './on-time.js';
 import { isKind } from './workload-state.js';
 
-/** Limit of nodes whose edits are read. */
+/** At most this many ineligible nodes are searched for the edit that made them ineligible. */
 const nodesMax = 10;
 
 /**
@@ -74,6 +74,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   if (workloadChanges.length > 0) return createFinding('broken', ref, text, workloadChanges);
   const excludedNodes = nodes.filter((node) => !isEligibleNode(node)).slice(0, nodesMax);
   const matchesEdit = becameTrue((state) => !isEligibleNode(state));
+  // If other nodes are still eligible, a node's edit is only a probable (inferred) cause.
   const changes = await blame(
     evidence,
     ...excludedNodes.map((node) => ({ ...refOf(node), matchesEdit, isInferred: nodes.some(isEligibleNode) })),

@@ -48,6 +48,8 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     const node = await get(evidence, 'Node', nodeRef);
     const nodeFinding =
       node === undefined ? await diagnoseMissing(evidence, nodeRef, specOwner) : diagnoseNotReady(node);
+    // A missing or failed node is a failure of the cluster (`isFault`), unless an edit gave the pod a wrong
+    // nodeName.
     const hasWrongNodeName = nodeFinding?.changes.some(({ kind }) => kind !== 'Node');
     if (nodeFinding !== undefined)
       return prependSymptom(

@@ -1,3 +1,6 @@
+// Diagnoses connections that NetworkPolicies deny. A `Suspect` is a search filter for the recorded edits that
+// may have caused a denial.
+
 import { type KubeObject, matchesSelector, type NetworkPolicy, type Pod, type Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import {

@@ -1,5 +1,6 @@
 // Diagnoses a Service whose ports do not match the ports that its pods listen on, and finds the edit that
-// caused the mismatch.
+// caused the mismatch. A `Suspect` is a search filter for such edits. A change is circumstantial if only its
+// timing points to it, and a finding is `doubtful` if it is unconfirmed.
 
 import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
@@ -45,7 +46,10 @@ export interface ServiceCase {
 interface PortCase extends ServiceCase {
   readonly port: ServicePort;
   readonly pod: Pod;
-  /** Since when connections fail for other reasons than NetworkPolicies. */
+  /**
+   * The time at which connections began to fail. Undefined if none fail, or if NetworkPolicies explain all
+   * failures.
+   */
   readonly refusedSinceMs: number | undefined;
 }
 

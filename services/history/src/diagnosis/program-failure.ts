@@ -34,6 +34,7 @@ export async function explainProgramFailure(
 ): Promise<Finding> {
   const hasEvidence = (change: FieldChange) =>
     decisiveFields.test(change.field) || mentionsChange(run.output, change);
+  // A change without such evidence is marked as circumstantial: only its timing points to it.
   const ratedSymptom = { ...symptom, changes: markCircumstantial(symptom.changes, hasEvidence) };
   const cause =
     (await diagnoseServiceLink(context, run.output)) ??

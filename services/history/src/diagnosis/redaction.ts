@@ -8,8 +8,9 @@ const deadlineMs = 10_000;
 type RawEvidence = Omit<Evidence, 'redactOutput'>;
 
 /**
- * Redacts the messages of Pods and Events, so that findings can quote them. With `secretClient`, only the
- * values of a pod's Secrets are masked. Without it, all output of a pod that uses Secrets is hidden.
+ * Redacts the messages of Pods and Events in a diagnosis's input (`Evidence`), so that its findings can quote
+ * them. With `secretClient`, only the values of a pod's Secrets are masked. Without it, all output of a pod
+ * that uses Secrets is hidden.
  */
 export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | undefined): Evidence {
   const secretCache = new Map<string, Promise<KnownSecret | undefined>>();

@@ -1,3 +1,5 @@
+// Diagnoses controllers that cannot create pods, ReplicaSets or PVCs, because the apiserver rejects them.
+
 import type { KubeObject, Pod } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
 import { blameAdmissionError } from './admission-errors.js';
@@ -71,6 +73,8 @@ async function diagnoseRejection(
   { objectLabel, message }: { readonly objectLabel: string; readonly message: string },
 ): Promise<Finding> {
   const changes = await blameAdmissionError(evidence, message, refOf(await findSpecOwner(evidence, owner)));
+  // `changes` is undefined if the error did not come from admission, as with a timeout, so a retry may
+  // succeed.
   const diagnosis = createFinding(
     changes ? 'broken' : 'waiting',
     refOf(owner),

@@ -25,6 +25,8 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
       await Promise.all(workloads.filter(isSelected).map((workload) => diagnoseWorkload(evidence, workload))),
     ) ?? (await diagnosePods(evidence, pods.filter(isSelected)));
   if (backendFinding !== undefined && backendFinding.state !== 'works') return [backendFinding];
+  // The first link names the object that the finding is about. A healthy Job is reported as `off`: not
+  // serving, but not failing.
   if (backendFinding?.links[0]?.kind === 'Job') return [{ ...backendFinding, state: 'off' }];
   if (backendFinding !== undefined || pods.some(isSelected))
     return [
@@ -62,6 +64,7 @@ async function diagnoseSelector(
   const becameUnselected = becameTrue(
     (object) => !selects(service, object) || Boolean(object?.metadata.deletionTimestamp),
   );
+  // These search filters match the edits that deleted or relabeled a selected workload or bare pod.
   const removalSuspects = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Pod'].map(
     (kind): Suspect => ({
       kind,

@@ -22,8 +22,9 @@ import { diagnoseSelection } from './selection.js';
 import { controllerOf, isKind, isReady, selects } from './workload-state.js';
 
 /**
- * Diagnoses a Service. Returns one finding for each problem, or a single `works` finding. With `usedPort`,
- * the other ports are ignored.
+ * Diagnoses a Service. Returns one finding for each problem, or a single `works` finding. The state
+ * `doubtful` marks an unconfirmed problem, and `off` a Service that is inactive without a failure. With
+ * `usedPort`, the other ports are ignored.
  */
 export async function diagnoseService(
   evidence: Evidence,
@@ -106,7 +107,10 @@ export async function diagnoseService(
   return [createFinding('works', ref, `has ${pluralize(readyEndpointCount, 'ready endpoint')}`)];
 }
 
-/** Returns the edit of a manually maintained endpoint port with which the failures began. */
+/**
+ * For a Service without a selector, returns the edits that changed an endpoint's port at the time when
+ * connections began to fail.
+ */
 async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): Promise<ObjectChange[]> {
   const { namespace, name } = refOf(service);
   const fromMs = traffic.failures?.fromMs ?? 0;

@@ -25,6 +25,7 @@ export async function withStrandedClients(
   );
   for (const service of await evidence.list('Service', target.namespace)) {
     if (!selects(service, object) || countReadyEndpoints(keyOf(service), slices) > 0) continue;
+    // These are the times of the last successful and the last failed connection.
     const { succeededMs = 0, failedMs = 0 } = await evidence.traffic(keyOf(service));
     if (Math.max(succeededMs, failedMs) > sinceMs - trafficAgeMaxMs) {
       return prependSymptom(

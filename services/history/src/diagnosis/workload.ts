@@ -35,6 +35,8 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const ref = refOf(workload);
   const { wanted, ready } = podCountsOf(workload);
   const isJob = ref.kind === 'Job';
+  // The state `off` means that the workload is inactive on purpose. The finding lists the edits of `fields`
+  // that caused this.
   const offFinding = async (text: string, fields: RegExp) =>
     markExpected(createFinding('off', ref, text, await blame(evidence, { ...ref, fields })));
   if (workload.metadata.deletionTimestamp)

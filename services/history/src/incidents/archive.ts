@@ -17,23 +17,24 @@ export type StoredIncident = Omit<Incident, 'gaps'>;
 export interface ArchiveEntry {
   readonly summary: IncidentSummary;
   /**
-   * Identifies the failures of the incident, so that the incident keeps its ID when it is rebuilt with more
-   * events.
+   * Marks are keys that identify the incident's first failures, so that the incident keeps its ID when it is
+   * rebuilt with more events.
    */
   readonly marks: readonly string[];
   /** The ID of the incident into which this incident was merged. */
   readonly mergedInto?: number | undefined;
-  /** Evidence after this time cannot change the incident. This field is not written to disk. */
+  /** Events after this time cannot change the incident. This field is not written to disk. */
   readonly finalMs?: number | undefined;
 }
 
+/** An incident is withdrawn if a later analysis no longer reports it as a separate incident. */
 export const isNotWithdrawn = ({ summary }: ArchiveEntry): boolean => summary.isWithdrawn !== true;
 
 export const isOpen = ({ state }: IncidentSummary): boolean => state === 'ongoing' || state === 'recovered';
 
 /**
- * Stores each incident in its own file, `ID.incident`. Incidents are retained longer than the trace steps
- * from which they were assembled.
+ * Stores each incident in its own file, `ID.incident`. Incidents are retained longer than the steps (events
+ * that components report) from which they were assembled.
  */
 export class IncidentArchive implements Part {
   readonly #world: World;

@@ -1,3 +1,6 @@
+// A step is an event on an incident's timeline. Each component sends its steps in a journal, whose `run` is
+// the start time of the component's process.
+
 import type { Step } from '@kubelab/telemetry';
 import type { RecorderContext } from '../recorder.js';
 import { heartbeatIntervalMs, type LastRun } from './last-run.js';
@@ -57,8 +60,8 @@ export class DowntimeDetector {
   }
 
   /**
-   * Call this when a component's journal is first opened. `run` is the start time of its current process, and
-   * `earlierRun` identifies the process that was seen before the downtime.
+   * Call this when a component's journal is first opened. `startedAtMs` is the start time of its current
+   * process, and `earlierRun` identifies the process that was seen before the downtime.
    */
   onJournalOpened(name: string, startedAtMs: number, earlierRun: number | string | undefined): void {
     const { telemetry, sources } = this.#context;

@@ -21,8 +21,8 @@ const timelineIntervalsMax = 500;
 export interface ExplainedIncident {
   readonly incident: Report;
   /**
-   * Keys of the first failures, which identify the incident across updates. There are several, because an
-   * event that arrives late can change which failure is first.
+   * Marks are the keys of the first failures, which identify the incident across updates. There are several,
+   * because an event that arrives late can change which failure is first.
    */
   readonly marks: readonly string[];
   /** Evidence after this time cannot change the report. Infinite until the incident is resolved. */
@@ -73,6 +73,7 @@ export function analyze(
 }
 
 function identityKeysOf({ links }: IncidentGraph, { records }: Evidence): string[] {
+  // The keys of `links` are the incident's events. An event's `arrival` is the index of its original record.
   return [...links.keys()]
     .filter(canOpenIncident)
     .slice(0, identityKeysMax)

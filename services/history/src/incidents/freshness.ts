@@ -12,9 +12,9 @@ export class FreshnessMeter {
   readonly #context: RecorderContext;
   readonly #archive: IncidentArchive;
   readonly #startedAtMs: number;
-  /** The time of the last step that the previous process stored. */
+  /** The time of the last step (an event that a component reported) that the previous process stored. */
   readonly #resumedFromMs: number;
-  /** The known components whose journals have not been opened since this process started. */
+  /** The known components whose journals (record streams) have not been opened since this process started. */
   readonly #pendingSources: Set<string>;
   #oldestSourceStartMs = Number.POSITIVE_INFINITY;
 
@@ -55,7 +55,7 @@ export class FreshnessMeter {
     const incomplete: Freshness['incomplete'][number][] = [];
     if (diskFullSinceMs !== undefined) incomplete.push({ reason: 'disk-full', timeMs: diskFullSinceMs });
     const { createdMs = 0, limits } = folder;
-    // In a new cluster, other components may start a little earlier than history-0.
+    // In a new cluster, other components may start a little earlier than the history service.
     const isClusterOlder =
       this.#oldestSourceStartMs < createdMs - longestTimeoutMs && nowMs - createdMs < limits.ageMaxMs;
     if (isClusterOlder || this.#archive.entries().some(({ summary }) => summary.isPartial)) {

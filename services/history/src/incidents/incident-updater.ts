@@ -26,7 +26,8 @@ const waitMaxMs = 750;
 const cooldownMaxMs = 500;
 
 /**
- * Steps of these kinds do not open an incident directly, but the analysis may infer an incident from them.
+ * A step is an event that a component reports. Steps of these kinds do not open an incident directly, but the
+ * analysis may infer an incident from them.
  */
 const indirectSymptoms: ReadonlySet<StepKind> = new Set([
   'component.stalled',
@@ -58,6 +59,7 @@ export class IncidentUpdater {
    * reports.
    */
   #activeUntilMs = 0;
+  /** The time up to which the archive reflects the stored steps. */
   #asOfMs: number;
   #diskFullSinceMs: number | undefined;
   #cooldownUntilMs = 0;
@@ -175,6 +177,7 @@ export class IncidentUpdater {
 
   async #update(): Promise<void> {
     const { world, steps, archive, folder, log } = this.#dependencies;
+    // Without an argument, this call writes the history service's own steps that are still pending.
     await this.#store.appendLocal();
     const nowMs = world.clock.nowMs();
     const startedAtMs = world.clock.monotonicMs();

@@ -13,8 +13,8 @@ export interface LastRun {
   /** When the process was last known to be running. Undefined if it left no timestamp. */
   readonly lastHeartbeatAtMs: number | undefined;
   /**
-   * The process was not stopped by `kubelab down`, which stops history-0 gracefully and, in Compose, removes
-   * its container.
+   * True if something other than `kubelab down` ended the process. That command stops history-0 gracefully
+   * and, in Compose, removes its container.
    */
   readonly stoppedWithoutDownCommand: boolean;
 }

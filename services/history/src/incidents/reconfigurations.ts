@@ -7,8 +7,9 @@ import { longestTimeoutMs } from './model/tolerances.js';
 
 /**
  * Records the components that were added or removed while history-0 was down, by comparing the current
- * components with the list saved in the file `components`. Returns a function that records later changes.
- * `openSubjects`, the subjects of open incidents, reveal removals if an older data directory lacks that file.
+ * components with the list saved in the file `components`. Returns a function that records later changes. An
+ * older data directory lacks that file, so the components that open incidents name (`openSubjects`) are also
+ * checked for removal.
  */
 export async function recordReconfigurations(
   { world: { disk }, folder, sources }: RecorderContext,

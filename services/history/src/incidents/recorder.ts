@@ -17,7 +17,10 @@ import { watchSources } from './watcher.js';
 
 const periodDefaultMs = 900_000;
 const overlappingMax = 4;
-/** The fraction of the history's disk budget that trace steps may use. */
+/**
+ * The fraction of the history's disk budget for trace steps, which are the events that components report,
+ * such as exits and elections.
+ */
 const stepsShare = 0.016;
 const incidentsShare = 0.04;
 /** A fixed limit, whatever the history's size, because all steps may be in memory at once. */
@@ -46,9 +49,11 @@ export async function recordIncidents(
     loadClusterEvidence: createEvidenceLoader(context, stepLog, otherRecorders),
   });
   const freshnessMeter = new FreshnessMeter(context, stepLog, archive);
+  // A lane is one type of record that the history service stores, such as steps or connection counts.
   context.progress.onStored((lane, fromMs) => {
     if (lane === 'connections' || lane === 'changes') updater.onEvidenceStored(fromMs);
   });
+  // A run identifies one process of a component by its start time.
   const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, stepLog.cursor(name)?.run]));
   const summaries = archive.entries().map(({ summary }) => summary);
   const watcher = await watchSources(context, {

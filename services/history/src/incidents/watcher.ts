@@ -14,9 +14,9 @@ import { recordReconfigurations } from './reconfigurations.js';
  */
 const confirmDelayMs = 2_000;
 /**
- * A component that is still missing this long after the start of history-0 has failed before that start. If
- * the cluster kept running, `refusing` applies to components that refuse connections, and `running` to all
- * others. Otherwise `starting` applies.
+ * How long a restarted history-0 waits for a component before it records the component as failed. If the
+ * cluster kept running, `refusing` applies to components that refuse connections, and `running` to all
+ * others. If the whole cluster is starting, `starting` applies.
  */
 const missingAfterMs = { refusing: 3_000, running: 15_000, starting: 60_000 };
 
@@ -36,7 +36,10 @@ interface WatcherDependencies {
 }
 
 interface Watcher {
-  /** Call this when a component's process starts streaming its journal. */
+  /**
+   * Call this when a component's process starts streaming its journal (its telemetry records). `run` is the
+   * process start time.
+   */
   onJournalOpened(source: string, run: number): void;
   /** Records that history-0 stops gracefully. */
   stop(): Promise<void>;
@@ -252,6 +255,7 @@ class SourceWatch {
   #recordExit(text: string, timeMs: number | undefined): void {
     this.#isExitRecorded = true;
     this.#hasExited = true;
+    // With `otherwise`, a cause counts only if none of the causes before it is found.
     const reportedCauses = (['component.failed', 'component.stopping'] as const).map(
       (kind): StepCause => ({ kind, subject: this.#subject, otherwise: true }),
     );

@@ -3,7 +3,7 @@ import { RE2JS } from 're2js';
 import { newline } from './lines.js';
 import type { TimeSlicer } from './time-slicer.js';
 
-/** With more states than this the table is cleared. */
+/** The transition table is cleared when the DFA has this many states. */
 const statesMax = 512;
 /** Special table entries that are not states. */
 const unknownEntry = 0;
@@ -33,9 +33,9 @@ interface Scan {
 }
 
 /**
- * Searches log lines for a regular expression with the lazy DFA of re2js, whose transitions it copies into a
- * table by state and byte. That is several times as fast as RE2JS.test() for each line, and it can pause
- * within a line.
+ * Searches log lines for a regular expression with the lazy DFA of re2js, and caches the DFA's transitions in
+ * a table that is indexed by state and byte. That is several times as fast as RE2JS.test() for each line, and
+ * it can pause within a line.
  */
 export class Automaton {
   readonly #dfa: ReturnType<RE2JS['re2']>['dfa'];

@@ -9,6 +9,7 @@ import type { RecorderContext, Source } from '../recorder.js';
 import type { LogGap } from './search.js';
 import type { LogStore } from './store.js';
 
+/** The delay before reconnecting to an unavailable kubelet. In all other cases, `retryDelayMs` applies. */
 const reconnectDelayMs = 100;
 const retryDelayMs = 5_000;
 
@@ -45,9 +46,10 @@ async function receiveLogs(
 ) {
   const respond = (head: HistoryMessage) => stream.send({ head, payload: noBytes });
   for await (const { head, payload } of stream) {
-    // The head is not validated: the sender is an authenticated kubelet of a compatible version.
+    // The message header is not validated: the sender is an authenticated kubelet of a compatible version.
     const message = (head ?? {}) as KubeletMessage;
     const { id } = message;
+    // The kubelet asks from which position it should resume sending a container's log.
     if (message.type === 'ask') respond({ type: 'resume', id, cursor: store.cursor(id) ?? null });
     if (message.type === 'end') respond({ type: 'stored', id });
     if (message.type !== 'lines') continue;
@@ -56,6 +58,7 @@ async function receiveLogs(
       const { origin, dropped: count, fromMs: timeMs } = message;
       if (count === 0) return;
       const source = `${origin.namespace}/${origin.pod}/${origin.container}`;
+      // A gap records that lines were dropped. `lane` is the type of the lost records.
       const gap: LogGap = { source, lane: 'logs', count, timeMs, origin: { node, ...origin } };
       await gaps.add(gap);
     });

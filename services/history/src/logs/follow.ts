@@ -6,7 +6,7 @@ import type { Scanner } from './scanner.js';
 import type { LogOffset, LogPart, LogStore } from './store.js';
 
 export interface FollowResult {
-  /** In the order of their arrival. */
+  /** The matching lines in order of arrival, each with the container or component that wrote it. */
   readonly lines: readonly { readonly origin: Origin; readonly line: LogLine }[];
   /** Where the next read continues: one offset for each part (segment log) of the store. */
   readonly offsets: readonly LogOffset[];

@@ -42,7 +42,7 @@ export function timeAt(body: Buffer, start: number): number {
   return timeMs;
 }
 
-/** Invalid UTF-8 becomes U+FFFD. */
+/** Reads the text of the line that begins at `start`. Invalid UTF-8 becomes U+FFFD. */
 export function textAt(body: Buffer, start: number): string {
   return body.toString('utf8', start + linePrefixBytes, body.indexOf(newline, start));
 }

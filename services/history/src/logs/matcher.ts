@@ -12,7 +12,10 @@ import type { TimeSlicer } from './time-slicer.js';
  */
 export type Matcher = (body: Buffer, from: number, slicer: TimeSlicer) => number[] | Promise<number[]>;
 
-/** Limit of a pattern's size. Compiling blocks the event loop, and takes about 7 µs for each instruction. */
+/**
+ * The maximum number of RE2 instructions in a compiled pattern. Compiling blocks the event loop, and takes
+ * about 7 µs for each instruction.
+ */
 const programSizeMax = 5_000;
 /** A pattern without operators: ordinary characters and escaped punctuation. */
 const literalPattern = /^(?:[^\\.+*?()|[\]{}^$\n\p{Cs}\uFFFD]|\\[ -/:-@[-`{-~])*$/u;
@@ -23,7 +26,7 @@ export const matchAllLines: Matcher = (body, from) => {
   return lineStarts;
 };
 
-/** Throws WireError if `grep` is not a regular expression of RE2, or too large. */
+/** Throws WireError if `grep` is not a valid RE2 regular expression, or is too large. */
 export function compileMatcher(grep: string): Matcher {
   if (grep === '') return matchAllLines;
   if (literalPattern.test(grep)) return createLiteralMatcher(Buffer.from(grep.replace(/\\(.)/g, '$1')));

@@ -3,7 +3,10 @@ import type { Block } from '../storage/block.js';
 import { type LinesHead, lineAt, timeAt } from './lines.js';
 import type { BlockMatches } from './scanner.js';
 
-/** Orders all lines: by their time, then by the arrival of their blocks, then within a block. */
+/**
+ * The sort key of a log line: its timestamp, the arrival order of its stored block, and its byte offset in
+ * that block.
+ */
 export type LineKey = readonly [timeMs: number, order: number, start: number];
 
 export interface PageLimits {

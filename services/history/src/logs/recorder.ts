@@ -7,8 +7,8 @@ import { searchLogs } from './search.js';
 import { LogStore } from './store.js';
 
 /**
- * Limit of concurrent searches, because each holds a segment and its result in memory. Further ones are
- * refused.
+ * Limit of concurrent searches, because each holds a segment and its result in memory. Additional searches
+ * are rejected.
  */
 const searchesMax = 32;
 
@@ -23,6 +23,7 @@ export async function recordLogs(context: RecorderContext): Promise<Recorder> {
     if (kindOf(source.name) === 'kubelet') await collectContainerLogs(context, store, source);
   });
   let activeSearches = 0;
+  // `lanes` maps each type of record that components send to the sink that stores it.
   return {
     lanes: { logs: store.componentSink },
     methods: {

@@ -3,7 +3,10 @@ import { type LinesHead, newline, type Origin, timeAt } from './lines.js';
 import type { Selection } from './selection.js';
 import type { TimeSlicer } from './time-slicer.js';
 
-/** The origin cache is cleared when its keys have this many characters in total. */
+/**
+ * An origin is the container or component that wrote a block of lines. The origin cache is cleared when its
+ * keys have this many characters in total.
+ */
 const originCacheLengthMax = 2 ** 20;
 
 export interface BlockMatches {

@@ -18,7 +18,8 @@ const responseBytesMax = 4 * 2 ** 20;
 const bucketsMax = 240;
 
 /**
- * A gap in a container's log carries that container's origin, so that filters and permissions apply to it.
+ * A record of dropped log lines. For a container, `origin` identifies the pod, so that filters and
+ * permissions also apply to the gap.
  */
 export interface LogGap extends Gap {
   readonly origin?: PodOrigin;
@@ -71,6 +72,7 @@ async function scanSegments(
   }: { readonly newestLines?: NewestLines | undefined; readonly histogram?: Histogram | undefined },
 ): Promise<void> {
   const { selection } = scanner;
+  // The store consists of several parts, each of which is a separate on-disk log.
   const segments = parts.flatMap(({ sourceType, log }, index) =>
     (selection.sourceType ?? sourceType) === sourceType
       ? log.segments(selection).map((segment) => ({ log, segment, end: endOffsets[index] }))

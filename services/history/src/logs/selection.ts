@@ -17,7 +17,7 @@ export interface Selection {
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly matcher: Matcher;
-  /** Whether the filter selects lines of this origin. */
+  /** Whether the filter selects the lines that this container or component wrote. */
   selects(origin: Origin): boolean;
   /**
    * A fast pre-check that skips most blocks from other containers or components. Absent if the query does not
@@ -50,6 +50,7 @@ export async function parseSelection({ fields, reader }: Query): Promise<Selecti
   });
   if (sourceType === 'components') reader.requireOperator('the logs of components');
   if (namespace !== undefined) await reader.require(permissionOf({ namespace, name: pod }));
+  // `component` is either a kind, such as "scheduler", or an instance name, such as "scheduler-0".
   const instance = component !== undefined && kindOf(component) !== component ? component : undefined;
   const matches = (filterValue: string | undefined, value: string) =>
     filterValue === undefined || filterValue === value;
@@ -124,7 +125,10 @@ function createTextMatcher(grep = '', traceId: string | undefined): Matcher {
   };
 }
 
-/** The widest permission is checked first, because its result applies to many pods. */
+/**
+ * Whether the user may read the origin's logs. Cluster-wide permission is checked first, because its result
+ * applies to many pods.
+ */
 async function mayRead(reader: Reader, origin: Origin): Promise<boolean> {
   if ('component' in origin) return reader.isOperator;
   const { namespace, pod: name } = origin;

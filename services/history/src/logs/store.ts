@@ -82,7 +82,7 @@ export class LogStore {
     return new LogStore(clock, componentLog, podLogs);
   }
 
-  /** Calls `listener` after each block. Supports one listener. */
+  /** Calls `listener` whenever a block of lines has been stored. Supports one listener. */
   onAppend(listener: () => void): void {
     this.#appendListener = listener;
   }
@@ -107,6 +107,7 @@ export class LogStore {
     const body = encodeBlockBody({ node, ...origin }, lines);
     const log = this.#podLogs[this.#budgets.charge(`${node}/${origin.uid}`, headBytes + body.length, toMs)];
     if (log === undefined) throw new Error('the last part has no allowance');
+    // The log's generic cursor fields `run` and `last` hold the kubelet's file position and sequence number.
     const cursor = { source: id, run: message.cursor.position, last: message.cursor.number };
     await this.#append(log, { fromMs, toMs, cursor }, body);
   }

@@ -30,6 +30,7 @@ export async function recordMessages({ world, folder }: RecorderContext): Promis
     new TaggedLog(world, await folder.openLog<MessagesHead>(name, share));
   const elections = await openLog('elections', electionsShare);
   const lastMessages = await openLog('last-messages', lastMessagesShare);
+  // `lanes` maps each type of record that components send to the sink that stores it.
   return {
     lanes: { elections: createSink(elections), lastMessages: createSink(lastMessages) },
     methods: {

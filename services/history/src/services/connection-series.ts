@@ -3,7 +3,7 @@ import type { Batch, LaneSink } from '../recorder.js';
 import { type Cursor, parseLines } from '../storage/block.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 
-/** The maximum number of records in memory. Older ones are read from the disk. */
+/** The maximum number of records in memory. Older records are read from the disk. */
 const recentRecordsMax = 10_000;
 /** The maximum number of records in a response. The oldest are left out. */
 const resultsMax = 40_000;

@@ -9,6 +9,7 @@ import { readyEndpointNames, serviceKeyOf } from '../diagnosis/endpoints.js';
 const servicesMax = 10_000;
 const pointsMax = 500;
 
+/** The number of ready endpoints from a given time on. */
 type Point = ServiceAvailability['endpoints'][number];
 
 /** A change of a Service's ready endpoint count, as stored in the on-disk `endpoints` log. */

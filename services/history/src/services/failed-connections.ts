@@ -25,7 +25,7 @@ export class FailedConnections {
     this.#context = context;
   }
 
-  /** Latest first. */
+  /** Returns the recent failed connections, newest first. */
   async list(): Promise<FailedConnection[]> {
     const nowMs = this.#context.telemetry.tracer.nowMs();
     await this.#update(nowMs);
@@ -36,7 +36,8 @@ export class FailedConnections {
 
   /**
    * Returns the Services and pods that a namespace's pods connect to. Reads the kube-proxy records first,
-   * because periodic socket samples miss short connections.
+   * because periodic socket samples miss short connections. `missing` names the kube-proxies that could not
+   * be read.
    */
   async listDependencies(namespace: string): Promise<DependencyList> {
     const nowMs = this.#context.telemetry.tracer.nowMs();
@@ -64,6 +65,7 @@ export class FailedConnections {
       for await (const { head } of client.openStream('debug.messages', request, callOptions)) {
         for (const { hop, timeMs } of head as MessageRecord[]) {
           this.#readUntilMs.set(proxy, Math.min(timeMs, nowMs));
+          // A hop describes one connection that kube-proxy handled. Other messages have no hop.
           if (!hop) continue;
           this.#recordOutcome(hop);
           this.#addDependency(hop);

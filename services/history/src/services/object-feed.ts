@@ -5,8 +5,8 @@ import { parseFullRecord, type StoredChange } from '../changes/change-log.js';
 import type { RecorderContext } from '../recorder.js';
 
 /**
- * List requests are delayed by this much, so that changes arrive through the journals first, with their exact
- * times.
+ * List requests are delayed by this much, so that changes arrive through the apiservers' journals (their
+ * streams of telemetry records) first, with their exact times.
  */
 const listDelayMs = 5_000;
 /**
@@ -16,7 +16,7 @@ const listDelayMs = 5_000;
 const objectsMax = 50_000;
 
 export interface ObjectUpdate {
-  /** Only the metadata, if a list shows that the object is gone. */
+  /** The changed object. It has only metadata if a list request revealed its deletion. */
   readonly object: KubeObject;
   readonly timeMs: number;
   readonly isDeleted: boolean;

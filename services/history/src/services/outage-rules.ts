@@ -6,7 +6,7 @@ import { nameOf } from '../diagnosis/formatting.js';
 import { keepsFailing, timingToleranceMs, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
 import type { Outage } from './outage-steps.js';
 
-/** Starting pods may take this long, if no client is known to wait for them. */
+/** Pods may take this long to start before that counts as an outage, unless clients are already failing. */
 const waitTimeoutMs = 60_000;
 /** Clients may wait this long for the normal replacement of a pod, as in a rollout with `Recreate`. */
 const replacementGraceMs = 10_000;
@@ -29,12 +29,15 @@ export interface OutageContext {
   /** The Service had endpoints before history-0 started. */
   readonly predatesStart?: boolean;
   readonly isRollingOut: boolean;
-  /** An earlier finding was a failure of the cluster, whose incident also covers the recovery. */
+  /**
+   * True if an earlier diagnosis blamed a cluster failure. That failure's incident also covers the recovery.
+   */
   readonly followsFault?: boolean | undefined;
 }
 
 /** Returns undefined if the finding is not an incident, or not yet. Pure. */
 export function detectOutage(finding: Finding, context: OutageContext): Outage | undefined {
+  // `isFault` means that a cluster failure is the cause, and that failure has its own incident.
   if (finding.isFault || finding.state === 'works') return undefined;
   const { target } = context;
   const findSymptom =
@@ -83,6 +86,7 @@ export function isEstablished({ finding }: Outage, { nowMs, endpointsLostAtMs }:
   );
 }
 
+/** The description and start time of an outage. Without a start time, there is no outage. */
 type Symptom = readonly [text: string, sinceMs: number | undefined] | undefined;
 
 function serviceSymptom(finding: Finding, context: OutageContext): Symptom {

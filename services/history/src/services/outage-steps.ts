@@ -29,7 +29,7 @@ function createChangeStep(change: ObjectChange): Step {
 
 export interface Outage {
   readonly target: Ref;
-  /** Describes only the symptom, because an exercise must not reveal the cause. */
+  /** Describes only the symptom, because a troubleshooting exercise must not reveal the cause. */
   readonly title: string;
   readonly sinceMs: number;
   readonly finding: Finding;
@@ -63,6 +63,7 @@ export function createOutageSteps({ target, title, sinceMs, finding }: Outage, i
   );
   const steps = changes.map(createChangeStep);
   let causes = steps.map((step, index) => toCause(step, changes[index]?.isInferred));
+  // `links` is the causal chain from the symptom (first) to the root cause (last).
   for (const link of finding.links.slice(1).reverse()) {
     // It is unknown when each object entered its current state, so these steps get the time of the symptom.
     const step: Step = {

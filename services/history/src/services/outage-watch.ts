@@ -33,7 +33,9 @@ const confirmDelayMs = { Service: 1_000, workload: 3_000, recovery: 3_000 };
 const stalledAfterMs = 2_000;
 /** A Service that seems to work is examined once more after this time, when its connections are known. */
 const trafficRecheckMs = 5_000;
-/** The pause between two examinations is a fifth of the time since the target last changed, up to this. */
+/**
+ * The maximum delay between two examinations. The delay is a fifth of the time since the target last changed.
+ */
 const pauseMsMax = 60_000;
 /** Limits on suspected objects: in total, and per round. Further ones are dropped. */
 const suspectsMax = 2_000;
@@ -47,7 +49,7 @@ const backoffFactor = 3;
 const backoffMsMax = 10_000;
 /** If an examination is this late, the next one may come only after the outage has ended. */
 const lateAfterMs = 5_000;
-/** chaos-0 gives the namespaces of an exercise this label. */
+/** The chaos service sets this label on the namespaces of a troubleshooting exercise. */
 const exerciseLabel = 'kubelab.dev/exercise';
 
 /** An outage that has been reported. */
@@ -58,7 +60,7 @@ interface ReportedOutage {
   readonly causes: readonly string[];
   /** A change of one of these objects may fix the outage. */
   readonly objects: readonly Ref[];
-  /** Connections failed in spite of ready pods, so only a successful one ends the outage. */
+  /** Connections failed in spite of ready pods, so only a successful connection ends the outage. */
   readonly needsSuccess?: boolean | undefined;
 }
 
@@ -102,7 +104,7 @@ export class OutageWatch {
   readonly #dependencies: Dependencies;
   readonly #startedAtMs: number;
   readonly #suspects = new Map<string, SuspectedTarget>();
-  /** The Services of each Ingress, by its subject. */
+  /** The backend Services of each Ingress, keyed by `ingress/NAMESPACE/NAME`. */
   readonly #ingresses = new Map<string, { readonly target: Target; readonly backends: readonly string[] }>();
   /** The outages that end with the next successful connection. */
   readonly #awaitingSuccess = new Set<SuspectedTarget>();
@@ -141,7 +143,7 @@ export class OutageWatch {
     return this.#suspects.has(subjectOf(target));
   }
 
-  /** `backends` are `NAMESPACE/NAME` of its Services. A deleted Ingress has none. */
+  /** `backends` lists the Ingress's Services as `NAMESPACE/NAME`. It is empty for a deleted Ingress. */
   updateIngress(target: Target, backends: readonly string[], timeMs: number): void {
     this.#ingresses.delete(subjectOf(target));
     if (backends.length > 0 && this.#ingresses.size < suspectsMax)
@@ -169,7 +171,10 @@ export class OutageWatch {
     return this.#ingresses.get(subjectOf(target))?.backends ?? [];
   }
 
-  /** For an Ingress, the traffic of a failing backend, or else of the one that was used last. */
+  /**
+   * Returns a Service's traffic. For an Ingress, uses a failing backend, or else the most recently used
+   * backend.
+   */
   #trafficOf(target: Target): Traffic {
     const backendTraffic = this.#servicesOf(target).map((service) => this.#dependencies.traffic.get(service));
     backendTraffic.sort((a, b) => (b.succeededMs ?? 0) - (a.succeededMs ?? 0));
@@ -303,6 +308,7 @@ export class OutageWatch {
     const outages = namespace?.metadata.deletionTimestamp
       ? []
       : findings.flatMap((finding) => detectOutage(finding, context) ?? []);
+    // The state 'off' means that the target is not meant to run, for example because it is scaled to zero.
     const isHealthy =
       firstFinding.state === 'works' ||
       firstFinding.state === 'off' ||

@@ -4,7 +4,7 @@ import type { RecorderContext } from '../recorder.js';
 
 /**
  * Tracks whether each component is up, down or unresponsive, based on the history service's connection to it.
- * The returned promise resolves when the service stops.
+ * `done` resolves when the service stops.
  */
 export function trackReachability({ sources, isProxyInKernel }: RecorderContext): {
   current(): Reachability;
@@ -13,6 +13,7 @@ export function trackReachability({ sources, isProxyInKernel }: RecorderContext)
   const states = new Map<string, Reachability['components'][number]['state']>();
   const done = sources.runForEach(async ({ name, onConnectionChange, stopSignal }) => {
     const unsubscribe = onConnectionChange((event) => {
+      // The event 'leaving' means that the component announced a graceful shutdown.
       if (event === 'opened') states.set(name, 'up');
       else states.set(name, event === 'refused' || event === 'leaving' ? 'down' : 'unresponsive');
     });

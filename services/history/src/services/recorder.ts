@@ -82,6 +82,8 @@ export async function recordServices(
   const connections = new ConnectionSeries(
     await folder.openLog('connections', connectionsShare),
     (record) => {
+      // Records without a `method` are connection counts from proxies. The others come from sockets or
+      // clients.
       if (record.method === undefined && record.service !== apiEndpoint)
         handleConnections(measurements, record);
       if (record.service === systemServices.dns && record.denied)
@@ -96,6 +98,7 @@ export async function recordServices(
   });
   changes.onChange((found) => feed.handleChange(found));
   const feedDone = feed.run();
+  // `lanes` maps each type of record that components send to the sink that stores it.
   return {
     lanes: { connections },
     methods: {

@@ -10,15 +10,17 @@ const proxySyncMs = 500;
 /** The maximum number of tracked Services. The least recently used Service is evicted. */
 const servicesMax = 10_000;
 
-/** Limit of the ports of one Service. */
+/** The maximum number of tracked ports per Service. */
 const portsMax = 100;
 
 interface Entry extends Traffic {
+  /** The time of the last change that may have fixed the Service. */
   readonly changedMs?: number;
 }
 
 function addRecord(traffic: Traffic, record: ConnectionRecord, changedMs: number): Traffic {
   const { toMs, succeeded, failed, denied = 0, failedFromMs = 0, failedToMs = 0 } = record;
+  // `succeededMs` and `failedMs` are the times of the latest successful and failed connections.
   let { failures, succeededMs } = traffic;
   // If the period ends with a failure, its successes came earlier.
   if (succeeded > 0) succeededMs = Math.max(succeededMs ?? 0, failedToMs === toMs ? toMs - 1 : toMs);

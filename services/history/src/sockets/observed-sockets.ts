@@ -15,7 +15,7 @@ const addressesMax = 20_000;
 
 /**
  * The latest pod socket samples from all kubelets. Samples are held only in memory. The Service successes and
- * failures derived from them are written to the journal.
+ * failures derived from them are written to this process's telemetry journal, from which they are stored.
  */
 export class ObservedSockets {
   readonly directory = new ServiceDirectory();
@@ -58,6 +58,7 @@ export class ObservedSockets {
   }
 
   #recordDependencies({ pod: clientPod, flows }: PodSockets, timeMs: number): void {
+    // A flow groups a pod's connections that have the same direction, peer address and port.
     for (const flow of flows.filter(({ direction }) => direction === 'out')) {
       const targets = this.directory.targetsOf(flow);
       for (const { service, port = '' } of targets)

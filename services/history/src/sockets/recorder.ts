@@ -3,10 +3,15 @@ import type { Recorder, RecorderContext } from '../recorder.js';
 import { readString } from '../request-fields.js';
 import { type Cursor, parseLines } from '../storage/block.js';
 
-/** Limit of pods, listeners and flows in a response. Further pods are left out. */
+/**
+ * The maximum total number of pods, listening sockets and flows (groups of connections) in a response.
+ * Further pods are left out.
+ */
 const entriesMax = 15_000;
 
-/** Receives the kubelets' socket samples. */
+/**
+ * Receives the kubelets' samples of pod sockets (`lanes`), and serves the `history.sockets` RPC (`methods`).
+ */
 export async function recordSockets({ sockets }: RecorderContext): Promise<Recorder> {
   const cursors = new Map<string, Cursor>();
   return {

@@ -32,7 +32,7 @@ export interface ServiceTarget {
 export class ServiceDirectory {
   readonly #services = new Map<string, { readonly clusterIps: readonly string[]; readonly ports: Ports }>();
   readonly #slices = new Map<string, Slice>();
-  /** By `ADDRESS PORT`. Cleared after a change, and rebuilt on demand. */
+  /** The Service ports, keyed by `ADDRESS PORT`. Cleared after a change, and rebuilt on demand. */
   #index: Map<string, ServiceTarget[]> | undefined;
 
   update({ object, timeMs, isDeleted }: { object: KubeObject; timeMs: number; isDeleted: boolean }): void {

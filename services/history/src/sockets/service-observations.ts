@@ -14,6 +14,7 @@ export function observationsOf(
 ): Observation[] {
   const observationsByPort = new Map<string, Observation>();
   const fromMs = timeMs - periodMs;
+  // A flow groups a pod's connections to one address and port. `stalled` counts its stalled connections.
   for (const flow of pods.flatMap(({ flows }) => flows)) {
     const { stalled, stalledSinceMs = 0, lastReceivedMs = timeMs } = flow;
     for (const { service, port, readySinceMs } of directory.targetsOf(flow)) {

@@ -4,8 +4,8 @@
 import { crc32 } from 'node:zlib';
 
 /**
- * The position up to which a source's lines have been stored. `last` is the number of the last stored line.
- * Numbering restarts with each `run`, such as a new process of the source.
+ * The position up to which the lines from a source, such as a component, have been stored. `last` is the
+ * number of the last stored line. Numbering restarts with each `run`, such as a new process of the source.
  */
 export interface Cursor {
   readonly source: string;

@@ -6,7 +6,7 @@ import { type LogLimits, SegmentLog } from './segment-log.js';
 
 /** The format of everything in the folder. README.md describes it. */
 const formatVersion = 1;
-/** The time within which batches that could not be written are sent again. */
+/** After a failed disk write, components resend the affected records within this time. */
 const catchUpMs = 6_000;
 
 /** A subdirectory of the data directory, such as one log, with separate size and age limits. */
@@ -37,7 +37,7 @@ export class DataFolder {
   readonly createdMs: number | undefined;
   /** Why writes fail. Undefined once a write has succeeded. */
   writeError: string | undefined;
-  /** The first and the last write of the latest series of failures. */
+  /** The times of the first and last failed write in the latest series of failures. */
   #failurePeriod: { readonly fromMs: number; readonly toMs: number } | undefined;
   readonly #world: World;
   readonly #log: Logger;
@@ -104,8 +104,8 @@ export class DataFolder {
   }
 
   /**
-   * Returns when writes began to fail. Returns undefined once writes succeed and the sources have had time to
-   * resend their records.
+   * Returns when writes began to fail. Returns undefined once writes succeed and the components have had time
+   * to resend their records.
    */
   notStoringSinceMs(): number | undefined {
     const isRecent = this.#world.clock.nowMs() < (this.#failurePeriod?.toMs ?? 0) + catchUpMs;

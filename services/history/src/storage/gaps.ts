@@ -25,7 +25,10 @@ export class Gaps {
     return new Gaps(await folder.openLog('gaps', diskShare), metrics);
   }
 
-  /** Rejects with DiskError. */
+  /**
+   * Stores a gap, and counts its records by lane (record type, such as logs). Rejects with DiskError if the
+   * write fails.
+   */
   async add(gap: Gap): Promise<void> {
     await this.#log.append({ fromMs: gap.timeMs, toMs: gap.timeMs }, Buffer.from(JSON.stringify(gap)));
     this.#droppedCounter.add({ lane: gap.lane }, gap.count);

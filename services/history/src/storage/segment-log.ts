@@ -23,7 +23,10 @@ const segmentAgeMaxMs = 3_600_000;
  * of space.
  */
 const reserveBytes = 256 * 2 ** 20;
-/** The maximum number of cursors. The cursors of the least recently active sources are dropped first. */
+/**
+ * The maximum number of cursors. A cursor records how much of one source's data has been stored. The cursors
+ * of the least recently active sources are dropped first.
+ */
 const cursorsMax = 10_000;
 
 export interface LogLimits {
@@ -49,8 +52,8 @@ export interface Segment {
 
 /**
  * An append-only log of blocks, stored as a directory of segment files. The oldest segments are removed when
- * the folder exceeds its size or they exceed their age. Memory holds only a few numbers per segment.
- * README.md has the format.
+ * the log exceeds its size limit or its age limit. Memory holds only a few numbers per segment. README.md has
+ * the format.
  */
 export class SegmentLog<Head extends BlockHead = BlockHead> {
   readonly #world: Pick<World, 'disk' | 'clock'>;
@@ -71,7 +74,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     this.#limits = limits;
   }
 
-  /** Writes nothing but the folder itself, so it also works on a full disk. */
+  /** Opens the log. This only creates the directory and writes no file, so it also works on a full disk. */
   static async open<Head extends BlockHead>(
     world: Pick<World, 'disk' | 'clock'>,
     directory: string,

@@ -21,6 +21,7 @@ const candidatesMax = 20_000;
 export interface Selection extends UsageQuery {
   readonly by: PodGrouping;
   readonly limit: number;
+  /** The metric by which series are ranked if more than `limit` match. */
   readonly top: MetricName;
 }
 
@@ -80,6 +81,7 @@ export async function buildUsageResponse(
   };
 }
 
+/** Whether an entry passes the filters. Its `row` is [name, namespace, workload, ...metric values]. */
 function matches({ scope, name, namespace, workload, node }: Selection, entry: Entry): boolean {
   const { row } = entry;
   const isOfKind = () => scope === 'components' && row[0].replace(/-\d+$/, '') === name;

@@ -28,6 +28,7 @@ export async function recordUsage({
     await authorize(reader, selection);
     return buildUsageResponse(store.read(Math.floor(sinceMs), untilMs), selection, signal);
   };
+  // `lanes` maps each type of record that components send to the sink that stores it.
   return { lanes: { usage: store }, methods: { usage: serveUsage } };
 }
 
@@ -39,6 +40,7 @@ function readSelection(fields: Query['fields']): Selection {
   if (limit < 1 || !Number.isInteger(limit))
     throw new WireError('invalidArgument', `'limit' must be a whole number from 1 to ${seriesMax}`);
   const readFilter = (name: string) => readString(fields, name) || undefined;
+  // `top` is the metric by which series are ranked if more than `limit` match.
   const commonFields = {
     scope,
     limit,

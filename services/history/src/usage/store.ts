@@ -34,11 +34,15 @@ interface Range {
   readonly end: number;
 }
 
+/** A queried period, divided into `points` time steps of `stepMs` each. */
 export interface UsageWindow {
   readonly startMs: number;
   readonly stepMs: number;
   readonly points: number;
-  /** Yields the tables of the period, in no order. Samples that arrive meanwhile are left out. */
+  /**
+   * Yields the period's sample tables, in any order. A table has one row per pod, node or component. Samples
+   * that arrive meanwhile are left out.
+   */
   tables(scope: UsageScope): AsyncGenerator<Table>;
 }
 

@@ -26,12 +26,15 @@ export type Span = readonly [first: number, last: number, samples: number];
 
 /** A sample, or a summary of samples. */
 export interface Table extends UsageSample {
-  /** Only in summaries: one for each row. */
+  /** The samples that each row summarizes. Absent if the table is a single sample. */
   readonly spans?: readonly Span[];
 }
 
 export interface UsageHead extends BlockHead {
-  /** The lengths of the body's parts, one for each scope. A query unpacks only the part that it needs. */
+  /**
+   * The lengths of the body's parts, one for each scope (pods, nodes and components). A query unpacks only
+   * the part that it needs.
+   */
   readonly parts: readonly number[];
 }
 
@@ -51,6 +54,7 @@ const singleSampleSpan: Span = [0, 0, 1];
 const firstValueIndex = 3;
 
 export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Generator<Entry> {
+  // `figures` holds the metric names of the table's value columns.
   const columns = figures.flatMap((figure, index) =>
     isMetric(figure) ? [{ figure, valueIndex: firstValueIndex + index }] : [],
   );
@@ -61,7 +65,7 @@ export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Gener
   }
 }
 
-/** A block without tables gets the time `fallbackTimeMs`. */
+/** Encodes tables as one storage block. A block without tables gets the time `fallbackTimeMs`. */
 export function encodeTables(
   tables: readonly Table[],
   fallbackTimeMs: number,

@@ -27,7 +27,10 @@ export class DelayDevice {
     this.#podCidrs = podCidrs;
   }
 
-  /** Rejects with the error output of `ip` or `bridge`. remove() then undoes the finished steps. */
+  /**
+   * Creates the device and its routes. `device` and `relay` are UDP ports. Rejects with the error output of
+   * `ip` or `bridge`; call remove() then to clean up.
+   */
   async create({ device, relay }: RelayPorts): Promise<void> {
     const { name } = this;
     const vxlanId = 1 + this.#world.random.int(2 ** 24 - 1);
@@ -58,7 +61,7 @@ export class DelayDevice {
     await this.#run(`ip link del ${this.name}`);
   }
 
-  /** Returns the index of the interface behind each address of the node's pods. */
+  /** Maps each local pod address to the index of its network interface. */
   async readPodInterfaces(): Promise<ReadonlyMap<string, number>> {
     const indexes = await this.#readInterfaceIndexes();
     const indexByAddress = new Map<string, number>();

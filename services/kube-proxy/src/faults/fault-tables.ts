@@ -33,12 +33,12 @@ export interface FaultTableInput {
   readonly delays: readonly ActivePodFault[];
   /** The addresses of the pods that `delays` select, by slot. */
   readonly senders: ReadonlyMap<number, string>;
-  /** Undefined without delays. */
+  /** The relay's UDP ports. Undefined if no fault delays packets. */
   readonly ports: RelayPorts | undefined;
   readonly podCidrs: readonly string[];
   /** The addresses of this node's pods, as far as the API knows them. */
   readonly localPodAddresses: readonly string[];
-  /** The index of the interface behind each address of a pod of this node. */
+  /** Maps each local pod address to the index of its network interface. */
   readonly interfaces: ReadonlyMap<string, number>;
 }
 
@@ -109,6 +109,7 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
   const { ip, version } = family;
   const podCidr = podCidrs.find((cidr) => cidr.includes(':') === (version === 6));
   if (podCidr === undefined) return [];
+  // A fault that blocks connections is a partition.
   if (fault.segment.blocks !== 'connections') return linkRules(fault, family, podCidr);
   const [forward, reverse] = directionMatches(fault, family);
   const blockedMatches = fault.segment.oneWay
@@ -155,7 +156,7 @@ function linkRules(fault: ActivePodFault, family: Family, podCidr: string): stri
   );
 }
 
-/** Only the node of the receiving pod delays a packet. */
+/** Returns the rules that select packets for a delay. Only the receiving pod's node delays a packet. */
 function delayRules(fault: ActivePodFault): string[] {
   return families.flatMap((family) =>
     directionMatches(fault, family)

@@ -12,7 +12,7 @@ import type { Path, Transfer } from './shaper.js';
  */
 const unknownClientWaitMsMax = 2_000;
 
-/** The state that all links of a kube-proxy share. */
+/** The state that all `FaultyLink` instances of a kube-proxy share. */
 export interface LinkDependencies {
   readonly world: World;
   readonly faults: () => readonly ActivePodFault[];

@@ -40,6 +40,7 @@ export class PacketDelayQueue {
     if (this.#waitingPackets.size >= waitingPacketsMax || this.#waitingBytes + bytes > waitingBytesMax)
       return;
     const extraMs = fault.shaper.packetDelayMs(this.#world, transfer);
+    // Drop the packet if the queue of the fault's bandwidth limit is full.
     if (extraMs === undefined) return;
     const timer = this.#world.timers.setTimeout(() => this.#send(packet), fault.segment.delayMs + extraMs);
     const packet: DelayedPacket = { fault, bytes, send, timer };

@@ -38,7 +38,7 @@ export class PacketFaults {
   #relay: PacketRelay | undefined;
   /** True at first, because a kube-proxy that was killed leaves its VXLAN device behind. */
   #mayHaveDevice = true;
-  /** The reason why packets cannot be delayed. Partitions still work. */
+  /** The error that prevents packets from being delayed, if any. It does not affect partitions. */
   delayError: unknown;
 
   constructor(options: PacketFaultsOptions) {

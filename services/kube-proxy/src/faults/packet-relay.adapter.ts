@@ -11,7 +11,10 @@ import type { Transfer } from './shaper.js';
  */
 export const relayAddress = '127.255.255.255';
 const loopback = '127.0.0.1';
-/** The system may allow less (net.core.rmem_max). Packets that do not fit are lost. */
+/**
+ * The requested size of the UDP receive buffer. The system may allow less (net.core.rmem_max). Packets that
+ * do not fit are lost.
+ */
 const receiveBufferBytes = 8 * 2 ** 20;
 /*
  * A datagram has VXLAN's header (RFC 7348) and an Ethernet frame. With the Group Based Policy extension,
@@ -44,6 +47,7 @@ export async function openPacketRelay(
   socket.on('error', (error) => log.warn({ error }, 'a delayed packet was lost'));
   socket.on('message', (data, { address }) => {
     if (address !== loopback || data.byteLength <= sourceMacEnd) return;
+    // The slot is a number in the packet's mark that identifies the sending pod.
     const slot = data.readUInt16BE(markOffset) & slotMask;
     data.writeUInt32BE(standardVxlanFlags);
     // Change the source MAC address, because the device drops frames that come from its own address.
@@ -62,6 +66,7 @@ export async function openPacketRelay(
   };
 }
 
+/** Reads an IP packet's source and destination addresses from their fixed offsets in the header. */
 function transferOf(packet: Buffer): Transfer {
   const bytes = packet.byteLength;
   const ipv4At = (offset: number) => packet.subarray(offset, offset + 4).join('.');

@@ -31,7 +31,7 @@ export interface PodFaultsOptions {
   readonly telemetry: Telemetry;
   readonly nodeName: string;
   readonly proxyMode?: 'userspace' | 'nftables' | undefined;
-  /** Contains the object of this node. */
+  /** An informer that contains this node's Node object. */
   readonly nodes: Pick<Informer<Node>, 'get' | 'addHandlers'>;
   /** Returns a new informer for all pods. It only runs while there are faults. */
   readonly createPodInformer: () => PodSource;
@@ -42,7 +42,7 @@ export interface PodFaultsOptions {
   readonly linksChanged?: () => void;
 }
 
-/** `hits` and `warnings` are always current. */
+/** Controls one injected fault. `hits` (affected connections and packets) and `warnings` are live values. */
 export interface PodFaultHandle extends FaultActivity {
   heal(): Promise<void>;
 }
@@ -91,6 +91,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     });
   }
 
+  /**
+   * Returns the object that applies faults to one proxied connection, or undefined if there are no faults.
+   */
   readonly openLink: OpenLink = (connection) =>
     this.#faults.length === 0 ? undefined : new FaultyLink(this.#linkDependencies, connection());
 

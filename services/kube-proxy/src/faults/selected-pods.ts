@@ -97,15 +97,17 @@ export class ActivePodFault {
   readonly segment: LinkSegment;
   readonly from: SelectedPods;
   readonly to: SelectedPods;
-  /** The kubelets drop this fault's packets, so only proxied connections are left to kube-proxy. */
+  /** True if the kubelets drop this fault's packets, so only proxied connections are left to kube-proxy. */
   readonly isProxyOnly: boolean;
   readonly shaper: Shaper;
+  /** The number of connections and packets that the fault has affected. */
   hits = 0;
   isHealed = false;
 
   constructor({ id, fault, ends }: DesiredFault<PodNetworkFault>) {
     this.id = id;
     this.segment = linkSegmentOf(fault);
+    // `ends`, if set, fixes each side to specific pod UIDs or address ranges.
     this.from = new SelectedPods(fault.from, 'fault.from', ends?.from);
     this.to = new SelectedPods(fault.to, 'fault.to', ends?.to);
     this.isProxyOnly = this.to.ranges !== undefined;

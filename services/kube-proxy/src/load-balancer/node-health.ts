@@ -42,6 +42,7 @@ export class NodeHealth implements BackendHealth {
 
   withHealthyBackends(listener: DesiredListener): DesiredListener {
     const checks = this.#checks;
+    // A check's result is 'well' (healthy), 'slow' or 'down'.
     const hasProxyHealth = (health: Health) => (node: TargetNode) =>
       checks.healthOf(proxyCheckName(node.name)) === health;
     // If no node responds, the checks themselves may be broken, for example by an expired certificate, so

@@ -5,7 +5,7 @@ import type { PublishedPorts } from './published-ports.js';
 export const publishedAnnotation = 'kubelab.dev/published';
 
 export interface PublishStatus {
-  /** Undefined if the Service has no NodePorts. */
+  /** The annotation's value. Undefined if the Service has no NodePorts. */
   readonly annotation: string | undefined;
   /** For each port that is not published: the reason, and what to do. */
   readonly warnings: readonly string[];

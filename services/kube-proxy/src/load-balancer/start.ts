@@ -49,6 +49,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const health = new NodeHealth(healthChecks, config.healthPorts);
   const failureCounter = new ConnectionCounter(world.timers, telemetry.journal);
   const mirror = new StallPropagator(world.timers, log);
+  // A hop is the trace record of one proxied connection.
   const proxy = new TcpProxy({
     world,
     telemetry,

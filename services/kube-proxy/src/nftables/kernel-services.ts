@@ -21,7 +21,10 @@ export interface KernelServicesOptions {
    * change.
    */
   readonly watch?: NftablesWatch | undefined;
-  /** Called when the kernel has new rules for a port of a Service, once for all of its addresses. */
+  /**
+   * Called when the kernel has new rules for a Service port. A port with several addresses causes only one
+   * call.
+   */
   readonly onRulesChanged: (listener: DesiredListener) => void;
 }
 
@@ -32,15 +35,15 @@ export interface KernelServicesOptions {
 export class KernelServices {
   readonly #options: KernelServicesOptions;
   readonly #tableWriter: TableWriter;
-  /** The latest input. */
+  /** The desired state, retained so that a deleted table can be restored. */
   #latestInput: ServiceTableInput | undefined;
-  /** The latest input, or undefined once the kernel has it. */
+  /** The desired state that has not yet been written to the kernel, if any. */
   #pendingInput: ServiceTableInput | undefined;
   #writeTask: Promise<void> | undefined;
   #retryTimer: Timer | undefined;
   #isStopped = false;
   #lastError = '';
-  /** The endpoints of each port of a Service in the kernel. */
+  /** The endpoints that were last written to the kernel, by Service port. */
   #endpoints: ReadonlyMap<string, string> = new Map();
   /** The UDP endpoints for which stale conntrack entries were last removed. */
   #lastClearedEndpoints = '';

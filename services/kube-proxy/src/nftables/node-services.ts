@@ -90,7 +90,10 @@ export class NodeServices {
     }
   }
 
-  /** The rules for NetworkPolicies only exist where the kubelet reports that nftables can filter its pods. */
+  /**
+   * Warns once if NetworkPolicies cannot be enforced. Their rules exist only where the kubelet reports that
+   * nftables can filter its pods.
+   */
   #warnIfUnfiltered({ status }: Node): void {
     const conditions = status?.conditions ?? [];
     const hasCondition = (type: string) =>
@@ -152,7 +155,7 @@ function addressesOf({ nodeIp, nodeIpv6 }: NodeServicesOptions): string[] {
   return nodeIpv6 === undefined ? [nodeIp] : [nodeIp, nodeIpv6];
 }
 
-/** The tables of both families have the same name. */
+/** Returns the table's family and name. The IPv4 and IPv6 tables have the same name. */
 function tableNameOf({ network, nodeIp }: NodeServicesOptions, address: string): string {
   const family = isIP(address) === 6 ? 'ip6' : 'ip';
   return `${family} ${serviceTableName(network === 'loopback' ? nodeIp : undefined)}`;

@@ -4,7 +4,10 @@ import { runNetworkCommand } from './command.js';
 import { buildServiceTable } from './service-table.js';
 import { diffTables } from './table-change.js';
 
-/** Returns input for `nft -f` that needs the same kernel features as the rules of a real Service. */
+/**
+ * Returns input for `nft -f` that needs the same kernel features as the rules of a real Service. Strict mode,
+ * which mimics Kubernetes more closely, adds rules that send a retransmitted SYN to the same endpoint.
+ */
 export function sampleServiceRules(isStrict: boolean): string {
   const backends = [{ host: '10.244.1.2', port: 80, name: 'sample', nodeName: 'node-1' }];
   const table = buildServiceTable({

@@ -3,9 +3,15 @@ import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { hashOf, type NftSet, type NftTable } from './table.js';
 
-/** All addresses are of one IP family, which is that of `nodeIp`. A dual-stack node has two tables. */
+/**
+ * The input for one nftables table of Service rules. All addresses have the IP family of `nodeIp`. A
+ * dual-stack node has two tables.
+ */
 export interface ServiceTableInput {
-  /** The listeners that isInKernel() selects. If several have the same key, the first listener is used. */
+  /**
+   * The listeners (Service addresses with their backends) that isInKernel() selects. If several have the same
+   * key, the first listener is used.
+   */
   readonly listeners: readonly DesiredListener[];
   readonly nodeName: string;
   readonly nodeIp: string;
@@ -16,7 +22,7 @@ export interface ServiceTableInput {
    * those pods is handled by the tables of their nodes' kube-proxies.
    */
   readonly colocatedNodes: ReadonlyMap<string, readonly string[]>;
-  /** See withPinnedHandshakes(). */
+  /** Whether a retransmitted SYN goes to the same endpoint as the first SYN. See withPinnedHandshakes(). */
   readonly pinsHandshakes?: boolean | undefined;
 }
 

@@ -11,9 +11,9 @@ export interface UdpFlows {
 }
 
 /**
- * Returns the flows whose endpoint no longer serves its Service, and those that were there before the Service
- * had endpoints. The kernel would keep them as long as their clients send. `conntrackOutput` is the output of
- * `conntrack -L`. Pure.
+ * Returns the flows whose endpoint no longer serves its Service, and flows that began before the Service had
+ * endpoints. The kernel would keep both for as long as their clients send datagrams. `conntrackOutput` is the
+ * output of `conntrack -L`. Pure.
  */
 export function findStaleFlows(conntrackOutput: string, listeners: readonly DesiredListener[]): UdpFlows[] {
   const endpointsByAddress = new Map<string, ReadonlySet<string>>();

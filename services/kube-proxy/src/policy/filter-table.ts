@@ -184,7 +184,7 @@ function resolveNamedPort(pod: PodFacts, { name, protocol }: Extract<Ports, { na
     .map(({ number }) => number);
 }
 
-/** Returns a match for all pods of the rule's peers together, and one for each ipBlock. */
+/** Returns one match that covers all pods selected by the rule's peers, and one match for each ipBlock. */
 function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleInput): string[] {
   if (rule.peers === undefined) return [''];
   const addressField = `${family.ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;

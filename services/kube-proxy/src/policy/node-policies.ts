@@ -13,9 +13,12 @@ export interface NodePoliciesOptions {
   readonly world: World;
   readonly log: Logger;
   readonly client: Client;
-  /** The informer of kube-proxy, which contains the endpoints of the cluster's DNS and ingress controller. */
+  /**
+   * kube-proxy's EndpointSlice informer, which provides the endpoints of the cluster's DNS and ingress
+   * controller.
+   */
   readonly slices: Informer<EndpointSlice>;
-  /** Contains the object of this node. */
+  /** An informer that contains this node's Node object. */
   readonly nodes: Informer<Node>;
   readonly watch: NftablesWatch;
   /** This node's name and addresses. */

@@ -28,7 +28,10 @@ export interface PacketFilterOptions {
   readonly nodes: Pick<Informer<Node>, 'get' | 'addHandlers'>;
   readonly nodeName: string;
   readonly watch?: NftablesWatch | undefined;
-  /** See FilterInput. */
+  /**
+   * Whether to also enforce the ingress policies of other nodes' pods, because those nodes see only
+   * masqueraded client addresses.
+   */
   readonly checksOtherNodes?: boolean | undefined;
 }
 

@@ -31,7 +31,10 @@ export interface LocalClients {
   readonly nodeIps?: readonly string[] | undefined;
 }
 
-/** A local client's source address equals its destination, unless the client bound another one. */
+/**
+ * Whether the client is a process on this machine. Such a client connects from the destination address or
+ * from a loopback address.
+ */
 export function isLocalClient({ client, service }: Pick<ProxiedConnection, 'client' | 'service'>): boolean {
   return client.address === service.address || client.address.startsWith('127.') || client.address === '::1';
 }
@@ -47,6 +50,7 @@ export function evaluatePolicies(
   { socketOwners, nodeIps }: LocalClients = {},
 ): Verdict | undefined {
   const target = { ...index.targetAt(backend.host, backend.port), protocol };
+  // A party is either a pod or, if no pod has the address, the plain address.
   const from = index.partyAt(client.address);
   if ('pod' in from || !isLocalClient({ client, service })) return allowed(index, { from, ...target });
   const nodeIp = nodeIps?.find((address) => isIP(address) === isIP(backend.host));

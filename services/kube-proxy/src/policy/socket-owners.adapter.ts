@@ -21,7 +21,7 @@ export interface SocketEnds {
 const searchesPerSecondMax = 50;
 /** The number of recent client processes that are checked first. */
 const recentPidsMax = 16;
-/** Limit of links that are read at once. */
+/** The maximum number of symlinks that are read at once. */
 const symlinkBatchSize = 64;
 
 /** The synchronous and asynchronous way to read each type of /proc entry. */

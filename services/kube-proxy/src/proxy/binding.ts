@@ -83,6 +83,10 @@ export class Binding {
     }
   }
 
+  /**
+   * Records for incident reports that this process bound an address that was in use, probably by a kube-proxy
+   * that has failed.
+   */
   #recordTakeover(): void {
     const { tracer, address, service } = this.#options;
     const text = `takes over ${address} of Service ${service}, which has become free`;
@@ -101,8 +105,8 @@ export class Binding {
   }
 
   /**
-   * Reports each reason once. An address in use is normal on the loopback network, where
-   * one node serves a shared address.
+   * Reports each reason once. EADDRINUSE is normal if several nodes run on one machine, because only one
+   * kube-proxy can bind each Service address.
    */
   #reportError({ code = '', message }: NodeJS.ErrnoException): void {
     const { log, address, service, onDenied } = this.#options;

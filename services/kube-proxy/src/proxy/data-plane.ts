@@ -20,8 +20,11 @@ export interface DataPlaneOptions {
   readonly world: World;
   readonly telemetry: Telemetry;
   readonly spans: ProxySpans;
+  /** Records each proxied connection for tracing. */
   readonly hops: HopRecorder;
+  /** Checks a connection against the NetworkPolicies. */
   readonly permits: PolicyCheck;
+  /** Returns the injected network faults that apply to a connection. */
   readonly openLink: OpenLink;
   /** The hosts at which the healthCheckNodePorts of Services respond, one of each IP family. */
   readonly healthHosts: readonly string[];
@@ -45,6 +48,7 @@ export class DataPlane {
   readonly #tcpProxy: TcpProxy;
   readonly #udpProxy: UdpProxy;
   readonly #healthServers: readonly HealthCheckServer[];
+  /** True if this process may not bind low ports, which are then also served at a fixed offset. */
   readonly #needsFallbackPorts = lowestAllowedPort() > 0;
 
   constructor({ healthHosts, meetingAddress, ...options }: DataPlaneOptions) {

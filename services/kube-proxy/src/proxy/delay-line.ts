@@ -6,6 +6,7 @@ const queuedBytesMax = 256 * 1024;
 const queuedChunksMax = 1_024;
 
 export interface DelayLineOptions extends Pick<StreamReader, 'onEnd' | 'onError'> {
+  /** The injected faults between the client and the backend. */
   readonly link: Link;
   readonly direction: TrafficDirection;
   readonly from: TcpStream;

@@ -14,7 +14,7 @@ const assumeSuccessAfterMs = 900;
 export class FlowReport {
   readonly #timer: Timer;
   #onSettled: ((outcome: CountedOutcome) => void) | undefined;
-  /** Undefined once the flow is reported. */
+  /** The flow's trace record. Undefined once the outcome is reported. */
   trace: HopTrace | undefined;
   /** The backend that gets the datagrams. */
   backend: Backend | undefined;

@@ -10,8 +10,8 @@ const addressFreedSignal = Buffer.from('.');
 
 /**
  * Lets the kube-proxies of one machine notify each other when a shared Service address becomes free. The
- * first to bind a shared TCP address becomes the hub, and the others connect to it. When one of them exits,
- * the system closes its connection immediately. The connections carry only signals that an address is free,
+ * first to bind a shared TCP address becomes the hub, and the others connect to it. When a kube-proxy exits,
+ * the kernel closes its connection immediately. The connections carry only signals that an address is free,
  * which the hub relays. When the hub exits, another kube-proxy takes its place.
  */
 export class LocalNeighbours implements Neighbours {

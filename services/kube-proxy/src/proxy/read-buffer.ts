@@ -28,7 +28,10 @@ export class ReadBuffer {
     return this.bytes;
   }
 
-  /** Call it once. If `isInUse`, the bytes may still be read, so the buffer is not reused. */
+  /**
+   * Returns the buffer to its pool. Call this once. If `isInUse`, the bytes may still be read, so the buffer
+   * is not reused.
+   */
   release({ isInUse }: { readonly isInUse: boolean }): void {
     if (!isInUse) returnToPool(this.bytes);
     inUseCount -= 1;

@@ -11,7 +11,10 @@ import type { Timer, Timers } from '@kubelab/world';
 import { PeerState } from './peer-state.js';
 import type { TcpStream } from './tcp-stream.js';
 
-/** The interval of checks grows by this much for every `connectionsPerCheck`, which bounds their cost. */
+/**
+ * The base interval between checks. To bound their cost, it is added once more for every
+ * `connectionsPerCheck` connections.
+ */
 const checkIntervalMs = 250;
 const connectionsPerCheck = 256;
 /** Only this many connections, the oldest, are probed. Injected faults still apply to all. */
@@ -99,7 +102,10 @@ export class StallPropagator {
     this.#log = log;
   }
 
-  /** Adds the client's stream first, and the backend's when it is connected. */
+  /**
+   * Starts monitoring a stream. Call this for the client's stream first, and for the backend's once it is
+   * connected.
+   */
   add(connection: MonitoredConnection, stream: TcpStream): void {
     const entry = this.#entries.get(connection) ?? { sides: [], isLongLived: false };
     entry.sides.push(new ConnectionSide(stream));

@@ -38,8 +38,8 @@ export interface TcpConnectionOptions {
   /** Called repeatedly while an open connection cannot reach its backend. */
   readonly onStalled?: (backend: Backend) => void;
   /**
-   * Returns the backend to try next. `refused` lists the backends that did not accept the connection. The
-   * client is reset if the result is undefined, or `denied` because of a NetworkPolicy.
+   * Returns the backend to try next. `refusedBackends` lists the backends that did not accept the connection.
+   * The client is reset if the result is undefined, or `denied` because of a NetworkPolicy.
    */
   readonly chooseBackend: (
     client: TcpStream,
@@ -110,7 +110,10 @@ export class TcpConnection implements MonitoredConnection {
     else this.#connectAfterPartition(target, link, link.monotonicMs() + partitionedMsMax);
   }
 
-  /** Returns undefined until there are faults between pods. */
+  /**
+   * Returns the link, which applies injected network faults to this connection. Undefined until there are
+   * faults.
+   */
   getLink(): Link | undefined {
     if (this.#describeConnection !== undefined)
       this.#link ??= this.#options.openLink?.(this.#describeConnection);

@@ -45,8 +45,10 @@ export interface TcpProxyOptions {
   readonly permits?: PolicyCheck;
   /** Applies injected pod network faults. By default, there are none. */
   readonly openLink?: OpenLink;
+  /** The other kube-proxies on this machine, which compete for the same Service addresses. */
   readonly neighbours?: Neighbours | undefined;
   readonly health?: BackendHealth;
+  /** Records each proxied connection (hop) for tracing. */
   readonly hops?: HopRecorder;
   readonly counter?: Pick<ConnectionCounter, 'add'>;
   readonly awaitsResponse?: TcpConnectionOptions['awaitsResponse'];

@@ -21,7 +21,7 @@ const streamAfterMs = 2_000;
  * another endpoint if this one refuses it or exits.
  */
 const resendWindowMs = 250;
-/** Limits of the datagrams that are kept per flow: their number, and the length of each. */
+/** The maximum number and size of the datagrams that a flow buffers for resending. */
 const pendingDatagramsMax = 4;
 const pendingDatagramBytesMax = 2_048;
 
@@ -34,9 +34,14 @@ export interface UdpFlowOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly report: FlowReport | undefined;
-  /** Returns the backend to use. `refused` lists the backends that rejected the client's latest datagrams. */
+  /**
+   * Returns the backend to use. `refusedBackends` lists the backends that rejected the client's latest
+   * datagrams.
+   */
   readonly chooseBackend: (refusedBackends: readonly Backend[]) => Backend | undefined;
-  /** Returns undefined while there are no faults between pods. */
+  /**
+   * Returns the link, which applies injected network faults to the flow. Undefined while there are no faults.
+   */
   readonly openLink?: ((client: Client, backend: Backend) => Link | undefined) | undefined;
   /** Sends the backend's response to the client. */
   readonly sendResponse: (data: Uint8Array, flow: UdpFlow) => void;

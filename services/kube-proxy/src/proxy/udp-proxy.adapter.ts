@@ -26,11 +26,13 @@ export interface UdpProxyOptions {
   readonly permits?: PolicyCheck;
   /** Applies injected pod network faults. By default, there are none. */
   readonly openLink?: OpenLink;
+  /** The other kube-proxies on this machine, which compete for the same Service addresses. */
   readonly neighbours?: Neighbours | undefined;
   /**
    * Called for a Service whose port this process lacks permission to bind. By default, the error is logged.
    */
   readonly denied?: ((service: string) => void) | undefined;
+  /** Records each proxied flow (hop) for tracing. */
   readonly hops?: HopRecorder;
   readonly counter?: Pick<ConnectionCounter, 'add'>;
   readonly flowsMax?: number;

@@ -5,8 +5,8 @@ import type { FlowReport } from './flow-report.js';
 import { type Client, UdpFlow, type UdpFlowOptions } from './udp-flow.adapter.js';
 
 /**
- * Limit of flows per server, each of which has a socket. At the limit, the flow that has been idle longest is
- * closed.
+ * The maximum number of flows per server. Each flow uses one socket. At the limit, the flow that has been
+ * idle longest is closed.
  */
 const flowsMaxDefault = 2_048;
 const sweepIntervalMs = 5_000;
@@ -23,7 +23,9 @@ export interface UdpServerOptions {
     refusedBackends: readonly Backend[],
     report?: FlowReport,
   ) => Backend | undefined;
+  /** Creates the object that records a new flow's outcome in counters and traces. */
   readonly createReport?: (client: Client) => FlowReport;
+  /** Applies injected network faults to a flow. */
   readonly openLink?: UdpFlowOptions['openLink'];
   /** Called when a flow starts. Returns a callback for the flow's first response. */
   readonly onFlowStarted?: () => (backend: Backend) => void;

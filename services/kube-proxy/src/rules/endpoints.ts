@@ -81,6 +81,7 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
   const backends = new Map<string, Backend>();
   for (const { endpoint, port } of candidates) {
     const [host] = endpoint.addresses.map(standardIp);
+    // Pods on hollow (simulated) nodes have no reachable address.
     if (host === undefined || isHollowEndpoint(endpoint)) continue;
     const { targetRef, nodeName } = endpoint;
     backends.set(`${host}:${port}`, {

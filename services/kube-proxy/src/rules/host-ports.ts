@@ -8,7 +8,10 @@ export interface HostPortsInput {
   readonly hosts: readonly string[];
 }
 
-/** Returns the listeners for the hostPorts of pods. Pods in the host's network need none. Pure. */
+/**
+ * Returns the listeners for the hostPorts of pods. In these listeners, `service` names the pod. Pods in the
+ * host's network need none. Pure.
+ */
 export function hostPortListeners({ pods, hosts }: HostPortsInput): DesiredListener[] {
   return pods.flatMap((pod) => {
     const { podIP = '', podIPs = [], phase } = pod.status ?? {};

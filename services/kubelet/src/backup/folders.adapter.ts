@@ -11,7 +11,10 @@ export interface VolumeRoots {
   readonly disks: string | undefined;
 }
 
-/** Implements backup and restore of PVC data on the node's file system. */
+/**
+ * Implements backup and restore of PVC data on the node's file system. A restore unpacks into a staging
+ * folder (`stage`), which then replaces the volume's folder (`install`). `provide` creates an empty volume.
+ */
 export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   const pathsOf = (volume: string) => {
     if (!isVolumePath(volume)) throw new Error(`${JSON.stringify(volume)} names no volume`);
@@ -30,6 +33,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
     read: async function* (volume, recordedPath) {
       const { folder } = pathsOf(volume);
       // If the folder is a symbolic link, follow it, as pods do.
+      // A warning with `isGap` means that data is missing from the backup.
       const realPath = await realpathIfExists(folder);
       if (realPath !== undefined) yield* packFolder(realPath, volume);
       else if (recordedPath !== undefined && (await realpathIfExists(recordedPath)) !== undefined)
@@ -73,7 +77,10 @@ function realpathIfExists(path: string): Promise<string | undefined> {
   });
 }
 
-/** Also removes read-only folders, which a user other than root must first make writable. */
+/**
+ * Removes a folder recursively. This includes read-only folders, which a user other than root must first make
+ * writable.
+ */
 export async function removeFolder(path: string): Promise<void> {
   try {
     await rm(path, { recursive: true, force: true });

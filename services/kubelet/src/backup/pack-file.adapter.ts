@@ -17,6 +17,7 @@ export function headerOf(path: string, { mode, uid, gid, mtimeMs }: Stats): Omit
   return { path, mode, uid, gid, mtimeSeconds: mtimeMs / 1_000 };
 }
 
+/** Creates a warning that a file's data in the backup is missing or inconsistent. */
 export const dataGapWarning = (path: string, problem: string): BackupWarning => ({
   isGap: true,
   text: `${quoteTarName(path)} ${problem}`,
@@ -61,6 +62,7 @@ async function* streamFile(
   stats: Stats,
 ): AsyncGenerator<Buffer | BackupWarning> {
   const header = { type: 'file', sizeBytes: stats.size, ...headerOf(path, stats) } as const;
+  // `stats.blocks` counts the allocated 512-byte blocks. Only a file with large holes is stored as sparse.
   const hasHoles = stats.size - stats.blocks * 512 >= smallFileBytesMax;
   const extents = hasHoles ? await findDataExtents(handle, stats.size) : [{ at: 0, bytes: stats.size }];
   const storedBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);

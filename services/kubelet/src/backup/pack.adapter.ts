@@ -11,7 +11,10 @@ import { tarHeader } from './tar-header.js';
  * copy.
  */
 const linkedFilesMax = 100_000;
-/** Leaves room for the volume's folder in the 4,096 bytes that a path can have when it is restored. */
+/**
+ * The longest path in an archive. A restore prepends the volume's folder, and the result must fit into
+ * PATH_MAX (4,096 bytes).
+ */
 const pathBytesMax = 3_072;
 const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 /**
@@ -61,6 +64,7 @@ async function* packEntry(source: Buffer, path: string, walk: WalkState): Archiv
       tarHeader({ ...headerOf(path, linkStats), type: 'symlink', target }),
     ];
   }
+  // `isGap` is false, because skipping these entries loses no data.
   if (!(linkStats.isFile() || linkStats.isDirectory()))
     return yield {
       isGap: false,

@@ -57,6 +57,7 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
           }
         }),
       [volumeMethods.stage]: async (stream, { head }) => {
+        // `notOwned` is the number of restored files whose owner could not be set.
         const notOwned = await withVolumeLocked(head, (folders, volume) =>
           folders.stage(volume, payloadsOf(stream)),
         );

@@ -27,7 +27,7 @@ const typeFlags = {
   longTarget: 'K',
   pax: 'x',
 } as const;
-/** The start and the length of each number in a header. */
+/** The byte offset and length of each numeric header field. */
 const numericFields = {
   mode: [100, 8],
   uid: [108, 8],
@@ -79,7 +79,9 @@ export function sparseHeader(
   ]);
 }
 
-/** A record begins with its length, which includes the digits of that length. */
+/**
+ * Encodes a pax extended header record. It begins with its length, which includes the digits of that length.
+ */
 function paxRecord(text: string): string {
   const recordBody = ` ${text}\n`;
   return `${recordBody.length + String(recordBody.length + String(recordBody.length).length).length}${recordBody}`;
@@ -121,7 +123,10 @@ function writeNumber(block: Buffer, [start, length]: readonly [number, number], 
 
 export type Attributes = Pick<Header, 'mode' | 'uid' | 'gid' | 'mtimeSeconds'>;
 
-/** Reads the attributes from a TarEntry's `header`, whose last block follows the extension headers. */
+/**
+ * Reads the attributes from a TarEntry's `header`, in which the last block is the main header and any earlier
+ * blocks are extensions.
+ */
 export function attributesOf(header: Buffer): Attributes {
   const block = header.subarray(-blockBytes);
   const readNumber = ([start, length]: readonly [number, number]) => {

@@ -36,6 +36,7 @@ export async function unpackFolder(
   }
 }
 
+/** Returns the byte ranges of a file that hold data. Only a sparse file has gaps between them. */
 const extentsOf = ({ extents, sizeBytes }: TarEntry) => extents ?? [{ at: 0, bytes: sizeBytes }];
 
 class Unpacker {

@@ -29,8 +29,10 @@ async function locateGuard(
 /** Starts the guard (assets/disk-guard.sh) of the pod with this target path, unless it is already running. */
 export async function ensureGuard(world: World, dataDirectory: string, targetPath: string): Promise<void> {
   const guard = await locateGuard(targetPath);
+  // An empty write succeeds only if a running guard has the pipe open.
   if (guard === undefined || (await writeToPipe(guard.pipe, ''))) return;
   await new Promise<void>((resolve, reject) => {
+    // The guard reports that it is ready through the callback below.
     const spawnResult = world.processes.spawn({
       command: '/bin/sh',
       args: [guardScript, guard.pipe, process.execPath, killPodScript, dataDirectory, guard.uid],

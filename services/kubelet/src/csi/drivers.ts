@@ -48,7 +48,10 @@ export class Drivers {
     this.#options = options;
   }
 
-  /** If two plugins have the same name, as during an update, the newer one wins. */
+  /**
+   * Returns the registered drivers. If two plugins have the same name, as during an update, the newer one
+   * wins.
+   */
   list(): Driver[] {
     return latestPerName([...this.#driversBySocket.values()].map(({ driver }) => driver));
   }

@@ -24,6 +24,7 @@ export async function expandIfNeeded(
   driver: Driver,
   paths: { readonly volumePath: string; readonly stagingTargetPath: string | undefined },
 ): Promise<void> {
+  // `binding` holds the PVC and its PersistentVolume. An inline volume has none.
   if (request.binding === undefined || !driver.capabilities.includes(nodeCapability.expandVolume)) return;
   const { claim, volume } = request.binding;
   const { csi, capacity: { storage = '0' } = {} } = volume.spec ?? {};

@@ -42,6 +42,10 @@ export class LazyVolumes implements CsiVolumes {
     await (await this.#volumeManager)?.volumes.tearDown(podKey, retainedUid);
   }
 
+  /**
+   * Whether all CSI target paths of the pod with this UID still exist. Undefined if the pod has no CSI
+   * volumes.
+   */
   async areIntact(uid: string): Promise<boolean | undefined> {
     return (await this.#volumeManager)?.volumes.areIntact(uid);
   }

@@ -22,6 +22,7 @@ export interface CsiSource extends CsiVolumeId {
   readonly publishSecret: SecretReference | undefined;
 }
 
+/** `binding` holds the PVC and its PersistentVolume. It is undefined for an inline volume. */
 export function sourceOf({ pod, volume, binding }: CsiRequest): CsiSource {
   const { uid, namespace = 'default' } = pod.metadata;
   const persistentSource = binding?.volume.spec?.csi;

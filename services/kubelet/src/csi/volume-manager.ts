@@ -171,12 +171,16 @@ export class VolumeManager implements CsiVolumes {
     return volumePath;
   }
 
+  /** Unmounts the volumes of all pods with this NAMESPACE/NAME key, except the pod with `retainedUid`. */
   async tearDown(key: string, retainedUid?: string): Promise<void> {
     for (const record of this.#records.list())
       if (record.podKey === key && record.podUid !== retainedUid)
         await this.#mutex.runExclusive(uniqueVolumeName(record), () => this.#unmount(record));
   }
 
+  /**
+   * Whether all target paths of the pod with this UID still exist. Undefined if the pod has no CSI volumes.
+   */
   async areIntact(uid: string): Promise<boolean | undefined> {
     const records = this.#records.list().filter(({ podUid }) => podUid === uid);
     for (const record of records)

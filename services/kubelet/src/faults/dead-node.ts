@@ -47,6 +47,8 @@ export async function startResets(world: World, dataDirectory: string): Promise<
     if (sandbox?.hostNetwork === false) addresses.push(sandbox.ip, ...(sandbox.additionalIps ?? []));
   }
   if (network === undefined || addresses.length === 0) return;
+  // The sleeping process keeps an empty network namespace alive. The script gives it the old addresses, so
+  // the kernel answers with resets.
   const { pid } = await world.processes.spawn({
     command: 'unshare',
     args: ['--net', 'sleep', String(resetSeconds)],

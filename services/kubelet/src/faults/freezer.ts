@@ -116,8 +116,8 @@ export class Freezer {
   }
 
   /**
-   * Returns the processes to freeze. The shim and the monitors are excluded, so that a frozen container can
-   * be killed and its exit recorded.
+   * Returns the processes to freeze. The processes that supervise the container (its shim and monitors) are
+   * excluded, so that a frozen container can be killed and its exit recorded.
    */
   async #containerProcesses(
     container: string,

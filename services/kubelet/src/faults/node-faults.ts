@@ -25,7 +25,8 @@ const remoteProblem = 'its containers belong to containerd or CRI-O';
 
 /**
  * Applies the faults that chaos-0 injects (network partitions, freezes and power-offs) to this node and its
- * pods. The faults stay in effect while the kubelet is down.
+ * pods. The faults stay in effect while the kubelet is down. In fault records, a network partition is called
+ * a "cut".
  */
 export class NodeFaults implements FaultableNode {
   readonly freezer: Freezer;
@@ -78,6 +79,7 @@ export class NodeFaults implements FaultableNode {
     );
   }
 
+  /** Replaces the active faults. Faults that are missing from the list are healed. */
   set(faults: readonly NodeFault[]): Promise<void> {
     return this.#serialize(() => this.#applyFaults(faults));
   }
@@ -141,7 +143,10 @@ export class NodeFaults implements FaultableNode {
     this.#faultFile = undefined;
   }
 
-  /** Looks up the addresses each time, so that a later pod with the same address is not affected. */
+  /**
+   * Writes the nftables rules for the partitions. Pod IPs are looked up on every call, so that a later pod
+   * with the same address is not affected.
+   */
   async #applyPartitions(faults: readonly NodeFault[]): Promise<void> {
     const { runtime, sharesNetwork } = this.#options;
     const sandboxes = await runtime.ListPodSandbox();

@@ -32,6 +32,8 @@ export async function openNodeFaults(
     config.listen.port,
     ...nodeComponents.map((kind) => portOf(kind, 'wire').container),
   ]);
+  // A stopped or paused component listens for start and resume requests on its port plus `holdPortOffset`, so
+  // those ports stay open too.
   const faults = new NodeFaults({
     world: withoutDiskFaults(world),
     runtime,

@@ -32,6 +32,10 @@ export interface Partition {
 const hookPriorities = { prerouting: -300, input: -20, forward: -20, output: -20, postrouting: 110 };
 
 type Hook = keyof typeof hookPriorities;
+/**
+ * An nftables match expression, with the traffic direction that it blocks and the hook whose chain contains
+ * it.
+ */
 type Match = readonly [direction: 'in' | 'out', hook: Hook, match: string];
 
 const familyOf = (range: string) => (range.includes(':') ? 'ip6' : 'ip');

@@ -8,6 +8,7 @@ import { type Partition, type PartitionNode, parseDropCounts, partitionChains } 
 const counterRefreshMs = 2_000;
 
 const tableNameOf = (dataDirectory: string) => `inet ${nodeResourceNames(dataDirectory).bridge}-cut`;
+/** The commands add the table first, so that the deletion succeeds even if the table does not exist. */
 const deleteTableCommands = (table: string) => `add table ${table}\ndelete table ${table}\n`;
 
 /**
@@ -69,8 +70,8 @@ export class PartitionTable {
   }
 
   /**
-   * Reads the drop counters, at most every `counterRefreshMs`. That limit is ignored while a fault has no
-   * hits, so that a reported zero is never stale.
+   * Reads the drop counters, at most every `counterRefreshMs`. That limit is ignored while a fault has
+   * dropped no packets, so that a reported zero is never stale.
    */
   async refreshCounters(): Promise<void> {
     const nowMs = this.#world.clock.monotonicMs();
@@ -99,7 +100,7 @@ function runNft(world: World, commands: string, flags: readonly string[] = []): 
   return runTool(world, ['nft', ...flags, '-f', '-'], commands);
 }
 
-/** Returns the program's output. Rejects with RuntimeError. */
+/** Runs a system program, such as `nft`, and returns its standard output. Rejects with RuntimeError. */
 export async function runTool(
   world: World,
   [command = '', ...args]: readonly string[],

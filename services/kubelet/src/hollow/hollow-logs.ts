@@ -29,6 +29,8 @@ export function createHollowLogHandler(world: World, nodeOf: NodeLookup): Stream
     while (!signal.aborted) {
       // Read the state first, so that the last read includes everything written before the container exited.
       const hasExited = (await runtime.ContainerStatus(containerRun.id))?.state !== 'CONTAINER_RUNNING';
+      // The runtime keeps only the newest lines. `dropped` is the number of older lines that it has
+      // discarded.
       const { dropped, lines } = runtime.logOf(containerRun.id);
       nextLineNumber ??= dropped + lines.length - (options.tailLines ?? lines.length);
       const payload = formatter

@@ -34,6 +34,7 @@ export interface HollowNodesOptions {
   readonly world: World;
   readonly log: Logger;
   readonly client: Client;
+  /** Schedules the heartbeats and retries of all nodes, so that they do not need a timer each. */
   readonly wheel: TimingWheel;
   readonly nodes: readonly HollowNodeSpec[];
   /** The address of the nodes' kubelet, which is this process. */

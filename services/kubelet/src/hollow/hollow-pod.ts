@@ -13,9 +13,10 @@ const defaultRunDuration = '1s';
 /**
  * Prepares a pod for a hollow node, which simulates containers as the pod's `hollow.kubelab.dev/*`
  * annotations specify. Removes everything that needs a disk, process or network (volumes, environment, hooks,
- * probes) and the RuntimeClass, because hollow nodes have no runtime handlers. Adds annotations for the pod
- * rules, and a default `run-duration` for containers that are meant to exit. The `ready` and `ready-delay`
- * annotations become a readiness probe, whose result the runtime simulates. Pure.
+ * probes) and the RuntimeClass, because hollow nodes have no runtime handlers. Adds the annotations from
+ * matching `rules` (behaviour that is configured in a ConfigMap), and a default `run-duration` for containers
+ * that are meant to exit. The `ready` and `ready-delay` annotations become a readiness probe, whose result
+ * the runtime simulates. Pure.
  */
 export function toHollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
   const { spec } = pod;

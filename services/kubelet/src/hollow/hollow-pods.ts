@@ -44,8 +44,8 @@ interface HollowNode {
 }
 
 /**
- * Runs the pods of all hollow nodes with one informer, one queue, and for each node a PodManager
- * over a hollow runtime. Restarts, back-offs, init containers, deadlines and statuses are
+ * Runs the pods of all hollow (simulated) nodes. The nodes share one informer and one queue, and each has its
+ * own PodManager and simulated runtime. Restarts, back-offs, init containers, deadlines and statuses are
  * therefore those of the real kubelet.
  */
 export class HollowPods {
@@ -66,6 +66,7 @@ export class HollowPods {
     this.#podInformer = new Informer<Pod>(client, podKind, { world, log });
     this.#queue = new WorkQueue(world);
     this.#nodes = new Map(nodes.map((node) => [node.name, this.#createNode(node)]));
+    // Pod rules configure how simulated pods behave, so all pods are reconciled when the rules change.
     this.#ruleSource = new RuleSource(options, () => {
       for (const key of this.#nodesByPod.keys()) this.#queue.add(key);
     });

@@ -22,8 +22,8 @@ import { HollowPods } from './hollow-pods.js';
 import { requireApiserver } from './require-apiserver.js';
 
 /**
- * Limit of concurrent writes for pods; writes of leases do not count. An apiserver accepts 200 concurrent
- * writes from all clients together.
+ * The maximum number of concurrent API requests for pods. Lease renewals do not count. An apiserver accepts
+ * 200 concurrent writes from all clients together.
  */
 const podRequestsMax = 48;
 
@@ -32,12 +32,16 @@ export interface HollowKubeletConfig extends ComponentConfig {
   readonly nodes: number;
   readonly nodeIp: string;
   readonly capacity: HollowNodesOptions['capacity'];
+  /** Whether the nodes get a NoSchedule taint. */
   readonly tainted: boolean;
   readonly startDelayMs: number;
   readonly containerRestartBackoffMs: number;
   /** Whether the pods' events are written: three per container. */
   readonly withEvents: boolean;
-  /** Reports invalid pod rules, in addition to the log and an Event. */
+  /**
+   * Called when the pod rules, which configure how simulated pods behave, are invalid. The error is also
+   * logged and recorded as an Event.
+   */
   readonly onInvalidRules?: (message: string) => void;
 }
 
@@ -101,6 +105,10 @@ export async function startHollowKubelet(
   };
 }
 
+/**
+ * Creates the RPCs that the apiserver calls. `kubelet.page` serves the kubelet's HTTP endpoints, such as
+ * /healthz and /pods.
+ */
 function createHollowService(world: World, pods: HollowPods): WireService {
   // Accepts the session and then fails it, because kubectl does not show the reason for a refused upgrade.
   const failCommand: StreamHandler = (stream) =>

@@ -5,7 +5,9 @@ export const lineBytesMax = 64 * 1024;
 
 const newline = 10;
 const carriageReturn = 13;
-/** The time of an entry, its stream and its tag (entry.ts). */
+/**
+ * Matches the header of a CRI log entry: the time, the stream and the tag (`F` ends a line, `P` is partial).
+ */
 const entryHeaderPattern = /(\d{4}-[\d:.T-]{14,24}(?:Z|[+-]\d\d:\d\d)) std(out|err) ([FP]) ?/y;
 
 /** `o` is stdout, and `e` is stderr. */
@@ -43,7 +45,7 @@ interface PartialLine {
  * emitted.
  */
 export class LineJoiner {
-  /** The next entry to read. */
+  /** The offset of the next entry to read. */
   readOffset: LogOffset;
   /** The number of complete lines before `position`. */
   #lineCount: number;
@@ -61,6 +63,8 @@ export class LineJoiner {
 
   /** Resumes from a saved `position`, or starts at the beginning of the log. */
   constructor(position = '') {
+    // A position has seven fields: the line count, the file number and offset for stdout, the same for
+    // stderr, and each stream's carried bytes in hex.
     const [lineCount = 0, outPart = 0, outOffset = 0, errPart = 0, errOffset = 0] = position
       .split('-')
       .map(Number);
@@ -146,7 +150,7 @@ export class LineJoiner {
   skipTo(part: number, lines: number | undefined): number {
     this.flush();
     this.#carriedBytes = { o: '', e: '' };
-    // Without a count, at least one line is missed.
+    // If the total is unknown, report one missed line.
     const missedLines = lines === undefined ? 1 : Math.max(0, lines - this.#lineCount);
     this.#lineCount += missedLines;
     this.readOffset = { part, offset: 0 };

@@ -29,6 +29,10 @@ export async function listParts({ disk }: Disk, logPath: string): Promise<number
   return fileNames.map(Number).sort((a, b) => a - b);
 }
 
+/**
+ * Reads the record of deleted files: `part` is the oldest remaining file, and `lines` counts the deleted
+ * lines.
+ */
 export async function readRemovedParts({ disk }: Disk, logPath: string): Promise<RemovedParts> {
   const data = await ignoreNotFound(disk.readFile(removedPartsPath(logPath)));
   return decodeRemovedParts(new TextDecoder().decode(data));

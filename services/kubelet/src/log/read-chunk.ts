@@ -25,6 +25,7 @@ export async function readLogChunk(
   const { part, offset } = joiner.readOffset;
   const parts = await listParts(world, logPath);
   const [nextPart, partAfterNext] = parts.filter((number) => number > part);
+  // If log rotation has deleted the current file, skip to the oldest remaining file.
   if (!parts.includes(part)) {
     const removedParts = await readRemovedParts(world, logPath);
     if (removedParts.part > part)

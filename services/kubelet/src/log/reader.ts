@@ -39,6 +39,7 @@ export class LogReader {
       await this.#openPart(part, 0);
       const size = (await this.#file?.size()) ?? 0;
       const data = (await this.#file?.read(0, size)) ?? new Uint8Array();
+      // Cut the data after its last newline (byte 10).
       const completeEntries = data.subarray(0, data.lastIndexOf(10) + 1);
       const tail = findTailOffset(completeEntries, remainingLines, part === parts.at(-1));
       this.#offset = tail.offset;

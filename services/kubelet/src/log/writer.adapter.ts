@@ -30,7 +30,10 @@ const directoryCheckIntervalMs = 1_000;
 const countChunkBytes = 64 * 1024;
 const streams: readonly LogStream[] = ['stdout', 'stderr'];
 
-/** The files of a container's log. Output is appended to the newest; the oldest are deleted. */
+/**
+ * A container's log, stored as numbered files called parts. Output is appended to the newest; the oldest are
+ * deleted.
+ */
 class RotatingLog {
   readonly #folder: string;
   #part: number;
@@ -144,6 +147,7 @@ export class LogWriter {
     for (const uid of listFolder(podsDirectory))
       for (const name of listFolder(`${podsDirectory}/${uid}/containers`)) {
         const directory = `${podsDirectory}/${uid}/containers/${name}`;
+        // The shim creates the marker file `piped` once the container's pipes exist.
         if (existsSync(`${directory}/piped`)) this.#openPipes(directory);
       }
   }

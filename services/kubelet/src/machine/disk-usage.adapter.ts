@@ -1,6 +1,6 @@
 import { lstat, opendir } from 'node:fs/promises';
 
-/** The walk stops after this many entries; the rest of the pod's files are not measured. */
+/** The walk stops after this many entries; the remaining files are not measured. */
 const entriesMax = 100_000;
 const blockBytes = 512;
 

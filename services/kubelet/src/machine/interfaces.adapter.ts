@@ -47,7 +47,7 @@ export function parseInterfaces(text: string): InterfaceStats[] {
   );
 }
 
-/** Returns a function that measures the interface with this address. */
+/** Returns a function that reads the traffic counters of the interface that has this IP address. */
 export function createInterfaceStatsReader(address: string): () => InterfaceStats | undefined {
   const hasAddress = ([, addresses]: [string, { address: string }[] | undefined]) =>
     addresses?.some((entry) => entry.address === address);

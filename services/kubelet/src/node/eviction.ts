@@ -144,6 +144,7 @@ export class EvictionManager {
       for (const threshold of thresholds) {
         const availableBytes = await readAvailableBytes(threshold.signal);
         if (availableBytes === undefined || availableBytes >= threshold.bytes) continue;
+        // The memory ranking is used for disk pressure too.
         const [victim] = rankForMemory(await getCandidates());
         if (victim === undefined) return;
         const message = evictionMessage(threshold, availableBytes, victim);

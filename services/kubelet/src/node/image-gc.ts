@@ -57,6 +57,7 @@ export class ImageCollector {
     const readUsedPercent = async () =>
       100 * (1 - (await world.disk.freeBytes(dataDirectory)) / readDiskSize(dataDirectory));
     const isAboveHighThreshold = (await readUsedPercent()) >= imageGc.highPercent;
+    // The callback tells the runtime whether more disk space must be freed.
     await runtime.CollectImages?.(
       async () => isAboveHighThreshold && (await readUsedPercent()) > imageGc.lowPercent,
     );

@@ -12,8 +12,8 @@ export interface MasqueradeReconcilerOptions {
 }
 
 /**
- * Restores the masquerade rule, through which pods reach other networks, when it has been removed. `nft flush
- * ruleset` and firewall restarts remove it.
+ * Maintains the nftables masquerade rule through which pods reach other networks. The rule is written again
+ * after `nft flush ruleset` or a firewall restart removes it.
  */
 export class MasqueradeReconciler {
   readonly #options: MasqueradeReconcilerOptions;

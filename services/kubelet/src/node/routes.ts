@@ -137,6 +137,7 @@ async function removeRoute(world: World, cidr: string): Promise<void> {
   }
 }
 
+/** Whether the node runs a kubelet other than kubelab's and has a pod CIDR within `range`. */
 function isForeignNodeIn(node: Node | undefined, range: string): boolean {
   const [clusterCidr, nodeCidr] = [range, node?.spec?.podCIDR ?? ''].map(parseCidr);
   if (node === undefined || clusterCidr === undefined || nodeCidr === undefined) return false;

@@ -49,7 +49,7 @@ import { prefetchVolumeSources } from './volumes/prefetch.js';
 import { readVolumeText } from './volumes/volume-text.adapter.js';
 import { hasRefreshedVolumes, setUpVolumes } from './volumes/volumes.js';
 
-/** Sandboxes of hollow nodes have no directory. */
+/** Sandboxes of simulated nodes have no directory. */
 const hasDirectory = (sandbox: PodSandbox | undefined): sandbox is PodSandbox =>
   (sandbox?.directory ?? '') !== '';
 
@@ -73,7 +73,7 @@ export interface PodManagerOptions
   readonly localVolumeDirectory?: string | undefined;
   /** Undefined on nodes without processes. */
   readonly csi?: CsiVolumes | undefined;
-  /** Returns how the pod resolves names. Undefined on nodes without processes. */
+  /** Returns the pod's DNS configuration. Undefined on hollow nodes, which run no processes. */
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
   /** Default: real sockets. */
   readonly probeClient?: ProbeClient;
@@ -278,8 +278,7 @@ export class PodManager {
   }
 
   /**
-   * Creates the sandbox and the volumes if they do not exist, performs the plan for the containers, and
-   * reports the status.
+   * Creates the sandbox and the volumes if they do not exist, syncs the containers, and reports the status.
    */
   async #syncPod(
     pod: Pod,
@@ -343,7 +342,10 @@ export class PodManager {
     return dns;
   }
 
-  /** Performs the plan for the pod's containers. Returns the delay until the next check. */
+  /**
+   * Performs the actions that planPod() chooses for the pod's containers. Returns the delay until the next
+   * check.
+   */
   async #syncContainers(preparedPod: PreparedPod): Promise<number> {
     const { pod, podState, sandbox } = preparedPod;
     const runs = await this.#applyRestartAll(preparedPod);
@@ -354,7 +356,10 @@ export class PodManager {
     return waitMs;
   }
 
-  /** Handles exits between the last plan and the status write that made the pod terminal. */
+  /**
+   * Records the exits of containers that ended after the last sync, but before the pod was reported as
+   * terminal.
+   */
   async #finishContainers(preparedPod: PreparedPod): Promise<void> {
     const { pod, podState, sandbox } = preparedPod;
     const runs = await listRuns(this.#options.runtime, sandbox);
@@ -368,6 +373,7 @@ export class PodManager {
    */
   async #applyRestartAll({ pod, podState, sandbox }: PreparedPod): Promise<Runs> {
     const runs = await listRuns(this.#options.runtime, sandbox);
+    // Each restart of all containers begins a new numbered round. A run is one execution of a container.
     const { roundNumber, outdatedRuns, isNew } = currentRoundOf(pod, podState, runs);
     const isRoundReported = podState.round === roundNumber;
     podState.round = roundNumber;

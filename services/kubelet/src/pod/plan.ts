@@ -14,7 +14,7 @@ const retainedRunsMax = 2;
 export type PodAction =
   /** Removes a run of the container that is no longer needed. */
   | { readonly do: 'remove'; readonly container: Container; readonly run: ContainerStatus }
-  /** Starts the container. `after` is the run that has exited, whose back-off applies. */
+  /** Starts the container. `after` is the previous run, from whose exit the restart back-off is measured. */
   | {
       readonly do: 'start';
       readonly container: Container;

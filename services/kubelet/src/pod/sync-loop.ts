@@ -237,6 +237,7 @@ export class PodSyncLoop {
     const { metrics } = this.#options;
     if (metrics === undefined || !this.#hasRelisted) return;
     const startedEntries = [...this.#containerStates].filter(([, state]) => state !== 'CONTAINER_CREATED');
+    // A container id begins with its pod's UID and an underscore.
     const startedPodUids = new Set(startedEntries.map(([id]) => id.slice(0, id.indexOf('_'))));
     for (const { id, podSandboxId, name, state } of containers) {
       const previousState = this.#containerStates.get(id);

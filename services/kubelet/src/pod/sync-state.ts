@@ -13,7 +13,7 @@ export interface PodSyncState extends PodTrace {
   readonly knownSinceMs: number;
   mountedVolumes?: MountedVolumes | undefined;
   readonly containers: Map<string, ContainerSyncState>;
-  /** Termination messages of exited runs, by container id. */
+  /** Termination messages of exited containers, by container id. */
   readonly terminationMessages: Map<string, string>;
   sources?: LastKnownSources;
   /** A status write that the pod's worker no longer waits for. */
@@ -75,7 +75,7 @@ export interface ContainerSyncState {
   /** The latest failed pull. The next attempt waits for its back-off, however often the pod is reconciled. */
   pullFailed?: { readonly atMs: number; readonly message: string };
   pull?: RunningPull;
-  /** A lookup of the image that is still running. */
+  /** An ImageStatus call that is still in progress. `waits` counts the syncs that have waited for it. */
   inspection?: {
     readonly image: string;
     readonly result: Promise<Image | undefined>;

@@ -9,6 +9,7 @@ const responseBytesMax = 4_096;
  */
 const deadlineMarginMs = 3_600_000;
 
+/** The protobuf schema of the standard gRPC health check. Each `1` is a protobuf field number. */
 const healthCheckMethod = {
   path: '/grpc.health.v1.Health/Check',
   request: message({ service: text(1) }),

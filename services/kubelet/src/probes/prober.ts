@@ -34,7 +34,7 @@ interface ProbeState {
   passedMs?: number;
 }
 
-/** The probes of one container run. */
+/** The probe states for one execution of a container. `id` is the container id. */
 export interface ProbeRun {
   readonly id: string;
   readonly counters: Map<ProbeKind, ProbeState>;
@@ -60,7 +60,8 @@ export interface ProberDependencies {
   readonly lastAttemptTimesMs: Map<ProbeKind, number>;
   readonly onFailure: (message: string) => void;
   /**
-   * Starts a span for an attempt of a probe that is not passing. The span ends only if the verdict changes.
+   * Starts a span for an attempt of a probe that is not passing. The span ends only if the probe's verdict
+   * (passing or failing) changes.
    */
   readonly span?: () => Span | undefined;
   /** Called when a verdict has changed, so that the pod is reconciled. */
@@ -114,6 +115,9 @@ function createProbeState(
   return { counter: new ProbeCounter(probe), dueMs: nowMs + firstDelayMs, earlyDelaysMs, busy: false };
 }
 
+/**
+ * Returns the delays before a probe's first attempts. Strict mode imitates the timing of Kubernetes' kubelet.
+ */
 function firstDelaysMs(
   { isStrict }: World,
   kind: ProbeKind,

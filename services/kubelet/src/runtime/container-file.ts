@@ -14,7 +14,7 @@ export interface ContainerFile {
   readonly finishedAtMs: number;
   /** Undefined until the container exits. */
   readonly exitCode: number | undefined;
-  /** The shim process (shim.ts). */
+  /** The container's shim, the process that waits for the container and records its exit code (shim.ts). */
   readonly process: ProcessReference | undefined;
   /** The runtime's message if the container could not be started. */
   readonly startError?: string;

@@ -44,7 +44,9 @@ export interface ContainerRuntime {
   ListContainerStats(request?: StatsRequest): Promise<ContainerStats[]>;
   /** Absent in runtimes whose pods share one network. Rejects with RuntimeError. */
   ListPodSandboxStats?(): Promise<PodSandboxStats[]>;
-  /** Not in CRI, and absent in simulated runtimes. */
+  /**
+   * Returns where the sockets of the running pods can be read. Not in CRI, and absent in simulated runtimes.
+   */
   ListSocketSources?(): Promise<SocketSource[]>;
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined>;
   /**

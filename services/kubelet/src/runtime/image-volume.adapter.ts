@@ -19,6 +19,8 @@ export async function resolveImageVolumeFolder(
   image: Image | undefined,
 ): Promise<string> {
   if (image === undefined) throw mountError(reference, 'the image is gone');
+  // An unpacked OCI image has `rootfs`, and a built-in image has `folder`. A stand-in, which runs this
+  // machine's programs in place of the image, has no files.
   const imageRoot = image.rootfs ?? image.folder;
   if (imageRoot === undefined)
     throw mountError(reference, 'this node has only a stand-in for it, without its files');

@@ -69,6 +69,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     readonly container: (file: ContainerFile, directory: string) => Promise<void>;
   }): Promise<void> {
     const { world, shared, dataDirectory } = this.#options;
+    // The log writer process survives kubelet restarts, so its absence means that the whole node was down.
     const wasNodeDown = !(await isLogWriterAlive(world, dataDirectory));
     for (const uid of await world.disk.list(this.podsDirectory)) {
       const sandbox = await readSandbox<Sandbox>(world, `${this.podsDirectory}/${uid}`);

@@ -36,7 +36,7 @@ export interface RuntimeOptions {
   readonly ipv6?: NodeIpv6Config | undefined;
   readonly network: NetworkMode;
   readonly serviceCidr: string;
-  /** See PodNetwork. */
+  /** The pod CIDR of the whole cluster. Traffic to other destinations is masqueraded. */
   readonly clusterCidr?: string | undefined;
   /** Only for the namespace runtime, like `registries`. Default: `images` in the data directory. */
   readonly imageStore?: string | undefined;

@@ -47,7 +47,7 @@ export interface RatesInput {
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-/** `Deployment/web`, or '' for a pod without a controller. */
+/** Returns the pod's workload, such as `Deployment/web`, or '' for a pod without a controller. */
 export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): string {
   const owner = ownerReferences?.find(({ controller }) => controller === true);
   if (owner === undefined || owner.kind === 'Node') return '';

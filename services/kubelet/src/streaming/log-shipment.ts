@@ -87,6 +87,7 @@ class LogShipper {
     if (tail !== undefined) this.#markDue(tail);
     else {
       this.#tails.set(log.id, { log, sequence: 0 });
+      // Request the position at which history-0 wants this log to resume.
       this.#send({ type: 'ask', id: log.id });
     }
   }

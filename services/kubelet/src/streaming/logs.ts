@@ -71,8 +71,8 @@ const waitingTexts: Readonly<Record<string, string>> = {
 };
 
 /**
- * Chooses the container run whose log was requested. Throws a WireError with
- * Kubernetes' text if there is none.
+ * Chooses the run (the current or the previous instance of the container) whose log was requested. Throws a
+ * WireError with Kubernetes' text if there is none.
  */
 export async function selectRun(
   dependencies: LogDependencies,

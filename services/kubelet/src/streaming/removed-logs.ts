@@ -64,6 +64,7 @@ export class RemovedLogs {
     const path = `${this.#directory}/${log.id}/log`;
     await disk.makeDirectory(`${this.#directory}/${log.id}`, { private: true });
     await writeRecord(this.#world, originPath(path), log.origin);
+    // Also copy the record that counts the lines of the log files (parts) that rotation has deleted.
     const removedParts = await ignoreNotFound(disk.readFile(removedPartsPath(log.path)));
     if (removedParts !== undefined) await disk.writeFileAtomic(removedPartsPath(path), removedParts);
     await disk.rename(log.path, path);

@@ -113,6 +113,7 @@ function createPortForwardHandler(runtime: ContainerRuntime): StreamHandler {
     const close = () => connection.close();
     if (stream.signal.aborted) close();
     stream.signal.addEventListener('abort', close, { once: true });
+    // Status 101 (Switching Protocols) confirms the connection to the apiserver.
     stream.send({ head: { code: 101 }, payload: noBytes });
     const forwardInput = async () => {
       try {

@@ -9,7 +9,10 @@ import {
 import { noBytes, type WireStream } from '@kubelab/wire';
 import { createLogShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';
 
-/** Returns the lines of a payload as `STREAM TEXT`, with one character for each byte. */
+/**
+ * Returns the lines of a payload as `STREAM TEXT`, decoded as Latin-1. STREAM is `o` for stdout or `e` for
+ * stderr, in upper case for a partial line.
+ */
 export function decodeLines(payload: Uint8Array = noBytes): string[] {
   const lines = Buffer.from(payload).toString('latin1').split('\n').slice(0, -1);
   return lines.map((line) => `${line[linePrefixBytes - 1]} ${line.slice(linePrefixBytes)}`);
@@ -41,6 +44,7 @@ export class LogCollector {
         const message = (head ?? {}) as KubeletMessage;
         const { id } = message;
         const cursor = this.messages.findLast((storedMessage) => storedMessage.id === id)?.cursor ?? null;
+        // The kubelet sends `ask` to learn where to resume a log, and `end` after a log's last line.
         if (message.type === 'lines') this.messages.push({ lines: decodeLines(payload), ...message });
         else respond(message.type === 'ask' ? { type: 'resume', id, cursor } : { type: 'stored', id });
         return true;

@@ -101,6 +101,7 @@ function createSimulatedNode({ isWatched = true } = {}) {
 }
 
 t.test('stdout and stderr lines are reassembled correctly wherever reading resumes', (t) => {
+  // Each piece is a stream name, a space, and the text written to that stream.
   const pieces = ['stdout a', 'stderr x', 'stdout b\nc', 'stderr y\nz', 'stdout \xff\r\n\n', 'stderr \n'];
   const data = Buffer.concat(
     pieces.map((piece) => encodeLog(piece[3] === 'o' ? 'stdout' : 'stderr', piece.slice(7))),
@@ -253,6 +254,8 @@ t.test(
   'logs of removed containers outlive the kubelet, and beyond 64 MiB the largest log is trimmed',
   async (t) => {
     const directory = t.testdir({ small: { log: { 0: encodeLog('stdout', 'kept\n') } }, large: { log: {} } });
+    // Three files of 23 MB exceed the limit, so file 0 is deleted. `log.removed` then holds the oldest
+    // remaining file's number (1) and the count of deleted lines (2300).
     const part = encodeLog('stdout', `${'x'.repeat(9_999)}\n`.repeat(2_300));
     for (const name of ['0', '1', '2']) writeFileSync(`${directory}/large/log/${name}`, part);
     const logsBeforeRestart = new RemovedLogs(world, log, `${directory}/removed`);

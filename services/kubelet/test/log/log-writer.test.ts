@@ -120,6 +120,7 @@ t.test('a new log writer removes the pipes of a container that exited as the old
   const directory = `${dataDirectory}/pods/p/containers/ended_0`;
   mkdirSync(directory, { recursive: true });
   execFileSync('mkfifo', ['stdout', 'stderr'], { cwd: directory });
+  // A container's shim creates this marker file once the pipes exist.
   appendFileSync(`${directory}/piped`, '');
   await writer.ensureRunning();
   await waitUntilDrained(directory);
@@ -128,6 +129,7 @@ t.test('a new log writer removes the pipes of a container that exited as the old
 
 t.test('a full log is rotated; readers follow, and the oldest files are deleted', async (t) => {
   const { runContainer } = await startWriter(t);
+  // At 100 bytes per line, the output fills one 10 MiB log file and part of a second.
   const lineCount = 130_000;
   const { directory, exited } = runContainer(`seq -f '%099g' ${lineCount}`);
   await exited;

@@ -106,6 +106,8 @@ t.test('the handler supports kubectl logs options, and explains why a log is una
   api.putPod(shellPod('unpulled', 'true', {}, { image: 'absent' }));
   api.putPod(shellPod('calm', 'exec sleep 30'));
   const readLogs = (options: object = {}) => queryLogs(dependenciesOf(kubelet), 'talks', options);
+  // Wait for the first two lines (8 characters). The file `go` then triggers the third line (14 characters in
+  // total).
   while ((await readLogs()).text.length < 8) await world.timers.sleep(50);
   await world.timers.sleep(1_100);
   const [sandbox] = (await kubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'talks');

@@ -10,6 +10,7 @@ const container = {
 };
 
 t.test('probes and restarts continue during an API outage', async (t) => {
+  // This kubelet runs in virtual time, with a fake apiserver and a fake container runtime.
   const kubelet = virtualKubelet();
   const { api, runtime, world, simulation } = kubelet;
   t.teardown(kubelet.stop);
@@ -27,6 +28,7 @@ t.test('probes and restarts continue during an API outage', async (t) => {
     return originalRequest(request);
   };
   const writesBefore = api.writes.length;
+  // `main_1` is the container after its first restart. The probe command `live` fails until then.
   const hasRestarted = () => runtime.calls.some((call) => call.endsWith('start main_1'));
   runtime.execHandlers.set('live', () => ({ exitCode: hasRestarted() ? 0 : 1, output: '', timedOut: false }));
   await kubelet.advanceTime(7_000);

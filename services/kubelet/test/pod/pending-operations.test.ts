@@ -13,6 +13,7 @@ t.test('close() waits for in-flight operations; later operations never start or 
   });
   const failingOperation = operations.run(() => Promise.reject(new Error('no such image')));
   const closePromise = operations.close().then(() => events.push('closed'));
+  // This operation comes after close(), so neither of its two events may be recorded.
   const lateOperation = operations
     .run(async () => events.push('begun after'))
     .then(() => events.push('answered'));

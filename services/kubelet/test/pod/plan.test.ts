@@ -47,6 +47,8 @@ const formatAction = (action: PodAction): string => {
 
 /**
  * Returns the plan as text: `start main 1 after 0`, `check main`, `remove main 0`, `finish main`, `complete`.
+ * Numbers identify runs. `check` probes a running container, `finish` handles a final exit, and `complete`
+ * stops the pod's sidecars.
  */
 function planAsText(
   spec: Partial<PodSpec>,

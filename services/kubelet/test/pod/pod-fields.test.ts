@@ -24,15 +24,18 @@ import { everyFieldPods } from './every-field-pods.js';
 
 /*
  * No field of a pod may be ignored silently. These tests take the fields from the API's schema. A field
- * passes if a running kubelet is seen to read it, if a pod that has it gets a warning Event, or if a
- * table accounts for it. Fields are named TYPE.FIELD.
+ * passes if a running kubelet is seen to read it, if a pod that has it gets a warning Event, or if it is
+ * listed in `handledElsewhere` or `noOpFields`. Fields are named TYPE.FIELD.
  */
 
 const coreTypePrefix = 'io.k8s.api.core.v1.';
 const schedulerFolder = 'services/scheduler/src';
 const admissionFolder = 'services/apiserver/src/admission/plugins';
 
-/** Fields that another component implements, including their subfields, and the file that reads them. */
+/**
+ * Maps each field that another component implements to the file that reads it. An entry also covers the
+ * subfields.
+ */
 const handledElsewhere: Readonly<Record<string, string>> = {
   'PodSpec.affinity': `${schedulerFolder}/framework/pod-info.ts`,
   'PodSpec.automountServiceAccountToken': `${admissionFolder}/token-volume.ts`,
@@ -144,6 +147,9 @@ function fieldName(type: string, field: string): string {
   return `${isShared ? 'Container' : shortTypeName}.${field}`;
 }
 
+/**
+ * Returns the names of all fields nested in `type`, except the subfields that a table above already covers.
+ */
 function collectFields(type: FieldType, fieldNames = new Set<string>()): Set<string> {
   if (type.is === 'list' || type.is === 'map') return collectFields(type.of, fieldNames);
   if (type.is === 'object')
@@ -263,6 +269,8 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   const findUnreadFields = () =>
     [...allFields].filter((name) => !accessedFields.has(name) && !exemptFields.includes(name));
   const deadlineMs = world.clock.monotonicMs() + 10_000;
+  // `everyFieldPods` returns pod specs that together set every field. Every other round changes their
+  // resources, so that the kubelet also reads the resize fields.
   for (let round = 0; findUnreadFields().length > 0 && world.clock.monotonicMs() < deadlineMs; round += 1) {
     for (const [name, spec] of Object.entries(
       everyFieldPods(api, { directory, port, isResized: round % 2 === 1 }),

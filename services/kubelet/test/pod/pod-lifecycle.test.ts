@@ -79,6 +79,7 @@ t.test('a failed init container restarts with back-off; with Never the pod fails
 });
 
 t.test('restartPolicy and the exit code determine the pod phase and the restart count', async (t) => {
+  // Each row has the restart policy, the exit code, the expected phase and the expected restart count.
   const cases = [
     ['Always', '0', 'Running', 1],
     ['Always', '1', 'Running', 1],
@@ -133,9 +134,11 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
   kubelet.stop();
 });
 
-t.test('an exit is recorded even if the first status of the pod is already Failed', async (t) => {
+t.test('a container crash is traced even if the first status of the pod is already Failed', async (t) => {
   const { tracer } = silentTelemetry(createRealWorld({ host: 'test' }), 'kubelet', 'node-1');
+  // A step is an entry in a trace, such as `container.crashed`.
   const recordedSteps = t.capture(tracer, 'recordStep');
+  // The kubelet has the default resources and Kubernetes version, and strict mode is off.
   const kubelet = virtualKubelet(undefined, undefined, false, tracer);
   const originalStart = kubelet.runtime.StartContainer.bind(kubelet.runtime);
   // Delay the start call, so that the container exits before the first status write.
@@ -197,6 +200,7 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
   t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 0, 'one failure is below the threshold');
   await kubelet.advanceTime(6_000);
   t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 1);
+  // A recorded stop call ends with the grace period in milliseconds.
   t.ok(kubelet.runtime.calls.some((line) => line.endsWith('stop main_0 7000')));
   const events = kubelet.events();
   t.ok(events.includes('Unhealthy: Liveness probe failed: no'));

@@ -43,6 +43,7 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   const [sandbox] = (await firstKubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'ends');
   t.ok(sandbox);
   await world.disk.writeFileAtomic(`${sandbox?.directory}/end`, '');
+  // The file `end` makes the container's script exit. The runtime then creates this exit file.
   const exitFile = `${sandbox?.directory}/containers/main_0/exit`;
   while (!(await world.disk.exists(exitFile))) await world.timers.sleep(25);
 
@@ -185,7 +186,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
   });
 });
 
-t.test('a container whose status cannot be read right after its start has not failed', async (t) => {
+t.test('a failed status call right after a container starts does not count as a failed start', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());

@@ -20,7 +20,7 @@ const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
 const nodeResources = { cpu: '2', memory: '1Gi' };
 
-t.test('a resize with enough room is applied without a restart, and the status shows it', async (t) => {
+t.test('a resize that fits on the node is applied without a restart, and the status shows it', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
   kubelet.addPod('web', specWithRequests('500m'));
   await kubelet.advanceTime(1_000);

@@ -1,3 +1,5 @@
+// Tests the process runtime with a container whose command exits immediately.
+
 import { rm } from 'node:fs/promises';
 import t from 'tap';
 import { LogWriterProcess, stopLogWriter } from '../../src/runtime/log-writer.js';
@@ -18,7 +20,8 @@ t.test('the exit code is reported even if the process exits before the runtime l
     while (process !== undefined && (await isAlive(process))) await world.timers.sleep(5);
     return undefined;
   };
-  // Start the log writer in the real world. The test's wrapped world would wait for it to exit.
+  // The log writer is a long-running process that copies container output to files. It is started with the
+  // unmodified `world`, because the lookup above would wait for it to exit.
   const dataDirectory = `${directory}/node`;
   await new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath }).ensureRunning();
   const runtime = await ProcessRuntime.open({

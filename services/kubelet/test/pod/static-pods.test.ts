@@ -223,6 +223,8 @@ t.test(
   async (t) => {
     const { options, writeManifest, advance, warnings } = await setUp();
     await writeManifest('web.yaml', manifestWithImage('web, envFrom: [{ secretRef: { name: a } }]'));
+    // `isStrict` means that the user chose the Kubernetes version. Every read logs one warning, so
+    // `warningCount` is cumulative.
     for (const [minor, isStrict, pods, warningCount] of [
       [34, false, 1, 1],
       [34, true, 0, 2],

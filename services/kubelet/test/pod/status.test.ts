@@ -44,6 +44,10 @@ function makeContainerRun(name: string, attempt: number, exitCode?: number): Con
 }
 
 const startedAndReady: Partial<ContainerView> = { started: true, ready: true };
+/**
+ * Computes the pod status at second 30. `views` maps each container name to the kubelet's state for it: its
+ * runs (newest first) and probe results.
+ */
 function computeStatus(
   inputPod: Pod,
   views: Readonly<Record<string, Partial<ContainerView>>>,
@@ -64,7 +68,7 @@ function computeStatus(
   });
 }
 
-/** Formats one line per condition: `Ready=False ContainersNotReady: containers with unready status: [c]`. */
+/** Formats one line per condition: `Ready=False ContainersNotReady (containers with unready status: [c])`. */
 const conditionLines = ({ conditions = [] }: PodStatus) =>
   conditions.map(({ type, status: value, reason, message }) =>
     [`${type}=${value}`, reason, message === undefined ? undefined : `(${message})`]
@@ -205,6 +209,7 @@ t.test('the status of a container whose image is missing', async (t) => {
 
 t.test('the status of exited containers depends on the restart policy', async (t) => {
   const cases = [
+    // Each row has the restart policy, the exit code, the expected phase and the expected conditions.
     ['Never', 0, 'Succeeded', finishedConditions('PodCompleted')],
     ['OnFailure', 0, 'Succeeded', finishedConditions('PodCompleted')],
     ['Never', 3, 'Failed', finishedConditions('PodFailed')],

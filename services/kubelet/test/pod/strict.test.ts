@@ -18,9 +18,12 @@ t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
   ];
   kubelet.addPod('web', { containers });
   await kubelet.advanceTime(25_000);
+  // The fake runtime records each call as a line that begins with its time. `a_0` is the first run of
+  // container `a`.
   const callTimesMs = (text: string) =>
     kubelet.runtime.calls.filter((call) => call.endsWith(text)).map((call) => Number.parseFloat(call));
   const [startMs = 0] = callTimesMs('start a_0');
+  // Returns the times at which a probe ran, in seconds since the container started, rounded to half a second.
   const secondsAfterStart = (name: string) =>
     callTimesMs(name).map((atMs) => Math.round((atMs - startMs) / 500) / 2);
   t.strictSame(['ready', 'live', 'delayed'].map(secondsAfterStart), [[0.5, 1.5, 11.5, 21.5], [10, 20], [20]]);

@@ -53,6 +53,10 @@ class FakeSources implements EnvSources {
   }
 }
 
+/**
+ * Creates a pod directory and fake API objects. The returned `mount` sets up one volume of a pod and returns
+ * its host path.
+ */
 async function setUp(t: { teardown(run: () => unknown): void }) {
   const directory = await mkdtemp(`${tmpdir()}/kubelab-volumes-`);
   t.teardown(() => rm(directory, { recursive: true, force: true }));
@@ -375,6 +379,7 @@ t.test(
       volumes: [{ name: 'v', hostPath: { path: '/var/log' } }],
     });
     const logs = new NodeLogs();
+    // A container's log is a directory of numbered files. Each rotation adds the next number.
     for (const logSegment of ['9', '10']) {
       await writeFile(`${logPath}/${logSegment}`, logSegment);
       await logs.update([collectorPod], [sandbox], [run]);
@@ -387,6 +392,7 @@ t.test(
     t.strictSame(await readVarLog('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
     t.strictSame(await readVarLog(''), ['containers/', 'pods/']);
     t.equal(await readVarLog('pods/default_web'), undefined);
+    // The endpoint returns only the end of a large log, beginning at a complete line.
     await writeFile(`${logPath}/11`, `${'x'.repeat(8 * 2 ** 20)}\nlast\n`);
     t.strictSame([...((await readVarLog('pods/default_web_u/main/3.log')) ?? [])], [...toBytes('last\n')]);
   },
@@ -408,6 +414,8 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
     name: 'c',
     volumeMounts: [{ name: 'v', mountPath: '/m', ...overrides }],
   });
+  // Resolves a container's mount of the volume `v`, whose host path is /host, with POD=web in the
+  // environment.
   const mountsFor = (overrides: object, volume: object = { emptyDir: {} }) =>
     mountsOf(mount(overrides), [{ name: 'v', ...volume }], new Map([['v', '/host']]), { POD: 'web' });
   for (const volume of [{ configMap: {} }, { secret: {} }, { downwardAPI: {} }, { projected: {} }])

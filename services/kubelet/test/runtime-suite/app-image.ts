@@ -15,7 +15,8 @@ const netBindServiceXattr = Buffer.from(Uint32Array.of(0x02000001, 1 << 10, 0, 0
  */
 export function writeAppImage(directory: string): void {
   const programs = ['sh', 'cat', 'id', 'sleep', 'touch', 'tty'].map((name) => `/bin/${name}`);
-  // Tar entries. Type 5 is a directory, and type 2 is a symlink.
+  // Tar entries. Type 5 is a directory, and type 2 is a symlink. `able-cat` is a copy of cat with the
+  // NET_BIND_SERVICE file capability.
   const members = [
     { name: 'data/', type: '5', mode: 0o777 },
     { name: 'data/seed', text: 'of the image\n' },

@@ -27,6 +27,10 @@ const networkOf = (runtime: RuntimeUnderTest, subnetOctet: number) =>
 const timeoutMs = 90_000;
 const restartBackoffMs = 600;
 
+/**
+ * `process` runs containers as plain host processes, `namespace` isolates them with Linux namespaces, and
+ * `cri` uses containerd.
+ */
 export type RuntimeUnderTest = 'process' | 'namespace' | 'cri';
 type RuntimeFactory = (
   directory: string,
@@ -98,6 +102,7 @@ export class TestNode {
   static async start(runtimeName: RuntimeUnderTest, ociRuntime?: OciRuntimeName): Promise<TestNode> {
     const directory = freshDirectory();
     const api = new PodApi();
+    // Defines two test images. The runtime replaces the NODE placeholder with the path of Node.js.
     for (const [image, entrypoint] of [
       ['node', [['$', '{NODE}'].join('')]],
       ['greeting', ['sh', '-c', 'echo "image: $GREETING $0 $*"']],
@@ -156,7 +161,7 @@ export class TestNode {
       return this.kubelet.destroy().finally(async () => (await containerd)?.stop());
     }
     await this.kubelet.stop();
-    await world.timers.sleep(500); // Gives workers time to finish their current pod.
+    await world.timers.sleep(500); // Lets running pod syncs finish.
     await tearDownNamespaceNode(world, `${this.directory}/node`);
     await stopLogWriter(world, `${this.directory}/node`);
     await world.disk.remove(this.directory);
@@ -295,8 +300,8 @@ export class TestPod {
   }
 
   /**
-   * Deletes the pod like `kubectl delete`, with a grace period. Resolves with its last
-   * status when it no longer exists.
+   * Deletes the pod like `kubectl delete`, with a grace period. Resolves with the last reported container
+   * statuses once the pod is gone.
    */
   async delete(graceSeconds = 2): Promise<PodContainerStatus[]> {
     const { pod } = this;

@@ -25,13 +25,16 @@ else {
     const linkLocalLines = /^.*\bfe80::.*\n?/gm;
     const dumpNetwork = async () =>
       (await runScript(machine.world, listNetworkScript)).replace(linkLocalLines, '');
+    // `networkOf` returns the pod network of node 1, named kl-00000001, with pod CIDR 10.94.1.0/24 and the
+    // given Service CIDR.
     const network = { ...networkOf(1, '10.95.0.0/16'), ipv6Cidr: 'fd00:0:0:1::/64' };
     await setUpPodNetwork(machine.world, network);
     for (const table of ['ip kubelab_10.94.1.0', 'ip6 kubelab_10.94.1.0', 'ip kube-proxy_10.94.1.1'])
       await runScript(machine.world, `nft add table ${table}`);
     const initialDump = await dumpNetwork();
     t.match(initialDump, /kl-00000001-out/);
-    // Clean up an old cluster whose data folder has survived a crash of the machine.
+    // Remove the network of an old cluster, which has the same addresses but another name. Its data folder
+    // has survived a crash of the machine.
     await removePodNetwork(machine.world, { ...network, name: 'kl-0000000f' });
     t.equal(await dumpNetwork(), initialDump);
     await removePodNetwork(machine.world, network);

@@ -24,6 +24,7 @@ import { scriptContainer, TestNode, TestPod, world } from './harness.js';
 import { tarArchive } from './tar-archive.js';
 
 const missingPrerequisites = await findNamespaceRuntimeProblems(world);
+/** Tar entry type 1 is a hard link, and type 2 is a symlink. */
 const baseLayer = tarArchive([
   { name: 'large', text: 'x'.repeat(1_100_000) },
   { name: 'data/owned', text: 'a', pax: { uid: '70', 'SCHILY.xattr.user.a': 'b' } },
@@ -85,6 +86,10 @@ function testWithCache(
 
 /** Deletes the blob of the base layer, so that the layer can only come from the cache. */
 const removeBaseBlob = (store: ImageStore): void => rmSync(store.blobPath(digestOf(baseLayer)));
+/**
+ * Returns the text of /app, the uid of /data/owned (70 in `baseLayer`), and whether the file that `topLayer`
+ * deletes exists.
+ */
 const inspectRootfs = (root: string) => [
   readFileSync(`${root}/app`, 'utf8'),
   statSync(`${root}/data/owned`).uid,

@@ -1,3 +1,6 @@
+// Tests pulling, unpacking and garbage collection in the image store that all nodes of a machine share. The
+// second argument of `pull` is the registry credentials.
+
 import { randomBytes } from 'node:crypto';
 import {
   existsSync,
@@ -65,6 +68,7 @@ t.test('all nodes of a machine share images', async (t) => {
       nodeB.pull(appImage, undefined),
     ]);
     t.equal(imageOnA.rootfs, imageOnB.rootfs);
+    // The three blobs are the image configuration and two layers.
     t.equal(registry.countRequests(/GET .*blobs/), 3);
     t.equal(readFileSync(`${imageOnA.rootfs}/etc/name`, 'utf8'), 'app');
     t.strictSame(await nodeB.findLocal(appImage), imageOnA);
@@ -91,6 +95,8 @@ t.test('all nodes of a machine share images', async (t) => {
     const upperLayer = gzipLayer({ name: 'upper', text: upperContent.toString('latin1') });
     registry.addImage('slow', 'latest', [lowerLayer, upperLayer]);
     const unpackedCountBefore = countUnpacked();
+    // The registry holds back the upper layer until the lower layer is unpacked. Returning true suppresses
+    // the normal response.
     registry.intercept = ({ url }, response) => {
       if (!url?.endsWith(digestOf(upperLayer))) return false;
       const pollTimer = setInterval(() => {
@@ -157,6 +163,8 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('a built-in stand-in image is used only if the registry is unreachable', async (t) => {
+    // A stand-in is a local substitute that kubelab ships for a public image, such as busybox. `unreachable`
+    // in a pull result is the registry error that caused the fallback.
     const certsDirectory = join(directory, 'certs.d');
     const setHosts = (text: string) => writeFileSync(join(certsDirectory, 'docker.io/hosts.toml'), text);
     mkdirSync(join(certsDirectory, 'docker.io'), { recursive: true });

@@ -42,7 +42,7 @@ interface UnpackLimits {
   readonly bytes?: number;
 }
 
-/** Unpacks an image with these layers and returns its folder. */
+/** Unpacks an image with these layers. Every other layer is gzipped, to cover both formats. */
 async function unpack(
   layers: readonly (readonly TarMember[])[],
   { entries = 100, bytes = 10_000 }: UnpackLimits = {},
@@ -112,6 +112,7 @@ testWithNamespaces('links in an image cannot redirect writes outside its rootfs'
 testWithNamespaces(
   'device nodes are left out; pipes, hard links, modes and file capabilities are kept',
   async (t) => {
+    // These bytes encode the file capability cap_net_bind_service=ep.
     const capabilityXattr =
       '\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00';
     const { root, readText } = await unpack([

@@ -72,6 +72,7 @@ const noResources = { processes: [], interfaces: [], mounts: [], groups: [] };
 t.test('the namespace runtime: images, networking, mount safety, restarts and cleanup', async (t) => {
   const missing = await findNamespaceRuntimeProblems(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
+  // `built-in` selects kubelab's OCI runtime instead of runc or crun.
   const node = await TestNode.start('namespace', 'built-in');
   t.teardown(() => node.destroy());
   process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
@@ -172,7 +173,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       'nsenter',
       nsenterArgs(podPid, process.execPath, '-e', clientScript),
     );
-    t.equal(stdout, '198.51.100.1', 'the neighbour sees the address of the machine');
+    t.equal(stdout, '198.51.100.1', 'the external peer sees the address of the machine');
   });
 
   await t.test(
@@ -234,6 +235,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       { mountPath: '/etc/localtime', subPath: 'name' },
       { mountPath: `${parentSegments}/inside` },
     );
+    // Both files contain the pod's name, `paths`.
     t.equal(await pod.output(), 'pathspaths');
     const rootMountPod = createPodWithMounts('at-root', { mountPath: '/' });
     await rootMountPod.until('refused', () =>
@@ -385,6 +387,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
 
   await t.test('the error says why the limits of a cgroup cannot be set', async (t) => {
     const cgroups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
+    // A string result is the reason why cgroups are unavailable.
     if (typeof cgroups === 'string') return skipCgroupTests(t, cgroups);
     t.teardown(() => cgroups.removeAll());
     // The kernel refuses periods below a millisecond.
@@ -425,6 +428,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     const oldProcesses = await Promise.all(
       ['pause', 'containers/main_0/init'].map((name) => readRecordedProcess(world, `${folder}/${name}`)),
     );
+    // Removes the files that an older kubelab did not write.
     for (const name of ['pause.plan', 'containers/main_0/config.json']) rmSync(`${folder}/${name}`);
     await node.restart();
     await pod.until('another run', () => pod.status()?.restartCount === 1 && pod.status()?.ready);

@@ -1,5 +1,6 @@
 // Tests NetworkPolicy enforcement with real packets. Pods a, b and c run in each of the namespaces x, y and
-// z, and every connection is compared with the verdict of `allowed`.
+// z, and every connection is compared with the result of `allowed`, which evaluates the same policies in
+// memory.
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -161,7 +162,7 @@ async function startPod(address: string, connectPod: (pid: number) => Promise<vo
     },
   );
   assert.ok(child.stdout && child.stdin && child.pid !== undefined);
-  await once(child.stdout, 'data'); // The prober has entered its namespace.
+  await once(child.stdout, 'data'); // The shell has entered the namespace, and waits for a line of input before it starts the prober.
   await connectPod(child.pid);
   child.stdin.write(`${address}\n`);
   await once(child, 'message');
@@ -251,6 +252,7 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
   });
 
   await t.test('traffic to a new pod is blocked until its policies are known', async (t) => {
+    // The client is y/a and the new pod is z/a. No policy selects either pod.
     const [clientPod, newPod] = [pods[3], pods[6]];
     const child = probers[3];
     assert.ok(clientPod && newPod && child);

@@ -95,6 +95,7 @@ async function startSharedMachine(t: Test) {
   for (const network of networks) await setUpPodNetwork(machine.world, network);
   // kube-proxy sets the IPv6 addresses of Services on an interface (services/kube-proxy/src/addresses.ts).
   await runScript(machine.world, 'ip addr add "$1/128" dev lo nodad', [ipv6.clusterIp]);
+  // The last argument is the last octet of the pod's IP address.
   const [a, b, c] = await Promise.all([
     startPod(machine, networks[0], 11),
     startPod(machine, networks[0], 12),
@@ -197,7 +198,7 @@ async function testFamily(t: Test, lab: SharedMachine, addresses: FamilyAddresse
       t.equal(
         await expectResponses({ from: b, to: serviceAddress }, expectedResponses(fromIpv4(ipB)), options),
         'all',
-        'a pod',
+        "the client is a pod",
       );
       t.equal(
         await expectResponses(
@@ -384,8 +385,8 @@ async function testTwoMachines(t: Test): Promise<void> {
 }
 
 /**
- * Tests that NetworkPolicies apply to connections from a node to a pod on another node. Only a node's local
- * pods are always reachable from it.
+ * Tests that NetworkPolicies apply to connections from a node to a pod on another node. Only connections from
+ * a node to its local pods bypass the policies.
  */
 async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
   await runScript(host.world, 'ip addr add 10.95.0.1/32 dev lo'); // As kube-proxy does (addresses.ts).

@@ -7,8 +7,9 @@ const neverRestart = { restartPolicy: 'Never' };
 const createTestPod = TestPod.create;
 
 /**
- * Tests of what the node provides to a pod: memory-backed volumes, hostnames, pod logs under /var/log, and a
- * view of another container's processes.
+ * Runtime suite cases (`unsupportedBy` lists the runtimes that skip a case) for the features that the node
+ * provides to a pod: memory-backed volumes, hostnames, pod logs under /var/log, and a view of another
+ * container's processes.
  */
 export const nodeFacilities: readonly Behaviour[] = [
   {
@@ -37,6 +38,7 @@ export const nodeFacilities: readonly Behaviour[] = [
         runWithMemoryVolume('volume', { sizeLimit: '100Mi' }, {}),
         runWithMemoryVolume('pod', {}, { memory: '64Mi' }),
       ]);
+      // Each pod prints the group of a new file, and the volume size in MiB.
       assert.deepEqual(outputs, ['2000\n100\n', '2000\n64\n']);
       await node.deletePods();
       const isMounted = async () =>

@@ -71,6 +71,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   t.strictSame(await probePods(podA, [podB, podC], { isKept: true }), [true, true]);
 
   const delayMs = 150;
+  // Three overlapping faults each add a third of the delay. A round trip is delayed in both directions.
   const thirdOfDelay = { ...selectors, delayMs: delayMs / 3 };
   await setFaults(
     { id: 'd1', fault: { kind: 'podDelay', ...thirdOfDelay } },

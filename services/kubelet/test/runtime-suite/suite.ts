@@ -85,6 +85,10 @@ export async function runNamespaceSuite(t: Test, ociRuntime: OciRuntimeName): Pr
   t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
 }
 
+/**
+ * Runs a test case. If the node's runtime is expected to reject the pod, waits for the rejection event
+ * instead.
+ */
 async function verifyBehaviour(behaviour: Behaviour, node: TestNode): Promise<void> {
   const rejectionPattern = behaviour.rejectedBy?.[node.runtimeName];
   const { sinceContainerd } = behaviour;

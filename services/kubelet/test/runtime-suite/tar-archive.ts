@@ -32,7 +32,8 @@ function encodeMember({ name, type = '0', text = '', target = '', mode = 0o755, 
   const data = Buffer.from(text, 'latin1');
   const header = Buffer.alloc(512);
   const toOctalField = (value: number, digits: number) => `${value.toString(8).padStart(digits, '0')}\0`;
-  // The fields of a ustar header, by byte offset. The checksum at offset 148 is filled in below.
+  // The fields of a ustar header, by byte offset: name, mode, uid, gid, size, mtime, checksum, type, link
+  // target, magic, and device major and minor. The checksum at offset 148 is filled in below.
   const fields: [number, string][] = [
     [0, name],
     [100, toOctalField(mode, 7)],

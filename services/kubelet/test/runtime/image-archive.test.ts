@@ -51,6 +51,8 @@ t.test('entries are parsed correctly for any chunk size', async (t) => {
 
 t.test('an archive may end right after the data of its last file', async (t) => {
   const archive = tarArchive([{ name: 'a', text: 'abc' }]);
+  // The data ends at byte 515: a 512-byte header and 3 bytes of text. The parser restores the padding up to
+  // byte 1024.
   for (const bytes of [515, 600, 1024, 1100])
     t.strictSame(
       (await parseArchive(archive.subarray(0, bytes))).outputBytes,

@@ -63,6 +63,8 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
 
 t.test('a built-in stand-in image is used only after a pull was tried, and an event says so', async (t) => {
   const kubelet = virtualKubelet();
+  // A stand-in is a substitute for a public image that uses the host's programs. `unreachable` is the
+  // registry error that caused a fallback.
   const standInImage = { entrypoint: [], env: {}, workingDir: '', isStandIn: true };
   kubelet.runtime.ImageStatus = async () => standInImage;
   Object.assign(kubelet.runtime, {
@@ -174,6 +176,7 @@ t.test('durations are printed in Go format', async (t) => {
 t.test('a cached private image needs credentials if the user chose Kubernetes 1.35 or later', async (t) => {
   const auth = { username: 'ann', password: 'p' };
   const data = { '.dockerconfigjson': btoa(JSON.stringify({ auths: { 'r.io': auth } })) };
+  // `isStrict` means that the user chose the Kubernetes version explicitly.
   for (const [minor, isStrict, runsWithoutSecret, expectsWarning] of [
     [34, true, true, false],
     [35, false, true, true],

@@ -24,9 +24,13 @@ t.test('a truncated usage record is rewritten', async (t) => {
 
 t.test('garbage collection keeps an image that a container on another node uses', async (t) => {
   const store = new ImageStore(world, `${directory}/shared`);
+  // `separateNode` names a node that shares the image store, but cannot see the container directories of
+  // other nodes.
   const imagesOnNode = (separateNode: string) =>
     new UnpackedImages(world, { store, toolsDirectory: directory, separateNode });
   const rootfs = await imagesOnNode('node-1').ensureRootfs([]);
+  // The container directory does not exist, but only node-1 can conclude from this that the container is
+  // gone.
   await imagesOnNode('node-1').markInUse(rootfs, `${directory}/container-of-node-1`);
   await imagesOnNode('node-2').collectGarbage([], { includesLayouts: true });
   t.ok(await world.disk.exists(rootfs));

@@ -51,6 +51,7 @@ t.test('the securityContext of a container overrides that of the pod', async (t)
     securityContext: { runAsUser: 2 },
   });
   t.match(securityContext, { runAsUser: 2, runAsNonRoot: true, supplementalGroups: [9], noNewPrivs: false });
+  // The hostname is truncated to 63 characters, and then loses its trailing dot.
   t.equal(toLinuxSandboxConfig(shellPod(`${'a'.repeat(62)}.b`, 'true')).hostname, 'a'.repeat(62));
 });
 
@@ -164,6 +165,7 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
   t.equal(findUserNamespaceProblem(makeSandboxConfig({ hostUsers: true }), 1), undefined);
   t.match(findUserNamespaceProblem(makeSandboxConfig({ hostPID: true }), fullIdCount), /cannot be combined/);
   t.match(findUserNamespaceProblem(makeSandboxConfig({}, true), fullIdCount), /cannot be combined/);
+  // The last two octets of the pod IP give the range number: 1 * 256 + 2 = 258.
   t.equal(firstHostIdOf({ ...makeSandboxConfig({}), ip: '10.244.1.2' }), 258 * 65_536);
   t.equal(firstHostIdOf({ ...makeSandboxConfig({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
 });
@@ -192,6 +194,7 @@ t.test('an ordinary user has a copy of /etc without its private files', async (t
       encoding: 'utf8',
     },
   );
+  // The shell prints `made` only if the user namespace could be created.
   if (!stderr.includes('made'))
     return void t.pass(t.name, { skip: `needs user namespaces: ${stderr.trim()}` });
   t.equal(status, 0, stderr);

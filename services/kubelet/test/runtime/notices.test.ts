@@ -1,5 +1,5 @@
 // Tests `StartupNotices`, which collects the progress messages that a starting process writes to file
-// descriptor 3, one per line.
+// descriptor 3, one per line. The constructor takes the final message, after which the pipe is closed.
 
 import assert from 'node:assert/strict';
 import t from 'tap';

@@ -80,6 +80,8 @@ t.test('a container joins the Linux namespaces of its pod', async (t) => {
     makeOciSpec({ sandbox: makeSandbox(spec), ...overrides })
       .linux.namespaces.map(({ type, path }) => path ?? type)
       .join(' ');
+  // PID 7 is the pod's pause process. A path joins an existing namespace, and a bare type creates a new
+  // namespace.
   const podNamespaces = '/proc/7/ns/net /proc/7/ns/uts /proc/7/ns/ipc';
   t.equal(namespacesFor({}), `mount cgroup pid ${podNamespaces}`);
   t.equal(namespacesFor({}, { targetPid: 9 }), `mount cgroup /proc/9/ns/pid ${podNamespaces}`);
@@ -88,6 +90,7 @@ t.test('a container joins the Linux namespaces of its pod', async (t) => {
     `mount cgroup /proc/7/ns/pid_for_children ${podNamespaces}`,
   );
   t.equal(namespacesFor({ hostNetwork: true, hostPID: true, hostIPC: true }), 'mount cgroup');
+  // The pause process holds the pod's user namespace open as file descriptor 10.
   t.equal(namespacesFor({ hostUsers: false }), `mount cgroup pid ${podNamespaces} /proc/7/fd/10`);
 });
 
@@ -104,6 +107,7 @@ t.test('terminals belong to the group tty, unless the mapped GID is too high for
     makeOciSpec({ sandbox: { ...makeSandbox({ hostUsers: false }), ip } })
       .mounts.find(({ type }) => type === 'devpts')
       ?.options.filter((option) => option.startsWith('gid='));
+  // The last two octets of the pod IP select a range of 65,536 host IDs. The group tty has GID 5.
   t.strictSame(devptsGidOptions('10.64.127.255'), [`gid=${2 ** 31 - 65_536 + 5}`]);
   t.strictSame(devptsGidOptions('10.64.128.2'), []);
 });
@@ -174,6 +178,7 @@ t.test('sysctls that affect the host are rejected, and pod sysctls override the 
     sandboxWithSysctl('vm.swappiness'),
   ])
     t.match(findSysctlProblem(pod), /forbidden sysctl/);
+  // The second argument is the number of available group IDs, which limits ping_group_range.
   t.strictSame(sysctlsOf(sandboxWithSysctl(portStartSysctl), 65_537), [
     ['net/ipv4/ip_unprivileged_port_start', '5'],
     ['net/ipv4/ping_group_range', '0 65536'],

@@ -98,6 +98,7 @@ async function startDnsServer(t: { teardown(after: () => void): void }, knownNam
     headerAndQuestion.writeUInt16BE(isFound ? 0x8180 : 0x8183, 2);
     headerAndQuestion.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);
     headerAndQuestion.writeUInt32BE(0, 8);
+    // This A record maps the queried name to 127.0.0.77, with a TTL of 5 s.
     const answerRecord = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 127, 0, 0, 77]);
     socket.send(
       isFound ? Buffer.concat([headerAndQuestion, answerRecord]) : headerAndQuestion,

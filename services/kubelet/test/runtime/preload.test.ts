@@ -22,6 +22,7 @@ t.test('connections to pods and Services use the pod IP as their source address'
   t.teardown(() => server.close());
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
+  // The targets are a Service IP, a pod IP, localhost, and a Service IP with an explicit source address.
   const targets = [
     `127.96.9.9:${port}`,
     `127.64.9.3:${port}`,

@@ -56,6 +56,7 @@ const runInMountNamespace = async (text: string) => {
 
 t.test('volumes are not deleted with the folders in which their subPaths are mounted', async (t) => {
   const volume = { folder: { a: 'kept', large: 'x'.repeat(1_000_000) }, file: 'kept' };
+  // `no de` is the node's data directory. The space tests paths that the mount table escapes.
   const directory = t.testdir({ volume, 'no de': {} });
   const canMount = await runUnshared('mount', '--bind', directory, directory).then(
     () => true,
@@ -153,6 +154,8 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
   t.equal((await runtime.status()).problem, 'NetworkReady: no plugin');
   await runtime.RunPodSandbox(pod);
   const cases = [
+    // Each row has the driver that the runtime reports, containerd's SystemdCgroup option, and the expected
+    // cgroup parent.
     ['SYSTEMD', false, '/kubelab.slice'],
     ['CGROUPFS', true, '/k8s.io'],
     [undefined, true, '/kubelab.slice'],
@@ -324,6 +327,7 @@ t.test('on a full disk, unused images are removed, the least recently used first
     runtime.close();
     stopServer();
   });
+  // The callback reports whether the disk is full.
   await runtime.CollectImages(async () => true);
   t.strictSame(removalAttempts, [], 'all images are too new');
   nowMs = 300_000;
@@ -352,7 +356,7 @@ t.test('a node whose runtime was removed can be ended, with a message', async (t
   );
 });
 
-t.test('a pod that the runtime cannot measure does not hide the traffic of the others', async (t) => {
+t.test('sandbox stats are requested by pod UID, and fail if no pod can be measured', async (t) => {
   const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   const socket = `${directory}/socket`;
   let uidWithStats = pod.uid;

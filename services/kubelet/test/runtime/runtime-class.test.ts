@@ -1,3 +1,6 @@
+// Tests RuntimeClass handlers. The process runtime runs containers as plain host processes, and the namespace
+// runtime isolates them with Linux namespaces. The handler '' is the node's default.
+
 import { readlinkSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { RuntimeName } from '@kubelab/topology';
@@ -112,7 +115,7 @@ async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void>
   }
 }
 
-t.test('a namespace runtime node runs pods with the handler `process` as host processes', async (t) => {
+t.test('a node with the namespace runtime runs pods with the handler `process` as host processes', async (t) => {
   const missing = await findNamespaceRuntimeProblems(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const directory = freshDirectory();

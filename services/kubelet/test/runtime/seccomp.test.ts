@@ -53,12 +53,15 @@ t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability
     assert.equal(runFilter(adminFilter, name), allowAction, name);
   assert.equal(runFilter(adminFilter, 'keyctl'), errno + 1);
   assert.equal(runFilter(defaultFilter, 'clone3'), errno + 38);
+  // In the clone flags, 0x11 is SIGCHLD, and 0x10000000 is CLONE_NEWUSER.
   assert.equal(runFilter(defaultFilter, 'clone', [0x11n]), allowAction);
   assert.equal(runFilter(defaultFilter, 'clone', [0x10000011n]), errno + 1, 'a user namespace');
+  // Address family 2 is AF_INET. AF_ALG (38) and AF_VSOCK (40) are blocked, but the adjacent numbers are not.
   assert.equal(runFilter(defaultFilter, 'socket', [2n]), allowAction);
   for (const family of [38n, 40n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), errno + 1);
   for (const family of [39n, 41n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), allowAction);
   assert.equal(runFilter(defaultFilter, '452'), allowAction, 'fchmodat2');
+  // 0xffffffff only queries the personality. 0x400000 sets READ_IMPLIES_EXEC.
   assert.equal(runFilter(defaultFilter, 'personality', [0xffffffffn]), allowAction);
   assert.equal(runFilter(defaultFilter, 'personality', [0x400000n]), errno + 38);
   assert.equal(runFilter(defaultFilter, '9999'), errno + 38, 'a call of a later kernel');
@@ -91,6 +94,7 @@ t.test('each operator compares all 64 bits of an argument', async () => {
     const conditionUnderTest = { index: 1, op, value: Number(largeValue), valueTwo: 4 };
     const args = [{ index: 0, op: 'SCMP_CMP_EQ', value: 7 }, conditionUnderTest];
     const syscalls = [{ names: ['read', 'of_a_later_kernel'], action: 'SCMP_ACT_ALLOW', args }];
+    // A call that matches no rule gets the action 0x80000000, SECCOMP_RET_KILL_PROCESS.
     const program = compileProfile({ defaultAction: 'SCMP_ACT_KILL_PROCESS', syscalls }, syscallTables);
     for (const value of [
       0n,

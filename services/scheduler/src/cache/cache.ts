@@ -15,10 +15,11 @@ interface CachedPod {
 }
 
 /**
- * The scheduler's view of the nodes and their pods. When the scheduler picks a node, it assumes the pod there
- * (`assume`), so that the pod's resources count before the binding completes. The assumption ends when the
- * watch reports the bound pod (`putPod`), the binding fails (`forget`), or the watch event does not arrive in
- * time (`expire`). `takeChangedNodes` returns the nodes that changed since its last call.
+ * The scheduler's view of the nodes and their pods. When the scheduler picks a node, it optimistically adds
+ * the pod to that node (`assume`), so that the pod's resources count before the binding completes. The
+ * assumption ends when the watch reports the bound pod (`putPod`), the binding fails (`forget`), or the watch
+ * event does not arrive in time (`expire`). `takeChangedNodes` returns the nodes that changed since its last
+ * call.
  */
 export class SchedulerCache {
   readonly #nodes = new Map<string, NodeInfo>();

@@ -20,8 +20,8 @@ interface CachedCounts {
 
 /**
  * The data of one scheduling cycle: copies of the cache's nodes, which do not change during the cycle. Before
- * each cycle, only nodes with a new generation are copied. The order of nodes alternates between zones, so
- * that a sample of them (percentageOfNodesToScore) contains all zones.
+ * each cycle, only nodes with a new generation are copied. The node order alternates between zones, so that a
+ * sample of consecutive nodes (percentageOfNodesToScore) contains all zones.
  */
 export class Snapshot {
   readonly #nodesByName = new Map<string, NodeInfo>();
@@ -89,6 +89,7 @@ export class Snapshot {
       cached.counts.updateNode(name, this.#nodesByName.get(name));
     }
     cached.position = logEnd;
+    // Reinserting the entry marks it as the most recently used.
     this.#countsByQuery.delete(query.key);
     this.#countsByQuery.set(query.key, cached);
     if (this.#countsByQuery.size > cachedQueriesMax) {

@@ -32,6 +32,8 @@ export class TermIndex {
     const countAfter = newNode?.podsWithAffinity ?? 0;
     if (countBefore === 0 && countAfter === 0) return;
     const sameLabels = oldNode?.labels === newNode?.labels;
+    // Pods at the start of both lists need no recount, unless the node's labels (and thus its domains)
+    // changed.
     const unchangedPodCount = sameLabels ? commonPrefixLength(oldNode?.pods ?? [], newNode?.pods ?? []) : 0;
     if (oldNode !== undefined) this.#adjustCounts(oldNode, unchangedPodCount, -1);
     if (newNode !== undefined) this.#adjustCounts(newNode, unchangedPodCount, 1);

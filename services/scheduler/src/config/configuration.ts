@@ -21,6 +21,7 @@ interface PluginSet {
   readonly disabled: readonly string[];
 }
 
+/** One scheduler profile. `args` holds the unparsed `pluginConfig` arguments by plugin name. */
 interface ProfileConfiguration {
   readonly schedulerName: string;
   readonly percentageOfNodesToScore: number | undefined;
@@ -143,7 +144,10 @@ function parsePluginName(reader: ConfigReader): string {
 
 const emptyPluginSet: PluginSet = { enabled: [], disabled: [] };
 
-/** Creates the plugins and assigns them to the extension points of the configuration. Throws ConfigError. */
+/**
+ * Creates the plugins and assigns them to the configured extension points. `handle` gives plugins access to
+ * the scheduler. Throws ConfigError.
+ */
 export function createProfile(configuration: ProfileConfiguration, handle: Handle): Profile {
   const { schedulerName, percentageOfNodesToScore, plugins: pluginSets, args } = configuration;
   const instances = new Map<string, Plugin>();

@@ -53,6 +53,9 @@ export class AssumedAllocations {
     return new Set(exclusiveResults.map(({ driver, pool, device }) => `${driver}/${pool}/${device}`));
   }
 
+  /**
+   * Drops the assumed allocations that the informer has now reported, and those whose claim no longer exists.
+   */
   #dropObserved(): void {
     for (const [uid, { claimKey, version }] of this.#byUid) {
       const observedMetadata = this.#claims.get(claimKey)?.metadata;

@@ -17,6 +17,10 @@ const stepsMax = 20_000;
 /** The search also gives up beyond this many devices for one pod, because it recurses for each device. */
 const podDevicesMax = 512;
 
+/**
+ * A device from a ResourceSlice, and the `alternative` that it satisfies: a request, or one subrequest of
+ * `firstAvailable`.
+ */
 export interface DeviceChoice {
   readonly alternative: Alternative;
   readonly offeredDevice: OfferedDevice;
@@ -68,6 +72,7 @@ export class DeviceSearch {
         );
   }
 
+  /** Chooses devices for the request at `index` and all later requests. Returns whether that succeeded. */
   #fulfilFrom(index: number): boolean {
     const request = this.#requests[index];
     if (request === undefined) return true;

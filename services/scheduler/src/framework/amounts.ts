@@ -102,9 +102,9 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
 }
 
 /**
- * Returns the requests of a pod: the sum of its containers and sidecars, or the peak during
- * its init containers if that is higher (KEP-753). Pod-level requests replace this sum
- * (KEP-2837). The pod's overhead is added.
+ * Returns the requests of a pod: the sum of its containers and sidecars, or the peak during its init
+ * containers if that is higher (KEP-753). Pod-level requests replace this sum (KEP-2837). The pod's overhead
+ * is added. With `withDefaults`, containers without CPU or memory requests count with the scoring defaults.
  */
 export function podRequests(pod: Pod, options: { readonly withDefaults: boolean }): Amounts {
   const { spec } = pod;

@@ -109,6 +109,7 @@ export interface NodeScorer {
   normalize?(scores: number[]): void;
 }
 
+/** A permit plugin's request to delay the binding. */
 export interface PermitWait {
   /** Resolves with undefined if the pod may be bound. */
   readonly wait: Promise<Status | undefined>;
@@ -211,7 +212,7 @@ export interface Nominations {
   readonly size: number;
 }
 
-/** The dependencies of plugins. */
+/** The scheduler services that plugins can use, like framework.Handle in kube-scheduler. */
 export interface Handle extends Versioned {
   /** Called with the number of victims when a preemption begins. */
   readonly onPreemption?: (victimCount: number) => void;

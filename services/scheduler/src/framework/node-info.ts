@@ -12,8 +12,8 @@ export class NodeInfo {
   readonly name: string;
   labels: Labels;
   /**
-   * The fields that filters read for every node are stored directly in this object, because most of a
-   * filter's time is spent on memory access.
+   * The node's allocatable resources. The next fields copy the values that filters read for every node into
+   * this object, because most of a filter's time is spent on memory access.
    */
   allocatable: Amounts;
   allocatableMilliCpu = 0;

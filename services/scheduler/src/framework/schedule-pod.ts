@@ -12,8 +12,13 @@ import { countStatuses, type RejectedNode, type Status, unresolvable } from './s
  * kube-scheduler).
  */
 const feasibleNodesMin = 100;
+/** The lower bound of the default percentageOfNodesToScore, which shrinks as the cluster grows. */
 const percentageMin = 5;
 
+/**
+ * The result of a scheduling cycle: a node was chosen (`fits`), no node is feasible (`unfit`), or a plugin
+ * failed.
+ */
 export type Decision =
   | {
       readonly kind: 'fits';
@@ -60,8 +65,8 @@ export function feasibleNodesToFind(nodes: number, percentage: number | undefine
 }
 
 /**
- * Runs the scheduling cycle: filter, score, choose. The cycle is synchronous. Its only side effects are
- * advancing `context.start` and those of postFilter plugins, such as preemption.
+ * Runs the scheduling cycle: filter, score, choose. The cycle is synchronous. It advances the search cursor
+ * of `context`, and postFilter plugins may preempt pods. It has no other side effects.
  */
 export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const { profile, snapshot } = context;
@@ -223,8 +228,8 @@ class NodeSearch {
   }
 
   /**
-   * Checks the node that preemption has freed for this pod first. If the pod fits
-   * there, no other node is checked.
+   * Checks the pod's nominated node, where preemption has made room for the pod. If the pod fits there, no
+   * other node is checked.
    */
   #tryNominatedNode(): NodeInfo | undefined {
     const name = this.#context.nominations.nodeOf(this.#pod.key);

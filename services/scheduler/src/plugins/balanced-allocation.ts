@@ -4,6 +4,7 @@ import { defaultResources, type ResourceWeight, resourceShares, type Share } fro
 
 /**
  * Returns 100 × (1 − the standard deviation of the resources' utilization), so equal utilization scores 100.
+ * Each entry has a node's capacity and total requests for one resource.
  */
 function balanceScore(shares: readonly Share[]): number {
   let count = 0;
@@ -20,6 +21,7 @@ function balanceScore(shares: readonly Share[]): number {
   const mean = sum / count;
   // For two resources the standard deviation is half of their difference.
   const deviation = Math.sqrt(Math.max(0, sumOfSquares / count - mean * mean));
+  // The small addend keeps floating-point error from truncating an exact score.
   return Math.trunc((1 - deviation) * 100 + 1e-9);
 }
 

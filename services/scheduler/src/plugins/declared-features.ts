@@ -3,6 +3,7 @@ import type { NodeFilter, Plugin } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
 
 const pluginName = 'NodeDeclaredFeatures';
+/** An unresolvable rejection is one that preemption cannot fix. */
 const missingFeatureStatus = unresolvable(pluginName, "node(s) didn't match Pod's required features");
 const filter: NodeFilter = {
   filter: ({ node }) =>

@@ -142,6 +142,7 @@ function findCandidates(
     const node = failedCycle.snapshot.node(nodeNames[(offset + index) % nodeNames.length] ?? '');
     if (node === undefined) continue;
     const victims = selectVictims(failedCycle, node, budgets);
+    // A result with a `code` is a Status that says why preemption cannot help on this node.
     if ('code' in victims) {
       refusals.push({ node: node.name, status: victims });
       continue;

@@ -110,7 +110,7 @@ function isAllocated(claim: KubeObject | undefined): boolean {
   return isObject(claim?.status) && claim.status.allocation !== undefined;
 }
 
-/** Returns a reason if the pod fits on no node. */
+/** Prepares the device search for a pod. Returns a message instead if the pod cannot fit on any node. */
 function beginAttempt(pod: Pod, listers: Listers, assumedAllocations: AssumedAllocations): Attempt | string {
   const claims = resourceClaimsOf(pod, listers);
   if (typeof claims === 'string') return claims;

@@ -3,6 +3,7 @@ import type { Plugin } from '../framework/contract.js';
 const mebibyte = 1024 * 1024;
 /** The total image size at or below which a node scores 0. Both thresholds are those of kube-scheduler. */
 const thresholdMin = 23 * mebibyte;
+/** A node scores 100 when the total size reaches this many bytes per image of the pod. */
 const thresholdMaxPerImage = 1_000 * mebibyte;
 
 /**

@@ -48,8 +48,8 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
             otherPod !== undefined && terms.some((term) => termMatches(term, otherPod, labelsOf));
           const oldPod = before === undefined ? undefined : createPodInfo(before);
           const newPod = after === undefined ? undefined : createPodInfo(after);
-          // The event helps if a pod that matches the waiting pod's affinity was added or removed, or if a
-          // pod was removed that conflicted with it by either side's anti-affinity.
+          // Requeue the waiting pod if a pod that matches its affinity was added or removed. Also requeue it
+          // if a pod is gone that conflicted with it through the anti-affinity of either pod.
           if (matchesAny(required, newPod) !== matchesAny(required, oldPod)) return true;
           if (matchesAny(requiredAnti, oldPod) && !matchesAny(requiredAnti, newPod)) return true;
           return (
@@ -113,7 +113,7 @@ function countMatchingPods(
 }
 
 /**
- * Pod counts in the domains of one topology key, plus the adjustments (`added`) for pods that preemption or
+ * Pod counts in the domains of one topology key, plus the `adjustments` for pods that preemption or
  * nomination tentatively adds or removes.
  */
 interface TopologyCounts {

@@ -5,8 +5,8 @@ const name = 'NodeName';
 const nameMismatch = unresolvable(name, "node(s) didn't match the requested node name");
 
 /**
- * Filters out every node except the one in spec.nodeName. The scheduler never queues such pods, so this
- * plugin matters only for the dry runs of `kubelab why -f`.
+ * Filters out every node except the one in spec.nodeName. The scheduler never queues a pod that has a
+ * nodeName, so this plugin matters only for the dry runs of `kubelab why -f`.
  */
 export function nodeName(): Plugin {
   return {

@@ -9,7 +9,10 @@ const cordonTaint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedu
 const toleratesCordon = (tolerations: readonly Toleration[] | undefined) =>
   (tolerations ?? []).some((toleration) => tolerates(toleration, cordonTaint));
 
-/** Rejects cordoned nodes, except for pods that tolerate the corresponding taint. */
+/**
+ * Rejects cordoned nodes, except for pods that tolerate the corresponding taint. In the queueing hints,
+ * `TargetPod` is the rejected pod itself.
+ */
 export function nodeUnschedulable(): Plugin {
   return {
     name,

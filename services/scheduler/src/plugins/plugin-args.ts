@@ -45,6 +45,7 @@ function parseScoringStrategy(reader: ConfigReader): ScoringStrategy {
   };
 }
 
+/** Parses the `shape` field: the points of a piecewise linear function from utilization to score. */
 function parseShape(shape: ConfigReader): ScoringStrategy['shape'] {
   const points = shape.list().map((point) => ({
     utilization: point.field('utilization').int(0, 100),

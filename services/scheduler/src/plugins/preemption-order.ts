@@ -19,7 +19,7 @@ export interface Candidate extends Victims {
 /** Sorts by priority, highest first, then by start time, earliest first. */
 export function compareByImportance(a: PodInfo, b: PodInfo): number {
   if (a.priority !== b.priority) return b.priority - a.priority;
-  // Pods that have not started have an infinite start time, whose difference would be NaN.
+  // Pods that have not started have an infinite start time, and Infinity - Infinity would be NaN.
   return a.startedAtMs === b.startedAtMs ? 0 : a.startedAtMs - b.startedAtMs;
 }
 
@@ -75,8 +75,9 @@ export function splitByBudget(
 const priorityOffset = 2 ** 31;
 
 /**
- * kube-scheduler's criteria for choosing among candidate nodes, most important first. Lower values are
- * better.
+ * kube-scheduler's criteria for choosing among candidate nodes, most important first: fewest budget
+ * violations, lowest top victim priority, lowest priority sum, fewest victims, and latest start time. Lower
+ * values are better.
  */
 const criteria: readonly ((candidate: Candidate) => number)[] = [
   ({ violations }) => violations,

@@ -20,7 +20,10 @@ export interface ScoringStrategy {
   readonly shape?: Shape;
 }
 
-/** Pairs of utilization (0..100) and score (0..10), in ascending order. */
+/**
+ * The `shape` of RequestedToCapacityRatio: the points of a curve from utilization (0..100) to score (0..10),
+ * sorted by utilization.
+ */
 export type Shape = readonly { readonly utilization: number; readonly score: number }[];
 
 /**

@@ -51,6 +51,7 @@ export function taintToleration(): Plugin {
       return {
         filter: {
           filter: ({ hardTaints }) => {
+            // Hard taints are those with the effect NoSchedule or NoExecute.
             if (hardTaints === undefined) return undefined;
             const taint = untoleratedTaint(tolerations, hardTaints);
             return taint === undefined ? undefined : statusForTaint(taint);

@@ -92,7 +92,7 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
 interface HardConstraint {
   readonly constraint: SpreadConstraint;
   readonly counts: DomainCounts;
-  /** 1 if the pod matches its own selector. */
+  /** 1 if the pod being scheduled matches the constraint's selector, and otherwise 0. */
   readonly selfMatch: number;
   /**
    * Changes to the pod count of each domain, from pods that preemption or nomination tentatively adds or

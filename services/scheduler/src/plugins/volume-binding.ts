@@ -42,6 +42,7 @@ export interface VolumeBindingArgs {
   readonly shape?: Shape;
 }
 
+/** The default curve from storage utilization to score, which prefers nodes with more free storage. */
 const defaultShape: Shape = [
   { utilization: 0, score: 10 },
   { utilization: 100, score: 0 },
@@ -130,6 +131,7 @@ class VolumeBinder {
   }
 
   plan(claims: readonly PersistentVolumeClaim[], node: Node): BindingPlan | Status {
+    // If the node does not fit, the result is a Status, which callers recognize by its `code`.
     const conflict = this.#checkBoundClaims(claims.filter(isBound), node);
     const plan = this.#planUnboundClaims(
       claims.filter((claim) => !isBound(claim)),

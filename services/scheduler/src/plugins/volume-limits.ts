@@ -11,6 +11,7 @@ const limitExceeded = unschedulable(name, 'node(s) exceed max volume count');
  * counts once. A volume that is still attached counts even if no pod uses it.
  */
 export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
+  // Identifies a PVC's CSI volume. An unbound PVC counts as a future volume of its provisioner.
   const volumeOf = (claim: PersistentVolumeClaim | undefined) => {
     if (claim === undefined) return undefined;
     const csi = listers.volumes.get(claim.spec?.volumeName ?? '')?.spec?.csi;

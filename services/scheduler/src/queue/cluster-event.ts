@@ -43,7 +43,7 @@ export type ClusterEvent =
 
 const isEqual = (a: unknown, b: unknown): boolean => a === b || JSON.stringify(a) === JSON.stringify(b);
 
-/** Returns the events for a changed node that may affect waiting pods. */
+/** Returns an event for each node change that may affect waiting pods. */
 export function nodeEvents(before: Node, after: Node): ClusterEvent[] {
   const kinds: NodeEventKind[] = [];
   if (!isEqual(before.status?.allocatable, after.status?.allocatable)) kinds.push('Node/UpdateAllocatable');
@@ -83,6 +83,7 @@ const resourcesOf = ({ spec, status }: Pod) => [
 export function assignedPodEvents(before: Pod, after: Pod): ClusterEvent[] {
   const kinds: PodEventKind[] = [];
   if (!isEqual(before.metadata.labels, after.metadata.labels)) kinds.push('AssignedPod/UpdateLabel');
+  // Any resource change counts as ScaleDown. The queueing hint checks whether resources were freed.
   if (!isEqual(resourcesOf(before), resourcesOf(after))) kinds.push('AssignedPod/ScaleDown');
   return kinds.map((kind) => ({ kind, pod: { before, after } }));
 }

@@ -57,7 +57,7 @@ interface InFlightPod {
 }
 
 /**
- * The pods that wait for a node. Each pod is in one of these places:
+ * The pods that wait for a node. Each pod is in one of these states:
  * - `active`: can be tried now, in the order of the profile's queueSort;
  * - `backoff`: can be tried when its backoff is over (1 s, 2 s, ... 10 s, by attempts). Unless its
  *   attempt ended with an error, it is tried earlier if no pod is active (KEP-5142);

@@ -6,13 +6,14 @@ import type { RejectedNode, Status } from '../framework/status.js';
 /** The capacity of the `DecisionLog` ring buffer. */
 const decisionsMax = 1_000;
 /**
- * With up to this many nodes, the scores of all are stored. With more nodes, only the best ones are stored.
+ * Up to this many feasible nodes, all scores are stored. With more nodes, only the best `scoredSampleSize`
+ * are stored.
  */
 const scoredNodesMax = 100;
 const scoredSampleSize = 10;
 /**
- * Limit of node names per reason. If more nodes were rejected, only a few names and
- * the number of others are stored.
+ * Up to this many rejected nodes, all names are stored. With more nodes, only `nodeNamesSampleSize` names per
+ * reason are stored.
  */
 const nodeNamesMax = 100;
 const nodeNamesSampleSize = 10;
@@ -39,6 +40,7 @@ export interface DecisionRecord {
   readonly nodes: number;
   /** The number of nodes that were evaluated. In large clusters, the scheduler evaluates only a sample. */
   readonly looked: number;
+  /** The number of evaluated nodes that passed all filters. */
   readonly feasible: number;
   readonly refused: readonly RejectionGroup[];
   readonly scores: readonly NodeScore[];

@@ -15,15 +15,18 @@ const retainedBytesMax = 2_000;
 /** The latest time that a Date can represent. */
 const timeMsMax = 8.64e15;
 
-/** A record whose scores are stored as a table: `plugins` names the columns of the rows in `scores`. */
+/**
+ * The format of the annotation, in which the scores are a table: `plugins` names the columns of the rows in
+ * `scores`.
+ */
 interface AnnotatedDecision extends Omit<DecisionRecord, 'pod' | 'outcome' | 'message' | 'scores'> {
   readonly plugins: readonly (readonly [name: string, weight: number])[];
   readonly scores: readonly (readonly [node: string, total: number, ...points: number[]])[];
 }
 
 /**
- * Writes a shortened scheduling decision to the journal. The history service collects the journal, so
- * `kubelab why` can explain the placement even after this scheduler exits.
+ * Writes a shortened scheduling decision to the journal, this process's telemetry buffer. The history service
+ * collects the journal, so `kubelab why` can explain the placement even after this scheduler exits.
  */
 export function journalDecision(journal: Journal, uid: string, record: DecisionRecord): void {
   const chosenNodeScores = record.scores.filter(({ node }) => node === record.node);
@@ -36,11 +39,15 @@ export function journalDecision(journal: Journal, uid: string, record: DecisionR
   writeDeferred(journal, { uid, decision });
 }
 
-/** A separate function, so that its closure does not retain the complete record. */
+/**
+ * Adds a journal line that is serialized later. This function is separate so that its closure does not retain
+ * the complete record.
+ */
 function writeDeferred(journal: Journal, line: object): void {
   journal.addLazy('decisions', () => JSON.stringify(line), retainedBytesMax);
 }
 
+/** Keeps the first few node names. `more` is the number of omitted nodes. */
 function truncateRejection({ nodes, more, ...rest }: RejectionGroup): RejectionGroup {
   return {
     ...rest,
@@ -56,6 +63,8 @@ export function parseDecisionAnnotation(pod: string, text: string | undefined): 
   if (text === undefined) return undefined;
   try {
     const storedDecision: AnnotatedDecision = JSON.parse(text);
+    // `nodes`, `looked` and `feasible` are the numbers of all nodes, evaluated nodes and nodes that passed
+    // the filters.
     const { timeMs, tookMs, attempt, nodes, looked, feasible } = storedDecision;
     const numericFields = { timeMs, tookMs, attempt, nodes, looked, feasible };
     if (!Object.values(numericFields).every((value) => Number.isFinite(value) && value < timeMsMax))

@@ -35,6 +35,7 @@ export interface DecisionsResponse {
  * scheduler's decisions.
  */
 export function whyService(source: WhySource): WireService {
+  // An RPC message has a JSON `head` and a binary `payload`, which these methods do not use.
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   const requireLeader = (head: unknown) => {
     if (!source.isLeader && !(source.synced && propertiesOf(head).allowsStandby === true))

@@ -49,6 +49,7 @@ const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): ImageDefin
   programs: { node: createNodeProgram(scripts) },
   memoryMi: 12,
 });
+// `optionsTo` is the program that receives the container's arguments if they begin with an option.
 const shellImage: ImageDefinition = { cmd: ['sh'], optionsTo: ['sh'] };
 const nodeImage: ImageDefinition = { entrypoint: ['node'], programs: { node: createNodeProgram({}) } };
 const pauseImage: ImageDefinition = {
@@ -181,7 +182,7 @@ export function imageNames(): string[] {
 const tagPartPattern =
   /^(v?\d{1,2}(\.\d{1,2}){0,2}|latest|stable|mainline|slim|perl|musl|glibc|alpine[\d.]*|uclibc|bullseye|focal|bookworm|trixie|jammy|noble)$/;
 
-/** Images of kubelab are on every node, with every tag. Others are pulled. */
+/** kubelab's images and `pause` are already on every node, with every tag. Other images must be pulled. */
 export function isPreloaded(reference: string): boolean {
   return /^(kubelab\/|pause$)/.test(imageName(reference));
 }

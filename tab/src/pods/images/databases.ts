@@ -1,4 +1,6 @@
-// Minimal imitations of Redis, MySQL, PostgreSQL and their client tools, for simulated pods.
+// Minimal imitations of Redis, MySQL, PostgreSQL and their client tools, for simulated pods. A `Task` is a
+// simulated process. In the spec string of `Options`, `|` separates aliases, and `=` marks an option that
+// takes a value.
 
 import { ConnectError, returnConnectError, type Server } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';

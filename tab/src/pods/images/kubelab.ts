@@ -1,4 +1,5 @@
-// Imitations of the servers in images/kubelab (echo, web and app), for simulated pods.
+// Imitations of the servers in images/kubelab (echo, web and app), for simulated pods. A `Task` is a
+// simulated process.
 import { nodeErrorText } from '../network/client.js';
 import { ConnectError, type HttpRequest, type HttpResponse } from '../network/contract.js';
 import { fetchUrl, parseUrl } from '../programs/http-clients.js';
@@ -54,6 +55,7 @@ export const echoServer: Program = (task) => {
   return waitForSigterm(task, drainMs);
 };
 
+/** Imitates get.mjs of the echo image, which fetches a URL and prints the body. */
 export const echoGet: Program = async (task, [url]) => {
   const response = await fetchUrl(task, { url, timeoutMs: getTimeoutMs, userAgent: 'node' });
   if (response instanceof ConnectError) {

@@ -18,6 +18,7 @@ const accessLogLengthMax = 65_536;
  * nginx.conf.
  */
 export const nginx: Program = (task, args) => {
+  // In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a value.
   const options = new Options(args, 'v|V t T g= c= s=');
   const container = requireContainer(task);
   const name = `nginx/${task.env.get('NGINX_VERSION')}`;

@@ -1,5 +1,5 @@
 // For simulated pods: imitations of the sample applications of Kubernetes' documentation and of other
-// tutorials.
+// tutorials. A `Task` is a simulated process.
 import type { HttpRequest } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';

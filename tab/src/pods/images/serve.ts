@@ -1,4 +1,4 @@
-// Helpers for the server programs of simulated images.
+// Helpers for the server programs of simulated images. A `Task` is a simulated process.
 
 import type { HttpRequest, Server } from '../network/contract.js';
 import type { Task } from '../system/contract.js';

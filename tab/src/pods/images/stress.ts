@@ -6,6 +6,7 @@ const secondMs = 1_000;
 
 /** Imitates stress(1) by raising the simulated container's CPU and memory usage. */
 export const stress: Program = async (task, args) => {
+  // In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a value.
   const options = new Options(args, 'c|cpu= m|vm= vm-bytes= vm-hang= vm-keep t|timeout=');
   const container = requireContainer(task);
   const workerCount = (name: string) => Math.max(0, options.number(name, 0));
@@ -25,6 +26,7 @@ export const stress: Program = async (task, args) => {
       container.addCpuTime(workerCount('c') * secondMs);
     }
   } finally {
+    // A negative amount frees the memory.
     container.allocate(-bytes);
   }
   return 0;

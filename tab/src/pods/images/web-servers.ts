@@ -1,5 +1,6 @@
 // Imitations of simple web servers for simulated pods: Apache, BusyBox httpd, Python's http.server and
-// http-echo.
+// http-echo. A `Task` is a simulated process. In the spec string of `Options`, `|` separates aliases, and `=`
+// marks an option that takes a value.
 
 import type { HttpRequest, HttpResponse } from '../network/contract.js';
 import { formatTime } from '../programs/basic.js';
@@ -64,7 +65,8 @@ export const apache: Program = (task) => {
 
 export const busyboxHttpd: Program = (task, args) => {
   const options = new Options(args, 'f v p= h=');
-  // Without -f, the server runs in the background until the container's main process exits.
+  // Without -f, the server runs in the background until the container's main process, the first of `tasks`,
+  // exits.
   const [{ signal } = task] = options.has('f') ? [] : task.system.tasks;
   serveFolder(
     { ...task, signal },

@@ -15,6 +15,7 @@ import type { PodNetwork } from './network.js';
 
 const dnsPort = 53;
 const rcodeMask = 0xf;
+/** The DNS response codes NOERROR and NXDOMAIN. Any other code counts as SERVFAIL. */
 const definitiveRcodes = { noError: 0, noName: 3 };
 const validNamePattern = /^(?=.{1,253}$)([\w-]{1,63}\.)*[\w-]{1,63}$/;
 

@@ -15,6 +15,7 @@ export interface Server {
 }
 
 export interface HttpRequest {
+  /** The client's IP address. */
   readonly client: string;
   readonly method: string;
   /** Includes the query string. */

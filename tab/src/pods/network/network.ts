@@ -16,7 +16,7 @@ export class PodNetwork {
   readonly #sockets = new Map<string, Socket>();
   /** For each address of a pod or a node, the address of the node. */
   readonly #nodeIps = new Map<string, string>();
-  /** The latest kube-proxy of each node, by the node's address. */
+  /** The data plane of each node's most recently started kube-proxy, by the node's address. */
   readonly #dataPlanes = new Map<string, SimulatedDataPlane>();
 
   readonly #dropFilters: ((source: string, target: Target) => boolean)[] = [];
@@ -89,7 +89,10 @@ export class PodNetwork {
     );
   }
 
-  /** The user's machine avoids an isolated node, as a load balancer would. */
+  /**
+   * Whether a fault drops all traffic to the node. The user's machine avoids an isolated node, as a load
+   * balancer would.
+   */
   #isIsolated(nodeIp: string): boolean {
     return this.#dropFilters.some((shouldDrop) => shouldDrop('', { host: nodeIp, port: 0 }));
   }

@@ -92,6 +92,7 @@ export class SimulatedDataPlane implements ServicePlane {
     const counter = rule.isHostPort ? undefined : this.#counter;
     this.#connectionCount += 1;
     const clientPort = clientPorts.first + (this.#connectionCount % clientPorts.count);
+    // Starts the trace of this connection's path. The result is undefined if the connection is not traced.
     const trace = this.#options.hops.start(rule.service, openedAtMs, () => ({
       protocol: target.protocol ?? 'TCP',
       isHostPort: rule.isHostPort,

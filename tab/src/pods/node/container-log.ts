@@ -9,6 +9,7 @@ type Stream = SimulatedLogLine['stream'];
 
 /** The in-memory log of a simulated container, which `kubectl logs` reads. */
 export class ContainerLog implements SimulatedLog {
+  /** The number of old lines that were discarded. */
   dropped = 0;
   readonly lines: SimulatedLogLine[] = [];
   readonly #clock: Clock;
@@ -19,6 +20,7 @@ export class ContainerLog implements SimulatedLog {
   }
 
   write(stream: Stream, chunk: string): void {
+    // The regular expression removes half of a surrogate pair that truncation may leave behind.
     const lineTexts = (this.#partialLines[stream] + chunk)
       .split('\n')
       .map((text) =>

@@ -47,6 +47,7 @@ export class Container implements ContainerControl {
   readonly #exitController = new AbortController();
   readonly #stdin: Pipe | Tty;
   readonly #attachedOutputs = new Set<OutputPipes>();
+  /** The environment, streams and abort signal that every process in this container inherits. */
   readonly #task: Task;
   readonly #cpuMeter: CpuMeter;
   #memoryBytes = 0;
@@ -155,6 +156,7 @@ export class Container implements ContainerControl {
     handler?.();
   }
 
+  /** Adds to the memory usage, and OOM-kills the container if it exceeds its limit. */
   allocate(bytes: number): void {
     this.#memoryBytes += bytes;
     const limitBytes = Math.min(

@@ -5,7 +5,7 @@ import type { World } from '@kubelab/world';
  * defers timer callbacks until the container is thawed.
  */
 export class Freezer {
-  /** The world for the container's programs. */
+  /** The `World` for the container's programs, whose timers do not fire while the container is frozen. */
   readonly world: World;
   /** The callbacks to run after thawing. Undefined unless the container is frozen. */
   #deferredCallbacks: (() => void)[] | undefined;

@@ -83,6 +83,8 @@ export class MachineFaults implements FaultableNode {
   #shouldDrop(source: string, target: Target): boolean {
     const matchingFault = this.#faults.find(({ fault }) => {
       if (fault.action === 'freeze') return false;
+      // A 'cut' is a network partition. Without `pods` it isolates the whole node, and without `peers` it
+      // blocks all other addresses.
       const { pods, peers } = fault.action === 'cut' ? fault : {};
       const isPeer = (host: string, peerPort?: number) =>
         peers?.some(({ range, port = peerPort }) => port === peerPort && rangeContains(range, host)) ?? true;

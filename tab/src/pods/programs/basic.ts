@@ -1,4 +1,6 @@
-// Basic commands of the simulated shell, such as sh, env, date, seq and sleep.
+// Basic commands of the simulated shell, such as sh, env, date, seq and sleep. A `Task` is a simulated
+// process. In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a
+// value.
 
 import { calculate } from '../sh/arithmetic.js';
 import { evaluateTest } from '../sh/conditions.js';
@@ -37,6 +39,7 @@ function parseDurationMs(text = ''): number {
 const sh: Program = async (task, args) => {
   const words = args.map((word, index) => (index === 0 && word === '--login' ? '-l' : word));
   const options = new Set<ShellOption>();
+  // Removes the leading options from `words`, and returns which of -c, -i, -l and -s were given.
   const flags = takeOptions(words, options, 'cils');
   const inlineScript = flags.includes('c') ? words.shift() : undefined;
   if (flags.includes('c') && inlineScript === undefined) throw new ProgramError('-c requires an argument', 2);

@@ -1,4 +1,5 @@
-// File commands of the simulated shell, such as cat, ls, find, cp and rm.
+// File commands of the simulated shell, such as cat, ls, find, cp and rm. A `Task` is a simulated process. In
+// the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a value.
 
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';

@@ -1,4 +1,6 @@
-// Text filters of the simulated shell, such as tr, column, diff and envsubst.
+// Text filters of the simulated shell, such as tr, column, diff and envsubst. A `Task` is a simulated
+// process. In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a
+// value.
 
 import { unifiedHunks } from '@kubelab/kubectl';
 import { md5 } from '@noble/hashes/legacy.js';
@@ -71,6 +73,7 @@ export function formatTable(rows: readonly (readonly string[])[]): string[] {
   const widths: number[] = [];
   for (const row of rows)
     for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, cell.length);
+  // The output is accumulated only to enforce the size limit.
   let totalOutput = '';
   return rows.map((row) => {
     const line = row

@@ -92,6 +92,7 @@ export const grep: Program = async (task, args) => {
     const prefixParts = showsNames ? [name] : [];
     const matchCount = await searchFile(name, prefixParts);
     if (options.has('c')) printLines(task, [[...prefixParts, matchCount].join(':')]);
+    // `printLines` returns the exit code 0.
     if (matchCount > 0) exitCode = printLines(task, options.has('l') ? [name] : []);
   }
   return exitCode;

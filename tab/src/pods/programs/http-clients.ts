@@ -1,4 +1,5 @@
 // The `curl` and `wget` commands of the simulated shell. They send requests over the simulated pod network.
+// In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a value.
 
 import { ConnectError, type Failure, type HttpResponse, returnConnectError } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
@@ -32,7 +33,7 @@ interface FetchOptions {
   readonly userAgent: string;
   readonly method?: string;
   readonly body?: string | undefined;
-  /** `Name: value` */
+  /** Header lines in the form `Name: value`. */
   readonly headers?: readonly string[];
 }
 

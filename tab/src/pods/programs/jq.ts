@@ -18,6 +18,7 @@ declare const WebAssembly: {
 
 const resultsMax = 100_000;
 const forwardedFlags = ['c', 's', 'n', 'e', 'S', 'R'];
+/** The accepted options. `|` separates aliases. */
 const jqOptions =
   'r|raw-output j|join-output c|compact-output s|slurp n|null-input e|exit-status S|sort-keys R|raw-input M|C';
 /** The cached WebAssembly module. Each invocation creates a new instance, so no state is shared. */
@@ -32,7 +33,7 @@ async function runJq(task: Task, filter: string, { input, flags }: { input: stri
     },
   });
   // The clock, the time zone and the environment must come from the simulation, not from the browser, to keep
-  // runs deterministic.
+  // runs deterministic. The jq function `few` fails a filter that produces too many results.
   const prelude = [
     `def now: ${task.system.world.clock.nowMs() / 1000}; def localtime: gmtime; def strflocaltime(f): strftime(f);`,
     `def env: ${JSON.stringify(Object.fromEntries(task.env))};`,

@@ -1,4 +1,6 @@
-// Network diagnostic commands of the simulated shell, such as nslookup, dig, ping and nc.
+// Network diagnostic commands of the simulated shell, such as nslookup, dig, ping and nc. A `Task` is a
+// simulated process. In the spec string of `Options`, `|` separates aliases, and `=` marks an option that
+// takes a value.
 
 import { isIP } from '@kubelab/api';
 import type { Answer } from 'dns-packet';
@@ -8,6 +10,7 @@ import { ProgramError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
 import { printLines, sleep } from '../system/task.js';
 
+/** Matches pod, machine and loopback addresses. */
 const pingableAddress = /^(10\.244|192\.168|127)\./;
 const recordTypes = ['A', 'AAAA', 'SRV', 'CNAME', 'PTR'] as const;
 

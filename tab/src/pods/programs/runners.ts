@@ -1,4 +1,6 @@
-// Commands of the simulated shell that run other commands, such as watch, xargs and time.
+// Commands of the simulated shell that run other commands, such as watch, xargs and time. A `Task` is a
+// simulated process. In the spec string of `Options`, `|` separates aliases, and `=` marks an option that
+// takes a value.
 import type { Program } from '../system/contract.js';
 import { checkLength, ProgramError } from '../system/errors.js';
 import { resolveEscapes } from '../system/escapes.js';

@@ -1,4 +1,5 @@
-// Simulated commands, such as id, ps and df, that describe the container or the machine on which they run.
+// Simulated commands, such as id, ps and df, that describe the container or the machine on which they run. A
+// `Task` is a simulated process. The string passed to `Options` lists the accepted flags.
 
 import type { Program, Task } from '../system/contract.js';
 import { nodeSize } from '../system/contract.js';

@@ -1,4 +1,6 @@
-// Text commands of the simulated shell, such as head, tail, wc, sort and cut.
+// Text commands of the simulated shell, such as head, tail, wc, sort and cut. A `Task` is a simulated
+// process. In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a
+// value.
 
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';

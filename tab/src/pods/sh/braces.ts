@@ -1,4 +1,5 @@
-// Brace expansion: `a{1..3}` and `a{1,2,3}` each stand for three words.
+// Brace expansion: `a{1..3}` and `a{1,2,3}` each stand for three words. A `Word` is a list of parts, such as
+// text and variables.
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { joinTexts, type Part, plainText, unquotedText, type Word } from './syntax.js';
 
@@ -10,6 +11,7 @@ export function checkArgumentCount(count: number): void {
 }
 
 export function expandBraces(word: Word): Word[] {
+  // Quoted text and expansions are masked with `_`, because braces inside them are not expanded.
   const maskedText = word.map((part) => plainText(part) ?? '_').join('');
   if (!/^[^{]*\{/.test(maskedText) || !/,|\.\./.test(maskedText) || !maskedText.includes('}')) return [word];
   // Each brace and comma becomes a part of its own.

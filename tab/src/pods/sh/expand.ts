@@ -8,7 +8,11 @@ import { defaultSeparators, joinPieces, type Piece, piecesToPattern, splitFields
 import type { Command, Modifier, Part, Word } from './syntax.js';
 import { expandTilde } from './tilde.js';
 
-/** The shell state and operations that expansions use. */
+/**
+ * The state and operations that the simulated shell needs to expand words. A parsed word consists of parts.
+ * Expansion turns them into pieces (text marked as quoted or not), which are then split into fields
+ * (arguments).
+ */
 export interface Expansions {
   /** `$1`, `$2`, ... */
   readonly args: readonly string[];
@@ -51,6 +55,7 @@ export async function expandArithmetic(word: Word, shell: Expansions): Promise<b
 /** Expands braces and variables, splits the results of unquoted expansions, and resolves wildcards. */
 export async function expandFields(words: readonly Word[], shell: Expansions): Promise<string[]> {
   const fields: string[] = [];
+  // The text is accumulated only to enforce the size limit.
   let totalText = '';
   for (const originalWord of words) {
     const variants = expandBraces(originalWord);

@@ -44,14 +44,18 @@ const iterationMinMs = 50;
 const brokenPipeCode = 141;
 /** Limits the recursion of functions, `eval` and `source`. */
 const callDepthMax = 64;
-/** The number of temporary files for `<(...)`. They are reused round-robin. */
+/**
+ * The number of temporary files for `<(...)`. They are reused round-robin, counting down from /dev/fd/63 as
+ * in bash.
+ */
 const outputFilesMax = 8;
 /** The commands whose failure `set -e` acts on. A compound command fails only through one of these. */
 const errexitKinds: readonly Command['kind'][] = ['simple', 'pipeline', 'subshell', 'test', 'calculation'];
 
 /**
  * Executes scripts in the simulated shell, a subset of bash. Shell variables are stored in the environment of
- * the `Task` that runs the script.
+ * the `Task` (simulated process) that runs the script. `exit`, `return`, `break` and `continue` are
+ * implemented by throwing a `Jump`.
  */
 export class Interpreter implements RunningShell {
   readonly state: ShellState;
@@ -59,6 +63,10 @@ export class Interpreter implements RunningShell {
   /** The number of enclosing conditions. Inside them, `set -e` does not apply. */
   #conditionDepth = 0;
   #callDepth = 0;
+  /**
+   * The number of `$(...)` substitutions so far. A command without a name has the exit code of its last
+   * substitution.
+   */
   #substitutionCount = 0;
   #outputFileCount = 0;
   /** The aliases that are running, and so are not expanded again. */
@@ -98,6 +106,7 @@ export class Interpreter implements RunningShell {
   async #call(task: Task, body: Command): Promise<number> {
     if (this.#callDepth >= callDepthMax)
       throw new ProgramError(`calls may be nested at most ${callDepthMax} deep`, 2);
+    // Each call takes 1 ms of simulated time, so that recursion cannot stall the simulation.
     await sleep(task, 1);
     this.#callDepth += 1;
     return this.#run(task, body).finally(() => {

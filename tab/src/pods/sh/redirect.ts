@@ -10,7 +10,10 @@ export async function expandTarget({ operator, target }: Redirect, shell: Expans
   return operator.startsWith('<<') ? [await expandText(target, shell)] : expandFields([target], shell);
 }
 
-/** Returns the task with one of its streams replaced. Throws ProgramError if the file cannot be opened. */
+/**
+ * Applies a shell redirection, and returns the task (a simulated process) with the affected streams replaced.
+ * Throws ProgramError if the file cannot be opened.
+ */
 export function applyRedirect(
   task: Task,
   operator: string,

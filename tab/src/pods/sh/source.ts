@@ -18,7 +18,7 @@ export class Source extends Scanner {
     this.#depth = depth;
   }
 
-  /** Returns the source of a text that is parsed separately, such as a here-document. */
+  /** Returns a scanner for a text that is parsed separately, such as a here-document. */
   nestedSource(text: string): Source {
     return this.parseNested(() => new Source(text, this.#depth));
   }

@@ -17,7 +17,10 @@ const bashVariable =
 
 export type ShellOption = 'errexit' | 'nounset' | 'xtrace' | 'pipefail';
 
-/** The state of one shell. Its variables are the environment of its task, so all of them are exported. */
+/**
+ * The state of one simulated shell. Its variables are the environment of its task (process), so all of them
+ * are exported.
+ */
 export interface ShellState {
   /** `$0`, `$1`, ... */
   args: readonly string[];

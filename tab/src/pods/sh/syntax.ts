@@ -56,6 +56,7 @@ export interface Redirect {
   target: Word;
 }
 
+/** A shell word before expansion. For example, `a$b` has a text part and a variable part. */
 export type Word = readonly Part[];
 
 export type Part = { readonly isQuoted: boolean } & (

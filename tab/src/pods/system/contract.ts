@@ -54,7 +54,7 @@ export interface ContainerControl {
   allocate(bytes: number): void;
   /** Counts CPU time for the container's usage. No simulated time passes. */
   addCpuTime(cpuMs: number): void;
-  /** Without a handler, a container ignores SIGTERM, like every process with the id 1. */
+  /** Without a handler, a container ignores SIGTERM, as PID 1 does on Linux. */
   onTerminate(handler: () => void): void;
   /** Sends SIGTERM to the container's main process. */
   terminate(): void;

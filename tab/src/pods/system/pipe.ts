@@ -23,6 +23,7 @@ export class Pipe implements AsyncIterable<string> {
   };
 
   end(): void {
+    // The empty write wakes the waiting readers.
     this.write('');
     this.#isClosed = true;
   }

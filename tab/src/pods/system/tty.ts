@@ -41,6 +41,7 @@ export class Tty implements AsyncIterable<string> {
   }
 
   end(): void {
+    // The empty write wakes the waiting reader.
     this.write('');
     this.#isClosed = true;
   }

@@ -109,6 +109,7 @@ export const configVerbs: readonly TabVerb[] = [
     ),
   ),
   defineWriteVerb('use-context|use', 'NAME', [], (config, kubectl) => {
+    // `newName` returns the command's NAME argument.
     requireEntry(config, 'context', kubectl.newName());
     config.fields['current-context'] = kubectl.newName();
     return `Switched to context "${config.currentContext}".`;

@@ -1,6 +1,6 @@
 /**
- * Reports the successes and failures of a failover test's client pod to the history service, which includes
- * them in incident reports.
+ * Reports the successes and failures of a failover test's client pod through the chaos engine to the history
+ * service, which includes them in incident reports.
  */
 import { matchesSelector, type Pod, type Service, serviceKind } from '@kubelab/api';
 import { liveMethods, observationsPerCallMax } from '@kubelab/chaos';
@@ -54,6 +54,7 @@ export function summarizeOperations(
   target: ServicePort,
 ): Observation[] {
   const recentOperations = operations.filter(({ timeMs }) => timeMs > period.fromMs);
+  // A gap is the time between two successful operations. It is disturbed if it contains an error or a stall.
   const disturbances = findGaps(operations, period.toMs).filter(
     (gap) => gap.isDisturbed && gap.toMs > period.fromMs,
   );

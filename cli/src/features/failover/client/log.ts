@@ -29,9 +29,14 @@ export class ClientLog {
   readonly acknowledgedValues = new Set<string>();
   /** The values of failed and indeterminate writes, by their outcome. */
   readonly unacknowledgedValues = { fail: new Set<string>(), unknown: new Set<string>() };
-  /** Operations with an unknown outcome and without `write=`. Each may have written any value. */
+  /**
+   * The number of operations with an unknown outcome and without `write=`. Each may have written any value.
+   */
   unnamedWrites = 0;
-  /** The last read of all values that followed the last acknowledged write. */
+  /**
+   * The values that the client most recently read back from the application. Each acknowledged write resets
+   * this field.
+   */
   readBack: ReadBack | undefined;
   /** When the first read after the last acknowledged write began. */
   firstReadAtMs: number | undefined;

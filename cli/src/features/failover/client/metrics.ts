@@ -105,6 +105,10 @@ function computeRecoveryMs(gaps: readonly Gap[], faults: readonly Period[]): num
   return Math.round(longestMs);
 }
 
+/**
+ * `lostValues` lists examples. The other fields are counts: `refusedValues` were read although their writes
+ * failed, and `unwrittenValues` were read but never written.
+ */
 type ReadMetrics = Pick<
   ClientMetrics,
   'lostWrites' | 'lostValues' | 'duplicateValues' | 'refusedValues' | 'unwrittenValues'
@@ -156,6 +160,7 @@ function mostCommonErrors(errors: readonly Operation[]): ClientMetrics['errors']
     .slice(0, examplesMax);
 }
 
+/** Groups the operations into equal time buckets for the report's chart. */
 export function buildTimeline(operations: readonly Operation[], endMs: number): Bucket[] {
   const startMs = operations[0]?.timeMs;
   if (startMs === undefined) return [];

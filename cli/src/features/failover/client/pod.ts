@@ -71,9 +71,9 @@ export function buildClientPod(
 }
 
 /**
- * Creates the client pod. If the client is kubelab's built-in probe, adds the resources and security context
- * that admission requires. The non-root variant is tried last, because some rootless setups can map only one
- * UID. Rejects with UsageError or ApiError.
+ * Creates the client pod. If the client is kubelab's built-in traffic generator (the probe), adds the
+ * resources and security context that admission requires. The non-root variant is tried last, because some
+ * rootless setups can map only one UID. Rejects with UsageError or ApiError.
  */
 export async function createClientPod(session: Session, pod: Pod): Promise<void> {
   const tryCreate = async (): Promise<string | undefined> => {
@@ -90,6 +90,7 @@ export async function createClientPod(session: Session, pod: Pod): Promise<void>
     if (/(exceeded|unknown for) quota/.test(rejection)) return rejection;
     throw new UsageError(`${rejection}; with client.job, you can specify the whole pod`);
   };
+  // Retries while `tryCreate` returns a quota error message.
   const refusal = await pollUntilClear(session, tryCreate, quotaWaitMs);
   if (refusal !== undefined) throw new UsageError(refusal);
 }

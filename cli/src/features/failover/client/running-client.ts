@@ -154,6 +154,7 @@ export class RunningClient {
     if (problem !== undefined) throw new TestFailure(problem);
   }
 
+  /** Resolves with undefined once the client has exited, or with a message on timeout. */
   #awaitExit(expectedMs: number): Promise<string | undefined> {
     const checkExited = async () => {
       await this.#refreshPod();

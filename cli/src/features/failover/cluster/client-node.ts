@@ -1,6 +1,7 @@
 /**
- * A strict failover test's temporary cluster has an extra, tainted node for the client pod that generates
- * traffic. These helpers keep that node from affecting where the application is scheduled.
+ * In a strict failover test, which uses Kubernetes' timeouts, the temporary cluster has an extra, tainted
+ * node for the client pod that generates traffic. These helpers keep that node from affecting where the
+ * application is scheduled.
  */
 import { type KubeObject, type Node, nodeKind, tolerates } from '@kubelab/api';
 import { clientKey } from '../contract.js';

@@ -26,7 +26,9 @@ interface PlannedNode {
   readonly name: string;
   readonly builtInLabels: Readonly<Labels>;
   labels: Labels;
-  /** The node has to stay eligible for these groups. */
+  /**
+   * The workloads assigned to this node. Labels that are added later must still satisfy their node selectors.
+   */
   readonly groups: PodGroup[];
 }
 
@@ -121,6 +123,8 @@ function isEligible(node: Node, spec: PodSpec): boolean {
 function topologyLabelsOf(groups: readonly PodGroup[], index: number): Map<string, string> {
   const keys = groups.map(({ spec }) => topologyKeysOf(spec));
   const domains = new Map<string, string>();
+  // Later roles override earlier ones: preferred rules, then required affinity (`together`), then required
+  // anti-affinity or spread.
   for (const keyRole of ['preferred', 'together', 'apart'] as const) {
     for (const key of keys.flatMap((groupKeys) => groupKeys[keyRole]))
       domains.set(key, domainName(keyRole === 'together' ? 0 : index));
@@ -128,6 +132,7 @@ function topologyLabelsOf(groups: readonly PodGroup[], index: number): Map<strin
   return domains;
 }
 
+/** Returns the name of a topology domain, such as a zone: a, b, c and so on. */
 const domainName = (index: number): string => String.fromCodePoint(0x61 + index);
 
 /**

@@ -66,8 +66,8 @@ export async function checkMachineRequirements(
 ): Promise<void> {
   if (!(await host.world.disk.exists('/proc/self/ns')))
     throw new UsageError("a temporary cluster needs Linux; in Docker Compose, use './kubelab scenario run'");
-  // Unless the test is strict, pod network faults do not require nftables. Without it they affect only
-  // Service traffic, and print a warning.
+  // Unless the test runs with `--strict`, pod network faults do not require nftables. Without nftables, these
+  // faults affect only Service traffic, and print a warning.
   const requirements = cases
     .flatMap(kernelRequirementsOf)
     .filter(({ fault }) => isStrict || !podNetworkFaults.includes(fault));
@@ -117,6 +117,7 @@ async function requirePrograms({ world, uid }: Host, nftDependents: readonly str
 function kernelRequirementsOf(testCase: TestCase): KernelRequirement[] {
   if (testCase.name === 'power-off' || testCase.name === 'isolation')
     return [{ fault: testCase.name, feature: 'CONFIG_NF_TABLES_INET' }];
+  // A 'steps' case runs the user's own scenario instead of a built-in fault.
   if (testCase.name !== 'steps') return [];
   return testCase.scenario.steps.flatMap((step) =>
     step.do === 'fault'

@@ -69,6 +69,7 @@ export class ClusterSetup {
       }
       return test.isStrict ? requireStrict(components, restartCommand) : undefined;
     };
+    // Retries while `checkStrict` returns a message, and returns the last message on timeout.
     const problem = await pollUntilClear(this.#session, checkStrict, statusTimeoutMs).finally(() =>
       supervisor.close(),
     );
@@ -90,6 +91,8 @@ export class ClusterSetup {
       (object) => !isStorageClass(object) || !this.#originalClasses.has(object.metadata.name),
     );
     if (!test.isStrict || !this.#options.isTemporary) return objects;
+    // Keeps the node that is reserved for the test's client from affecting where the application is
+    // scheduled.
     await hideFromTopology(this.#session);
     return objects.map(excludeClientNode);
   }

@@ -16,6 +16,7 @@ const nodeLocalProvisioners = /local|hostpath|lvm|zfs/i;
 interface PvcRequest {
   /** Undefined: the default class. */
   readonly className: string | undefined;
+  /** Whether the PVC requests ReadWriteMany or ReadOnlyMany. */
   readonly isShared: boolean;
 }
 
@@ -65,6 +66,8 @@ export function planStorage(
     const hasThisName = ({ metadata }: KubeObject) => metadata.name === name;
     const definition = manifestClasses.find(hasThisName);
     const existsInCluster = existingObjects.filter(isStorageClass).some(hasThisName);
+    // Only a test with `--strict` substitutes classes automatically. Other tests just report the missing
+    // classes.
     if (!isStrict) {
       if (definition === undefined && !existsInCluster && name !== defaultClass) missingClasses.push(name);
       continue;

@@ -23,8 +23,9 @@ function perWorkload(...rules: ((row: Row, workload: WorkloadRecord) => Finding[
 }
 
 /**
- * The rules, ordered from the most direct evidence to the weakest. Each rule sees only the errors that
- * earlier rules have not explained. `resolveConflicts` decides between the findings of one rule.
+ * The rules, ordered from the most direct evidence to the weakest. Each rule gets the failed test case
+ * (`row`), with only those client errors (symptoms) that earlier rules have not explained. `resolveConflicts`
+ * decides between the findings of one rule.
  */
 const causeRules: readonly Rule[] = [
   detectLostWrites,
@@ -128,6 +129,7 @@ function resolveConflicts(row: Row, findings: readonly Finding[]): Finding[] {
 }
 
 function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Row): Finding {
+  // A test case violates the rule 'decided' if it could neither pass nor prove a weakness.
   const undecidedTexts = result.violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
   const isUndecided = result.failures.every((text) => undecidedTexts.includes(text));
   const impact = result.incidents.flatMap(({ effect }) => effect?.impact ?? []);

@@ -101,6 +101,7 @@ export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
   if (handler === undefined || dependenciesOf(row, workload).length === 0)
     return { advice, changes: setReadinessProbe(row, workload, handler) };
   const { container } = findServingContainer(row, workload);
+  // A new startup probe allows five minutes.
   const timing = container.startupProbe ? {} : { periodSeconds: 2, failureThreshold: 150 };
   const timeoutSeconds = Math.max(
     container.startupProbe?.timeoutSeconds ?? 0,

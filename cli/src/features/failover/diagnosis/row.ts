@@ -10,7 +10,10 @@ import type { Cause } from './contract.js';
 /** If the client did not recover, only errors from this long before the end of the fault are diagnosed. */
 const finalWindowMs = 15_000;
 
-/** An operation from its start to its result, or a time in which the client reported nothing. */
+/**
+ * One operation of the test's client pod, from its start to its result, or a time in which the client
+ * reported nothing.
+ */
 export interface Attempt extends Period {
   readonly result: 'ok' | 'refused' | 'timeout' | 'error' | 'stall';
   readonly message: string;
@@ -87,6 +90,8 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
     const toMs = fault.healedMs ?? Math.min(wholePeriod.toMs, endMs);
     const finalPeriod = { fromMs: Math.max(fault.fromMs, toMs - finalWindowMs), toMs };
     const laterPeriod = { ...wholePeriod, fromMs: fault.toMs + healthyMs };
+    // The rule 'recovers' requires the client to work again after a fault, and 'stays-up' forbids a relapse
+    // afterwards.
     const failsLater = violates(result, 'stays-up') || result.figures?.recoveryMs === null;
     return [...(violates(result, 'recovers') ? [finalPeriod] : []), ...(failsLater ? [laterPeriod] : [])];
   });

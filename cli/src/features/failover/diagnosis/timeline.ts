@@ -116,7 +116,10 @@ export function findOutages(row: Row, workload: WorkloadRecord): Period[] {
   return isDown(row.startMs - 1) ? [] : periodsWhere(row, pods, isDown);
 }
 
-/** Whether something is known to call the workload, or it was the only workload that the faults targeted. */
+/**
+ * Whether the test's client, an Ingress (both `isEntry`) or another pod calls the workload, or the workload
+ * was the only workload that the faults targeted.
+ */
 export function isInUse(row: Row, workload: WorkloadRecord): boolean {
   const podKeys = podsOf(row, workload).map(({ key }) => key);
   const targetedPods = row.result.faults.flatMap(({ pods = [] }) => pods);

@@ -47,6 +47,8 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
   ): Promise<T[]> =>
     (await Promise.all(namespaces.map((name) => readOrRecordGap(subject, read(name))))).flat();
   const logs = new Map<RecordedPod, ContainerLog[]>();
+  // Opens a session of `kubelab why`. Its `evidence` is a reader of the live cluster, not the record that
+  // this function builds.
   const reading = withSession(host, dataDirectory, async ({ evidence, history }) => {
     const applicationPods = pods
       .filter((pod) => !isClient(pod))

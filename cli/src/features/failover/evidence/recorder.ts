@@ -44,6 +44,7 @@ export class Recorder {
   readonly endpoints: EndpointChange[] = [];
   readonly nodes: NodeChange[] = [];
   readonly events: EventRecord[] = [];
+  /** Sentences for the report about what could not be recorded. */
   readonly gaps = new Set<string>();
   readonly #session: Session;
   readonly #informers: { stop(): void }[] = [];

@@ -24,7 +24,10 @@ const defaultLimits: Limits = { outage: 30_000 };
 const defaultDurationMs = 60_000;
 /** By default a fault outlasts the limits by this much, so that healing it cannot make the test pass. */
 const durationMarginMs = 10_000;
-/** By default, a strict test disrupts up to this many replicas of each workload. */
+/**
+ * A strict test applies fixed pass criteria and Kubernetes' timeouts. By default, it disrupts up to this many
+ * replicas of each workload.
+ */
 const strictReplicasMax = 5;
 /** How long a strict test keeps observing the application after it has recovered. */
 const observationsMs = { afterFailure: 20_000, otherwise: 5_000 };

@@ -10,8 +10,8 @@ import { clusterFormat, storageFormat, testFormat } from './format.js';
 import { fieldError } from './values.js';
 
 /**
- * A test with a client checks the application rather than the control plane, so one replica of each component
- * is enough.
+ * A test with a traffic-generating client pod checks the application rather than the control plane, so one
+ * replica of each component is enough.
  */
 const minimalControlPlane = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const defaultNodeCount = 3;
@@ -45,7 +45,7 @@ export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): Fai
     ...Object.fromEntries(options.map(({ name, text }) => [name, text])),
     runtime: 'namespace',
   };
-  // cluster/config.ts chooses the nodes of a strict test.
+  // cluster/config.ts chooses the nodes of a strict test (one that runs with `--strict`).
   if (!hasClient || isStrict) return cluster;
   cluster.nodes ??= defaultNodeCount;
   const nodes = typeof cluster.nodes === 'number' ? Array(cluster.nodes).fill({}) : listOf(cluster.nodes);

@@ -45,6 +45,7 @@ export interface TestSource {
  * without the CLI. Rejects with UserFileError.
  */
 export function isFailoverTest(source: TestSource): Promise<boolean> {
+  // A file with a `symptom` field is a troubleshooting exercise.
   return withDocument(
     source,
     async ({ fields }) => !fields.has('symptom') && failoverFields.some((name) => fields.has(name)),

@@ -70,6 +70,10 @@ export async function tryFixes(
   }
 }
 
+/**
+ * Whether the patches might help: the cause suggests a change, or it is uncertain, so another case's patch
+ * may remove it.
+ */
 function mayBeFixed({ changes, certainty }: Cause): boolean {
   return changes.length > 0 || certainty !== 'observed';
 }

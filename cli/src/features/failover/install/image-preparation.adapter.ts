@@ -17,9 +17,10 @@ import { containersOf, isWorkload, podTemplateOf } from './objects.js';
 export const canPrepareImages = ({ cluster }: ImageSession['test']): boolean =>
   cluster.containerRuntimeEndpoint === undefined;
 
-/** Loads, pulls and unpacks a test's images while its temporary cluster starts. */
+/** Loads, pulls and unpacks a failover test's images while its temporary cluster starts. */
 export class ImagePreparation {
   readonly #session: ImageSession;
+  /** The child process that pulls and unpacks the images. */
   #unpacker: ChildProcess | undefined;
 
   constructor(session: ImageSession) {

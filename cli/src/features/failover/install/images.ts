@@ -1,6 +1,6 @@
 /**
- * Provides the images of a test. The sources, in order: the archives under `images`, the cluster, the user's
- * Docker or Podman, a pull by the kubelet, and a pull with the user's registry login.
+ * Provides the images of a failover test. The sources, in order: the archives under `images`, the cluster,
+ * the user's Docker or Podman, a pull by the kubelet, and a pull with the user's registry login.
  */
 import { type Pod, podKind, type ServiceAccount, serviceAccountKind } from '@kubelab/api';
 import { parseReference } from '@kubelab/registry';
@@ -72,8 +72,8 @@ export class TestImages {
   }
 
   /**
-   * Removes the images that this test pinned in the store and that no pod uses any more. Returns the error
-   * message if that fails.
+   * Removes the images that this test pinned in the store (kubelets never pull a pinned image again) and that
+   * no pod uses any more. Returns the error message if that fails.
    */
   async removePinned(): Promise<string | undefined> {
     if (this.#localImages.pinnedImages.size === 0) return undefined;

@@ -8,7 +8,10 @@ import { streamTool, ToolError } from './user-tools.js';
 
 const progressIntervalMs = 10_000;
 
-/** The part of a session that exists before the cluster runs. */
+/**
+ * The context of a failover test before its cluster runs, without the clients for the API and the chaos
+ * engine.
+ */
 export type ImageSession = Omit<Session, 'api' | 'engine'>;
 
 export interface StoreAccess {
@@ -39,6 +42,7 @@ export class LocalImages {
       for (const loaded of await this.#loadArchive(path, name, neededImages)) neededImages.delete(loaded);
     }
     for (const name of neededImages) {
+      // An image that is built into kubelab takes precedence, so it need not be loaded.
       if (await shadowsPulledImage(host.world, this.builtInFolder(name))) neededImages.delete(name);
     }
     if (neededImages.size > 0 && (await this.#store.exists())) {

@@ -1,4 +1,7 @@
-/** Tries the built-in probe before the first fault, so that a wrong address is a setup error. */
+/**
+ * Tries a failover test's built-in traffic generator (the probe) before the first fault, so that a wrong
+ * address is a setup error.
+ */
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
 import type { Operation } from '../client/log.js';
@@ -16,11 +19,12 @@ const wrongRequestPattern = /^(status [1-4]|HPE_|EPROTO|ERR_SSL)/;
  */
 const waitMs = { wrongRequest: 5_000, withReadinessProbes: 20_000, otherwise: 60_000 };
 
-/** Does nothing unless the test is strict. Rejects with UsageError if no request succeeds. */
+/** Does nothing unless the test runs with `--strict`. Rejects with UsageError if no request succeeds. */
 export async function checkProbe(session: Session): Promise<void> {
   const { test } = session;
   if (!test.isStrict || test.client?.probe === undefined) return;
   const { url } = test.client.probe;
+  // No fault is injected yet, so no node has to be avoided.
   const client = new RunningClient(session, test.client, await chooseClientNode(session, () => false));
   try {
     await client.start();
@@ -61,6 +65,7 @@ function waitMsForError({ objects, setupTimeoutMs }: FailoverTest, error: string
 }
 
 function adviceFor({ isDerived, objects, workload, client }: FailoverTest, url: URL, error: string): string {
+  // `isDerived` means that `--app` generated the test, so the user has no file to edit.
   const fieldAdvice = (name: string): string =>
     isDerived ? `save the plan with --plan FILE, and set ${name}` : `set ${name}`;
   const addressAdvice = (entry: string): string =>

@@ -1,6 +1,6 @@
 /**
- * Chooses resource requests and limits for the probe pod of a failover test, so that the namespace's
- * LimitRanges and ResourceQuotas admit the pod.
+ * Chooses resource requests and limits for the pod that generates a failover test's traffic (the probe), so
+ * that the namespace's LimitRanges and ResourceQuotas admit the pod.
  */
 import { type KubeObject, type LimitRange, quantityValue, type ResourceQuota } from '@kubelab/api';
 import type { FailoverTest } from '../contract.js';

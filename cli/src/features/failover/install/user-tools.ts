@@ -119,5 +119,6 @@ async function* runInWrapper(
     const stderr = await disk.readFile(join(folder, 'stderr'), userFileBytesMax);
     throw new ToolError(toolCall, code, Buffer.from(stderr).toString());
   }
+  // `openImageFile` only serves to stream the output file here. The empty path selects the file itself.
   yield* (await openImageFile(join(folder, 'stdout'))).read('');
 }

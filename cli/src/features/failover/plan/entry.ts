@@ -1,4 +1,7 @@
-/** Chooses the Service port through which users reach the application. */
+/**
+ * Chooses the Service port through which users reach the application, for `kubelab test --app`. A `Backend`
+ * is a Service with the workloads that it selects.
+ */
 import type { KubeObject, ServicePort } from '@kubelab/api';
 import { columns, UsageError } from '@kubelab/terminal';
 import { listOf, valueAt } from '@kubelab/world/helpers';

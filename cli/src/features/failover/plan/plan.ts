@@ -18,8 +18,8 @@ import { findSources } from './sources.js';
 import { findBackends, orderWorkloads, runningWorkloads } from './topology.js';
 
 /**
- * Twice the probe's default timeout, because pods that start on the same machine can delay a healthy response
- * by a second.
+ * The request timeout of the probe, the built-in client that generates traffic. It is twice the default,
+ * because pods that start on the same machine can delay a healthy response by a second.
  */
 const probeTimeout = '2s';
 
@@ -27,8 +27,11 @@ export interface PlanRequest {
   readonly app: string;
   /** Further paths, from `--manifests`. */
   readonly manifests: readonly string[];
+  /** The Helm values files. */
   readonly values: readonly string[];
+  /** Helm values, as with `helm --set`. */
   readonly set: readonly string[];
+  /** The value of `--entry`, which selects the Service or Ingress that the probe calls. */
   readonly entry?: string | undefined;
   readonly namespace?: string | undefined;
   /** Paths in the plan are relative to `planFolder`, and those in messages to `workingDirectory`. */

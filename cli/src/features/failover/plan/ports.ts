@@ -1,4 +1,7 @@
-/** Infers the protocol of a Service's port. */
+/**
+ * Infers the protocol of a Service's port, so that the built-in client (the probe) of `kubelab test --app`
+ * can send suitable requests.
+ */
 import type { ServicePort } from '@kubelab/api';
 import { containersOf, podTemplateOf } from '../install/objects.js';
 import type { Backend } from './topology.js';

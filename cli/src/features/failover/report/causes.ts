@@ -27,6 +27,8 @@ const certaintyOrder: readonly Cause['certainty'][] = ['observed', 'likely', 'un
 
 /** Groups the rows by cause. Observed causes come first. */
 export function explainCauses(report: TestReport): Explanation[] {
+  // With `--try-fixes`, `reruns` are the final runs with all patches, and `masked` are earlier reruns that
+  // exposed a further problem.
   const { masked = [], reruns = [] } = report.fixes ?? {};
   const rank = ({ cause }: CauseOccurrence): number => certaintyOrder.indexOf(cause.certainty);
   const occurrences = [...report.cases, ...masked, ...reruns]

@@ -7,6 +7,7 @@ import { element, type Markup } from '@kubelab/history/incident-markup';
 import type { Bucket, CaseResult, Period } from '../contract.js';
 
 const plot = { left: 60, width: 1_020, top: 22, bottom: 222 };
+/** In SVG units: `base` is the y coordinate from which the panel's bars rise. */
 const operationsPanel = { base: 122, height: 96 };
 const latencyPanel = { base: plot.bottom, height: 66 };
 const tickSeconds = [1, 2, 5, 10, 30, 60, 300, 1_800];

@@ -15,6 +15,10 @@ import {
 import { chartMarkup } from './chart.js';
 import { cellsOf, detailsOf, formatTotals, headings, legend } from './summary.js';
 
+/**
+ * The report's own CSS. The `story*` classes come from the incident report, whose stylesheet this page
+ * shares.
+ */
 const styles = `
 .case { margin-top: 14px; padding: 14px 18px; overflow-x: auto; }
 .case > p { margin-top: 4px; overflow-wrap: anywhere; }

@@ -1,12 +1,15 @@
-/** Decides how long a strict test holds a fault, and how often it repeats a rollout. Pure. */
+/**
+ * Decides how long a failover test with `--strict` holds a fault (keeps it active), and how often the test
+ * repeats a rollout.
+ */
 import type { Container, Lease, Pod, Probe } from '@kubelab/api';
 import type { Operation } from '../client/log.js';
 import type { Expectations, FaultKind, FaultPeriod } from '../contract.js';
 import { disturbancesOf, recoveredAfterMs, recoveryDeadlineMs, recoveryWindowMs } from './judge.js';
 
 /**
- * Longer than application-level leases, which the Kubernetes API does not expose, such as the 30 s timeouts
- * of Patroni and Redis Sentinel.
+ * The minimum duration of a fault. It is longer than application-level leases, which the Kubernetes API does
+ * not expose, such as the 30 s timeouts of Patroni and Redis Sentinel.
  */
 const holdMsMin = 35_000;
 /**
@@ -85,6 +88,7 @@ export function recoveryState(
  */
 export function rolloutCount(operations: readonly Operation[]): number {
   const seconds = ((operations.at(-1)?.timeMs ?? 0) - (operations[0]?.timeMs ?? 0)) / 1_000;
+  // Aims for about 15 requests in total within those critical seconds.
   return Math.min(6, Math.max(2, Math.ceil((15 * seconds) / Math.max(1, operations.length))));
 }
 

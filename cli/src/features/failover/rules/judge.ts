@@ -1,6 +1,8 @@
 /**
  * Checks the test client's recorded operations against the rules of a strict failover test
- * (docs/tasks/failover.md). Pure. The rules about pods are checked while they run, in run/recovery.ts.
+ * (docs/tasks/failover.md). A gap is the time between two successes, and a disturbance is a gap with an error
+ * or a stall. Violating the rule `decided` means that the result is inconclusive. The rules about pods are
+ * checked during the test, in run/recovery.ts.
  */
 import { humanDuration } from '@kubelab/chaos';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';

@@ -1,4 +1,7 @@
-/** Reads the state of the application under test. */
+/**
+ * Reads the state of the application in a failover test. An "obstacle" is a message that says why something
+ * is not ready.
+ */
 import {
   type Deployment,
   type KubeObject,
@@ -137,6 +140,7 @@ export async function chooseClientNode(
     if (isAtRisk(name)) return pods.length + 1;
     return labels?.[clientKey] === undefined ? countPodsOnNode(pods, name) : -1;
   };
+  // Hollow nodes are simulated, so they cannot run the client.
   const [node] = (await listReadyNodes(session))
     .filter(({ metadata: { name } }) =>
       requestedNode === undefined ? !name.startsWith('hollow-') : name === requestedNode,

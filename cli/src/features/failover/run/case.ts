@@ -34,7 +34,9 @@ export class CaseRun {
   readonly #session: Session;
   readonly #case: TestCase;
   readonly #findings = emptyFindings();
+  /** `figures` holds the client's metrics, such as its longest outage. */
   #measurements: Pick<CaseResult, 'figures' | 'timeline'> = { figures: null, timeline: [] };
+  /** Sends the client's successes and failures to the history service, for incident reports. */
   #evidenceFeed: EvidenceFeed | undefined;
   #gaps: readonly Gap[] = [];
   /** Set once the client is healthy. */
@@ -120,6 +122,8 @@ export class CaseRun {
       this.log = redactLines(client.log.lines, redact);
       if (spec.printsOperations) this.#measure(client, redact);
     } finally {
+      // DeadlineExceeded means that the test stopped the client, which was therefore running until
+      // `endedAtMs`.
       const failure = await this.#evidenceFeed?.close(
         client.pod.status?.reason === 'DeadlineExceeded' ? client.endedAtMs : undefined,
       );
@@ -137,6 +141,7 @@ export class CaseRun {
       this.#session,
       async () => (await client.whyUnhealthy(startedAtMs)) ?? applicationObstacle(this.#session),
     );
+    // Violating the rule 'decided' marks the case as inconclusive.
     if (unhealthyReason !== undefined)
       throw new RuleFailure('decided', `not healthy before the fault: ${unhealthyReason}`);
     await this.#startEvidenceFeed(client, victim);

@@ -11,8 +11,8 @@ interface Options extends Pick<Session, 'host' | 'dataDirectory' | 'progress'> {
 }
 
 /**
- * Passes image layers and self-test results from one temporary cluster to the next. Cache errors are printed
- * as warnings, so no method rejects.
+ * Passes image layers and self-test results (whether an OCI runtime works on this machine) from one failover
+ * test's temporary cluster to the next. Cache errors are printed as warnings, so no method rejects.
  */
 export class ClusterCache {
   readonly #options: Options;

@@ -48,6 +48,7 @@ export class FaultPhase {
   async run(): Promise<void> {
     const testCase = this.#case;
     if (testCase.observationMs > 0) this.#servedPorts = await readServedPorts(this.#session);
+    // A 'steps' case runs the user's own scenario, which may take down any node.
     if (testCase.name === 'steps') {
       this.#faultedNodes = (await listReadyNodes(this.#session)).map(({ metadata }) => metadata.name);
       await recordFailures(this.#findings, () => runSteps(this.#session, testCase, this.#findings));
@@ -76,6 +77,7 @@ export class FaultPhase {
         period.healedMs !== undefined && this.#wasDisturbedSince(period.fromMs),
       );
       if (name !== 'api-outage') findings.replicas = targets.replicas;
+      // `rollBack` is set if a rollout is stuck and must be undone, so no recovery can be expected.
       if (findings.rollBack !== undefined) return;
       await this.#awaitRecovery();
       if (this.#hasFailed() || name === 'api-outage') return;

@@ -22,7 +22,7 @@ import { TestFailure } from '../session.js';
 
 const podOwnerKinds = ['Pod', 'Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'];
 
-/** What a case has found so far. */
+/** The faults, failures and notes that a test case has recorded so far. */
 export interface Findings {
   readonly faults: FaultPeriod[];
   /** The faults that lasted until they were healed. */
@@ -112,8 +112,9 @@ export function describeMissedFault(
 }
 
 /**
- * Returns the messages of the `misses` that did not affect the client. If the client was affected, the pod
- * was a dependency of the application, and the fault is valid.
+ * Returns the messages of the `misses` that did not affect the client. A gap is the time between two
+ * successful client operations. If the client was affected, the pod was a dependency of the application, and
+ * the fault is valid.
  */
 export function unnoticedMisses(misses: readonly FaultPeriod[], gaps: readonly Gap[]): string[] {
   return misses
@@ -145,8 +146,8 @@ export function findStepFaultDefect(
 }
 
 /**
- * Returns how long the scenario held the fault of each fault step. `stepEndTimesMs` has the end time of each
- * step that ran.
+ * Returns how long the scenario left the fault of each fault step active. `stepEndTimesMs` has the end time
+ * of each step that ran.
  */
 export function holdDurationsMs(steps: readonly Step[], stepEndTimesMs: readonly number[]): number[] {
   const executedSteps = steps.slice(0, stepEndTimesMs.length);
@@ -173,7 +174,7 @@ export function isHeld({ fault, nodes = [] }: Pick<FaultRecord, 'fault' | 'nodes
   return lastsUntilHealed(fault) || (fault.kind === 'kill' && nodes.length > 0);
 }
 
-/** Classifies a step's fault for the strict rules. */
+/** Classifies a step's fault. A strict test chooses its pass criteria by this kind. */
 export function stepFaultKind(record: Pick<FaultRecord, 'fault' | 'nodes' | 'targets'>): FaultKind {
   const { nodes = [], targets } = record;
   if (nodes.length > 0) return 'node';

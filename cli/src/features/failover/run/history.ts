@@ -106,6 +106,8 @@ function timingNotes(incidents: readonly Incident[]): string[] {
   const waits = incidents
     .flatMap(({ steps }) => steps)
     .flatMap(({ kind, wait }) => (clusterTimerSteps.includes(kind) ? (wait ?? []) : []));
+  // `value` is the timer's setting in this cluster, and `kubernetes` is a text that starts with its upstream
+  // default.
   const notes = waits
     .filter(({ value, kubernetes }) => !kubernetes.startsWith(value))
     .map(

@@ -49,6 +49,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     }
     const holdEndMs = Math.min(expiresAtMs, clock.nowMs());
     const record = await readFault(session, id);
+    // A violation of the rule `decided` means that the test is inconclusive.
     if ((record.healedAtMs ?? holdEndMs) < holdEndMs - clockToleranceMs)
       throw new RuleFailure('decided', `fault ${id} was healed early`);
     period.healedMs = holdEndMs;
@@ -67,6 +68,10 @@ async function strictHoldMs({ session, period }: Round): Promise<number> {
   return delayedEffectsMs(period.kind, await listApplicationPods(session), leases.items);
 }
 
+/**
+ * Waits until the client has missed its recovery deadline, or has recovered and the fault has had time to
+ * take full effect.
+ */
 async function waitForOutcome(
   round: Round,
   { leastMs: minMs, mostMs: maxMs }: Record<'leastMs' | 'mostMs', number>,

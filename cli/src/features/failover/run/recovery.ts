@@ -63,6 +63,7 @@ export async function requireListening(session: Session, portsByWorkload: Served
     findObstacle,
     Math.min(session.test.timeoutMs, recoveryWindowMs),
   );
+  // The first argument names the violated rule. `decided` means that the test is inconclusive.
   if (obstacle !== undefined) throw new RuleFailure(areSocketsUnknown ? 'decided' : 'stays-up', obstacle);
 }
 

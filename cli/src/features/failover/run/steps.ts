@@ -27,7 +27,7 @@ import {
 const listDeadlineMs = 1_000;
 
 /**
- * Has the chaos service (chaos-0) run a failover test's custom steps, and records their faults in `findings`.
+ * Runs a failover test's custom steps in the chaos service (chaos-0), and records their faults in `findings`.
  * chaos-0 undoes the steps afterwards, even if this command is killed.
  */
 export async function runSteps(

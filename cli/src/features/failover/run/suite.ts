@@ -143,6 +143,7 @@ async function drain(round: Round, node: string): Promise<void> {
       ({ controller, kind }) => controller && kind !== 'DaemonSet' && kind !== 'Node',
     ),
   );
+  // A violation of the rule `decided` means that the test is inconclusive.
   if (!evictablePods.some(({ metadata }) => metadata.uid === victim.metadata.uid))
     throw new RuleFailure(
       'decided',

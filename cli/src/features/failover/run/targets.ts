@@ -84,6 +84,7 @@ export class Targets {
       .filter((coverage) => coverage.testedPods.size === 0 || isStateful(coverage))
       .flatMap(untestedPods);
     if (victim !== undefined || skippedPod === undefined) return victim;
+    // Only pods on the client's node remain, so the test is inconclusive, which violates the rule `decided`.
     const kubelabCommand = this.#session.host.env.KUBELAB_COMMAND ?? 'kubelab';
     throw new RuleFailure(
       'decided',

@@ -17,7 +17,7 @@ import { formatDouble } from './standard.js';
 const precisionDefault = 6;
 const precisionMax = 1_000;
 
-/** `'%s has %d'.format([...])`, like cel-go's strings extension in version 2. */
+/** Implements CEL's `'%s has %d'.format([...])`, like cel-go's strings extension in version 2. */
 export function formatText(text: string, values: readonly Value[]): string {
   let argumentIndex = 0;
   const clausePattern = /%(?:%|(?:\.(\d+))?(.?))/gs;

@@ -76,6 +76,9 @@ export function succeeds(attempt: () => unknown): boolean {
 const matchesIpv4 = (ip: IpValue, test: (firstOctet: bigint, secondOctet: bigint) => boolean) =>
   ip.version === 4 && test(ip.bits >> 24n, (ip.bits >> 16n) & 255n);
 
+/**
+ * Excludes unspecified, loopback, multicast, broadcast and link-local (169.254.0.0/16, fe80::/10) addresses.
+ */
 const isGlobalUnicast = (ip: IpValue) =>
   ip.version === 4
     ? matchesIpv4(

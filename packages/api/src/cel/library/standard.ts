@@ -1,3 +1,6 @@
+// CEL's standard functions and operators. In a signature, `_` marks an operand, as in `_+_`, and `T->f()` is
+// a method of the type T.
+
 import { getField } from '../../json/json.js';
 import { compilePattern } from '../../values/regex.js';
 import {

@@ -75,6 +75,7 @@ export function checkSigner(signer: Cursor<string>): void {
   if (!domain.includes('.'))
     signer.invalid('should be a domain with at least two segments separated by dots', domain);
   checkDnsLabels(path, dnsSubdomain);
+  // The limit leaves room for `DOMAIN/NAMESPACE.NAME`: 253 + 1 + 63 + 1 + 253 bytes.
   signer.maxBytes(571);
 }
 

@@ -47,6 +47,7 @@ export const runtimeClassValidator: Validator<RuntimeClass> = {
     checkOverhead(runtimeClass.at('overhead').at('podFixed').reportedAt('overhead'));
     checkLabels(runtimeClass.at('scheduling').at('nodeSelector'));
     const [tolerations, seenTolerations] = [runtimeClass.at('scheduling').at('tolerations'), new Set()];
+    // Kubernetes repeats `tolerations` in the path of these errors.
     tolerations.reportedAt(tolerations, '.tolerations').items().forEach(checkToleration);
     for (const toleration of tolerations.items())
       toleration.unique(seenTolerations, canonicalKey({ ...toleration.value, tolerationSeconds: undefined }));

@@ -20,6 +20,7 @@ export const configMapValidator: Validator<ConfigMap> = {
       if (getField(binaryData, key.text) !== undefined) key.invalid('duplicate of key present in binaryData');
     }
     for (const [key] of configMap.at('binaryData').entries()) key.checkFormat(configKey);
+    // Kubernetes reports this error with an empty field path, which it prints as `[]`.
     configMap
       .reportedAt('[]')
       .maxBytes(dataBytesMax, totalBytes(data, 'utf8') + totalBytes(binaryData, 'base64'));

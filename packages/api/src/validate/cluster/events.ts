@@ -28,6 +28,8 @@ export const eventValidator: Validator<Event> = {
   check(event, old) {
     checkEvent(event, 'reportingController');
     const series = event.ifSet('series');
+    // The second argument of `invalid` is the value that the error prints. Kubernetes prints an empty string
+    // in these errors.
     if (series !== undefined && series.at('count').number < 2)
       series.at('count').invalid('should be at least 2', '');
     series?.requireField('lastObservedTime');

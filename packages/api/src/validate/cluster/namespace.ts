@@ -14,6 +14,7 @@ export const namespaceValidator: Validator<Namespace> = {
     }
   },
   checkStatus(namespace, old) {
+    // Kubernetes capitalizes `Phase` in this error path.
     const phase = namespace.at('status').at('phase').reportedAt('status.Phase');
     if (old.metadata.deletionTimestamp === undefined)
       phase.mustEqual('Active', "may only be 'Active' if `deletionTimestamp` is empty");

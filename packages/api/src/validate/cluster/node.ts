@@ -12,6 +12,7 @@ export const nodeValidator: Validator<Node> = {
   strictFinalizers: true,
   check(node, old) {
     const spec = node.at('spec');
+    // Kubernetes reports taint errors under `metadata`, although taints are in the spec.
     checkTaints(spec.at('taints').reportedAt('metadata.taints'));
     checkNodeResources(node.at('status'));
     checkPodCidrs(spec.at('podCIDRs').withValue(podCidrsOf(spec.fields)));

@@ -64,6 +64,10 @@ function checkQuotaAmounts(amounts: Cursor<StringMap>): void {
   }
 }
 
+/**
+ * Reports an unknown scope on `errorFields.name`, and each resource that the scope cannot limit on
+ * `errorFields.list`.
+ */
 function checkScope(
   scope: string,
   limitedResources: readonly string[],

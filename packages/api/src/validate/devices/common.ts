@@ -1,4 +1,4 @@
-// Checks that the validators of the Dynamic Resource Allocation kinds share.
+// Shared validation helpers for the Dynamic Resource Allocation kinds.
 
 import type { DeviceClassConfiguration, DeviceSelector } from '../../generated/types.js';
 import { jsonText } from '../../json/exact-json.js';

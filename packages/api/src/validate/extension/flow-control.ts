@@ -1,3 +1,5 @@
+// Validates FlowSchemas and PriorityLevelConfigurations (API Priority and Fairness).
+
 import type {
   ExemptPriorityLevelConfiguration,
   FlowcontrolSubject,
@@ -93,6 +95,7 @@ function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
 }
 
 function checkVerbs(list: Cursor<string[]>): void {
+  // `checkWildcard` returns whether the list contains `*`, and reports an error if it also has other items.
   if (list.length === 0) list.required('verbs must contain at least one value');
   else if (!checkWildcard(list, 'verbs') && list.value?.some((verb) => !supportedVerbs.includes(verb)))
     list.unsupported(supportedVerbs);

@@ -1,3 +1,5 @@
+// Validates ValidatingAdmissionPolicies, MutatingAdmissionPolicies and their bindings.
+
 import type {
   AuditAnnotation,
   MutatingAdmissionPolicy,

@@ -1,4 +1,5 @@
-// Formats and checks for the IP addresses, CIDRs and ports in API objects.
+// Formats and checks for the IP addresses, CIDRs and ports in API objects. A `Format` is a function that
+// returns a string's error messages, or none if the string is valid.
 
 import { hasFeature, isEnforced } from '../../features.js';
 import { canonicalCidr, isIP, networkOf, parseCidr, standardIp } from '../../values/ip.js';

@@ -85,6 +85,7 @@ function checkEndpoint(endpoint: Cursor<Endpoint>, addressType: string): void {
   checkHints(hints.at('forNodes'), dnsSubdomain);
 }
 
+/** Checks a fully qualified domain name. `every` stops the label checks at the first invalid label. */
 function checkFqdn(name: Cursor<string>): void {
   if (name.text === '') name.required();
   else if (name.checkFormat(withJoinedErrors(dnsSubdomain))) {

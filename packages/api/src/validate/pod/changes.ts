@@ -25,6 +25,8 @@ const mutableFieldsText =
  */
 export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
   const { activeDeadlineSeconds, tolerations, schedulingGates, nodeSelector, affinity } = old.fields;
+  // This copy of the new spec has its mutable fields reset to their old values, so any remaining difference
+  // is forbidden.
   const withoutAllowedChanges = { ...spec.value, activeDeadlineSeconds, tolerations, schedulingGates };
   for (const list of ['containers', 'initContainers'] as const) {
     if (spec.at(list).length !== old.at(list).length) {

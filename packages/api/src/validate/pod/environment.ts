@@ -1,3 +1,5 @@
+// Validates a container's `env` and `envFrom`, and references to the downward API.
+
 import { hasFeature } from '../../features.js';
 import type {
   Container,

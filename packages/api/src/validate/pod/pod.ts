@@ -20,6 +20,7 @@ export const podValidator: Validator<Pod> = {
   check(pod, old) {
     const [metadata, spec] = [pod.at('metadata'), pod.at('spec')];
     checkPodAnnotations(metadata, spec);
+    // `[]` is how Kubernetes prints an empty field path.
     if (metadata.fields.annotations?.[mirrorPodAnnotation] !== undefined)
       spec.ifSet('resourceClaims')?.reportedAt('[]').forbidden('static pods do not support resource claims');
     // An unchanged spec is not validated again. Most updates change only the metadata.

@@ -1,3 +1,6 @@
+// Validates a pod's affinity, topology spread constraints and tolerations. Unusual error paths reproduce
+// those of Kubernetes.
+
 import type {
   Affinity,
   PodAffinityTerm,

@@ -8,6 +8,10 @@ import { checkUserOrGroupId } from './security.js';
 
 const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;
 
+/**
+ * Validates an update of a pod's status. A `Cursor` is a value with its field path, and its methods report
+ * errors at that path.
+ */
 export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
   for (const condition of status.itemsAt('conditions')) {
     condition.at('type').reportedAt(condition, '.Type').checkFormat(qualifiedName);
@@ -22,6 +26,7 @@ export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
   checkRestarts(status, old);
   status.ifSet('resourceClaimStatuses')?.check((claims) => checkClaimStatuses(claims, old));
   status.ifSet('podIPs')?.check(checkPodAddresses);
+  // Here `immutable` only checks that the two values are equal.
   status.itemsAt('hostIPs')[0]?.at('ip').immutable(status.at('hostIP').text, 'must be equal to `hostIP`');
   status.ifSet('hostIPs')?.check(checkPodAddresses);
   for (const list of statusLists)

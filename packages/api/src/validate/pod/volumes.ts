@@ -1,3 +1,6 @@
+// Validates pod volumes. A `Cursor` is a value with its field path, and its methods report errors at that
+// path. A format, such as `dnsSubdomain`, is a function that returns a string's error messages.
+
 import type {
   ConfigMapVolumeSource,
   DownwardAPIVolumeFile,

@@ -1,3 +1,6 @@
+// Validates `spec.os` and the Windows options of a pod. A `Cursor` is a value with its field path, and its
+// methods report errors at that path.
+
 import type {
   Container,
   PodSecurityContext,
@@ -43,6 +46,7 @@ export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly C
   let hostProcessCount = 0;
   for (const container of containers) {
     const hostProcess = container.ifSet('securityContext')?.ifSet('windowsOptions')?.ifSet('hostProcess');
+    // Here `immutable` only checks that the container's value equals the pod's.
     if (podHostProcess !== undefined)
       hostProcess?.immutable(
         podHostProcess,

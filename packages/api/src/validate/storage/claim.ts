@@ -51,6 +51,7 @@ export function checkStorageQuantity(amount: Cursor<string>): void {
 }
 
 export function checkAccessModes(list: Cursor<string[]>): void {
+  // Without arguments, `oneOf` checks the value against the field's enum values.
   const modes = new Set(
     list
       .items()
@@ -99,6 +100,8 @@ function checkDataSource(source: Cursor<TypedObjectReference>): void {
  */
 function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
   const spec = claim.at('spec');
+  // The code below makes these copies agree in every field that may change, so any remaining difference is
+  // forbidden.
   const [newSpec, oldSpec] = [deepClone(spec.fields), { ...old.spec }];
   oldSpec.volumeName ??= newSpec.volumeName;
   const annotation = claim.at('metadata').at('annotations').at(classAnnotation);

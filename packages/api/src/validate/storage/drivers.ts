@@ -29,6 +29,7 @@ export const storageClassValidator: Validator<StorageClass> = {
   check(storageClass, old) {
     storageClass.requireField('provisioner')?.check(checkProvisioner);
     checkParameters(storageClass.at('parameters'));
+    // Without arguments, `oneOf` checks the value against the field's enum values.
     if (storageClass.fields.reclaimPolicy) storageClass.at('reclaimPolicy').oneOf();
     storageClass.at('volumeBindingMode').oneOf();
     checkTopologies(storageClass.at('allowedTopologies'));

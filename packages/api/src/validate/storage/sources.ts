@@ -45,6 +45,7 @@ export function requireFields<T>(
   };
 }
 
+/** Partition 0 means "unset", so the checks accept it although the message starts at 1. */
 const partitionText = 'must be between 1 and 255, inclusive';
 const azureDiskUriFormats = {
   managed: [
@@ -59,6 +60,7 @@ export const sharedSourceChecks = {
   hostPath: (source) => {
     if (source.requireField('path') === undefined) return;
     source.at('path').checkFormat(withoutBacksteps);
+    // Without arguments, `oneOf` checks the value against the field's enum values.
     source.ifSet('type')?.oneOf();
   },
   gcePersistentDisk: (source) => {

@@ -88,6 +88,7 @@ export const volumeValidator: Validator<PersistentVolume> = {
     const spec = volume.at('spec');
     spec.requireField('accessModes')?.check(checkAccessModes);
     checkCapacity(spec.at('capacity'));
+    // Without arguments, `oneOf` checks the value against the field's enum values.
     spec.ifSet('persistentVolumeReclaimPolicy')?.oneOf();
     spec
       .ifSet('nodeAffinity')

@@ -47,13 +47,15 @@ const sourceNames = ['object', 'external', 'pods', 'resource', 'containerResourc
 function checkMetric(metric: Cursor<MetricSpec>): void {
   metric.requireField('type', 'must specify a metric source type');
   const type = metric.at('type');
+  // Without arguments, `oneOf` checks the value against the field's enum values. It returns whether the value
+  // is valid.
   type.oneOf();
   const presentSources = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
   const [firstSource] = presentSources;
   if (firstSource === 'resource' || firstSource === 'containerResource')
     checkResourceMetric(metric, firstSource);
   else if (firstSource !== undefined) checkCustomMetric(metric, firstSource);
-  // Kubernetes reports an unknown type twice.
+  // The type is checked again, because Kubernetes reports an unknown type twice.
   const expectedSource = type.oneOf()
     ? sourceNames.find((sourceName) => sourceName.toLowerCase() === type.text.toLowerCase())
     : undefined;

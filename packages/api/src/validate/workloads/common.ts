@@ -1,3 +1,6 @@
+// Checks shared by the workload validators. A `Cursor` is a value with its field path, and its methods report
+// errors at that path.
+
 import type { LabelSelector, PodTemplateSpec, ReplicaSetStatus } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import { matchesSelector } from '../../selectors/selectors.js';

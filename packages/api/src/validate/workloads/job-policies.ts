@@ -13,6 +13,7 @@ export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
   if (!rules.maxItems(rulesMax)) return;
   for (const rule of rules.items()) {
     const { action, onExitCodes, onPodConditions } = rule.fields;
+    // Without arguments, `oneOf` checks the value against the field's enum values.
     rule.requireField('action', 'valid values: ["Count" "FailIndex" "FailJob" "Ignore"]')?.oneOf();
     if (action === 'FailIndex' && spec.fields.backoffLimitPerIndex === undefined)
       rule.at('action').invalid('requires the backoffLimitPerIndex to be set');
@@ -22,6 +23,7 @@ export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
       pattern.at('type').checkFormat(qualifiedName);
       pattern.requireField('status', 'valid values: ["False" "True" "Unknown"]')?.oneOf();
     }
+    // With `omittedValue`, the error message does not print the field's value.
     if (onExitCodes && onPodConditions)
       rule.invalid('specifying both OnExitCodes and OnPodConditions is not supported', omittedValue);
     if (!onExitCodes && !onPodConditions)

@@ -43,6 +43,7 @@ export const jobValidator: Validator<Job> = {
       if (checkSelector(spec.at('selector'))) checkSelectorMatchesTemplate(selector, spec.at('template'));
     }
     const lastPodHostname = `${name.text}-${completions - 1}`;
+    // `dnsLabel` returns error messages, so a non-empty result means that the hostname is invalid.
     if (completionMode === 'Indexed' && completions > 0 && dnsLabel(lastPodHostname).length > 0)
       name.invalid(`will not able to create pod with invalid DNS label: ${lastPodHostname}`);
     if (old !== undefined) checkJobChanges(spec, old);
@@ -106,6 +107,7 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
   checkFailurePolicy(spec);
   if (completionMode === 'Indexed') checkSuccessPolicy(spec);
   else spec.ifSet('successPolicy')?.invalid(indexedText);
+  // Without a list, `oneOf` accepts all of the field's enum values.
   spec.ifSet('podReplacementPolicy')?.oneOf(podFailurePolicy === undefined ? undefined : ['Failed']);
   checkPodTemplate(spec.at('template'));
   const restartPolicy = spec.at('template').at('spec').at('restartPolicy');

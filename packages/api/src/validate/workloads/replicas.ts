@@ -1,3 +1,6 @@
+// Validates Deployments, ReplicaSets and ReplicationControllers. A `Cursor` is a value with its field path,
+// and its methods report errors at that path. `old` is the stored object in an update.
+
 import type {
   Deployment,
   DeploymentStrategy,

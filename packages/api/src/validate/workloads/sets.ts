@@ -170,6 +170,7 @@ export const budgetValidator: Validator<PodDisruptionBudget> = {
       checkAtMost100Percent(amount);
     }
     checkSelector(spec.at('selector'));
+    // Without arguments, `oneOf` checks the value against the field's enum values.
     spec.ifSet('unhealthyPodEvictionPolicy')?.oneOf();
   },
   checkStatus(budget) {

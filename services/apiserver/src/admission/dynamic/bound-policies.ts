@@ -98,7 +98,10 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     };
   }
 
-  /** Returns why none of the policy's bindings can be evaluated. */
+  /**
+   * Returns an error message if the policy's `paramKind` is unknown, in which case none of its bindings can
+   * be evaluated.
+   */
   configurationError({ spec }: P): string | undefined {
     const { paramKind } = spec ?? {};
     return paramKind && parameterKind(this.#dependencies, paramKind) === undefined

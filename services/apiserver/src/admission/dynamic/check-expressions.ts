@@ -139,7 +139,7 @@ function mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): FieldError[] {
   ];
 }
 
-/** Deletions cannot be mutated. */
+/** Rejects rules of a mutating policy that match DELETE, because a deletion cannot be mutated. */
 function operationErrors(resources: MatchResources | undefined, parentField: string): FieldError[] {
   return (resources?.resourceRules ?? [])
     .flatMap(({ operations = [] }) => operations)

@@ -30,7 +30,7 @@ export class Equivalents {
   }
 }
 
-/** Versions with the same storage contain the same objects. */
+/** Returns an ID that is equal for all API versions that serve the same stored objects. */
 function storageIdOf({ custom, storedAs, group, version, kind }: KindInfo): string {
   const storageVersion = storedAs ?? { group, version };
   return `${storageVersion.group}/${custom === undefined ? storageVersion.version : ''} ${kind}`;

@@ -20,7 +20,7 @@ import type { ReviewedAttributes } from '../contract.js';
 
 /** Kubernetes' cost limit of an expression. */
 const costMax = 1_000_000;
-/** Maximum of compiled expressions in the cache. The least recently used one is dropped. */
+/** The maximum number of compiled expressions in the cache. The least recently used one is dropped. */
 const cachedProgramsMax = 1_000;
 
 export type CelVariables = Readonly<Record<string, Value>>;
@@ -81,10 +81,11 @@ export function authorizerValues(
 
 /**
  * Compiles, caches and evaluates the CEL expressions of admission policies and of webhook matchConditions.
- * `names` lists the available CEL variables; `authorizer` is always available.
+ * `variableNames` lists the available CEL variables; `authorizer` is always available.
  */
 export class Expressions {
   readonly #environment: CelEnvironment;
+  /** Whether expressions may build the `Object` and `JSONPatch` values of mutating policies. */
   readonly #hasPatches: boolean;
   readonly #programCache = new Map<string, CelProgram>();
 
@@ -106,7 +107,9 @@ export class Expressions {
     this.check(expression, expectedType);
   }
 
-  /** Throws ExpressionError if the text does not compile or has another result type than `expectedType`. */
+  /**
+   * Throws ExpressionError if the expression does not compile or has another result type than `expectedType`.
+   */
   check(expression: string, expectedType: ResultType): void {
     const actualType = formatType(this.#compile(expression).type);
     // Fields and variables have the type dyn, and may contain strings and booleans, but no patches.
@@ -140,6 +143,7 @@ export class Expressions {
 
   #compile(expression: string): CelProgram {
     const cachedProgram = this.#programCache.get(expression);
+    // Deleting and reinserting the entry marks it as the most recently used.
     this.#programCache.delete(expression);
     const program = cachedProgram ?? this.#parse(expression);
     this.#programCache.set(expression, program);

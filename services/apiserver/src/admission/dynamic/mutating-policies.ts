@@ -56,6 +56,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
     configuredBy: mutatingPolicyBindingKind,
     seesRequests: true,
     admit: async (attributes) => {
+      // `again` is true in the second round of admission, which a plugin requests by returning 'again'.
       const { kind, object, again } = attributes;
       // Policies and webhook configurations are exempt, so that broken ones can be repaired.
       if (kind.group === mutatingPolicyKind.group) return undefined;
@@ -89,6 +90,7 @@ async function resolveInvocations(
   const invocations: Invocation[] = [];
   for (const match of matches) {
     const params = await policies.resolveParams(attributes, match);
+    // A string result is an error message.
     if (typeof params === 'string')
       recordFailure(
         match,

@@ -23,9 +23,10 @@ import {
 } from './policy-expressions.js';
 
 /**
- * Returns an object after one mutation of a MutatingAdmissionPolicy. `kind` is the version in which the
- * policy sees the object. Throws ExpressionError if the mutation fails, so that the failurePolicy decides,
- * and ApiError if the result is not a valid object of the kind. The messages are those of Kubernetes.
+ * Applies one mutation of a MutatingAdmissionPolicy, and returns the changed object. `kind` is the version in
+ * which the policy sees the object. Throws ExpressionError if the mutation fails, so that the failurePolicy
+ * decides, and ApiError if the result is not a valid object of the kind. The messages are those of
+ * Kubernetes.
  */
 export function applyMutation(
   { patchType, applyConfiguration, jsonPatch: patch }: Mutation,

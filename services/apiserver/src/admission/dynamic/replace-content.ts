@@ -1,6 +1,6 @@
 import { applyDefaults, fieldErrors, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 
-/** Fields that neither webhooks nor policies can change. */
+/** Metadata fields that neither webhooks nor policies can change. */
 const protectedFields = ['namespace', 'creationTimestamp', 'resourceVersion'] as const;
 
 /**

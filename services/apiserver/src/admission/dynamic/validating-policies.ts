@@ -133,6 +133,7 @@ class PolicyValidator {
   ): Promise<Denial[]> {
     const { policy, matchedKind } = match;
     const params = await this.#policyMatcher.resolveParams(attributes, match);
+    // A string result is an error message.
     if (typeof params === 'string') {
       const message = `failed to configure binding: ${params}`;
       return policy.spec?.failurePolicy === 'Ignore'
@@ -235,7 +236,10 @@ function evaluateMessage(
   }
 }
 
-/** Like in Kubernetes, this is a Forbidden error with another reason and code. */
+/**
+ * As in Kubernetes, the error has the message and details of a Forbidden error, but the validation's reason
+ * and status code.
+ */
 function denialError({ scope, kind, object }: ReviewedAttributes, reason: Reason, message: string): ApiError {
   const name = scope.request?.verb === 'deletecollection' ? 'Unknown' : object.metadata.name;
   const { status } = statusErrors.forbidden(kind, name, message, [{ message }]);

@@ -81,6 +81,7 @@ class Webhooks {
       a.metadata.name < b.metadata.name ? -1 : 1,
     );
     let matchCount = 0;
+    // `again` is true in the reinvocation round, which runs after a webhook or policy has changed the object.
     const round = Number('again' in attributes && attributes.again === true);
     const hooks = sortedConfigurations.flatMap(({ webhooks = [], metadata }) =>
       webhooks.map((hook) => ({ hook, configuration: metadata.name })),

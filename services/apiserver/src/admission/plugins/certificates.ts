@@ -85,8 +85,8 @@ export function clusterTrustBundleAttest(dependencies: PluginDependencies): Admi
 }
 
 /**
- * Groups with permissions that do not depend on RBAC: `system:masters` in the API, and kubelab's
- * groups in the store and components.
+ * Groups with permissions that do not depend on RBAC: `system:masters` in the API, and the `kubelab:` groups
+ * in etcd and kubelab's other components.
  */
 const isReservedGroup = (group: string) => group === mastersGroup || group.startsWith('kubelab:');
 

@@ -17,6 +17,7 @@ export const denyPrivileged: AdmissionPlugin = {
   operations: ['CREATE', 'UPDATE'],
   validate: ({ kind, object, subresource }) => {
     const path = podSpecPaths.get(kind.kind);
+    // findKind() knows only built-in kinds, so a custom resource with the same kind name is skipped.
     if (path === undefined || findKind(kind) === undefined || subresource === 'status') return;
     let spec: unknown = object;
     for (const field of path.split('.')) spec = isObject(spec) ? spec[field] : undefined;

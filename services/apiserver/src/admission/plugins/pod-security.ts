@@ -24,7 +24,7 @@ import {
   policyOf,
 } from '../pod-security/evaluate.js';
 
-/** Maximum of existing pods that are checked when the level of a namespace becomes stricter. */
+/** The maximum number of existing pods that are checked when the level of a namespace becomes stricter. */
 const existingPodsMax = 3_000;
 const templatePaths: Readonly<Record<string, readonly string[]>> = {
   'apps/Deployment': ['spec', 'template'],

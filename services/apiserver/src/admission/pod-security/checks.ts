@@ -56,7 +56,10 @@ function violatingContainers(
     .map(({ name }) => name);
 }
 
-/** Returns a text such as `pod and containers "a", "b"`. */
+/**
+ * `pod` says whether the pod-level security context violates the rule. Returns a text such as `pod and
+ * containers "a", "b"`.
+ */
 function describeViolators(pod: boolean, names: readonly string[]): string | undefined {
   const all = [...(pod ? ['pod'] : []), ...(names.length > 0 ? [describeContainers(names)] : [])];
   return all.length === 0 ? undefined : all.join(' and ');

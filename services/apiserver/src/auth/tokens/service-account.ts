@@ -38,8 +38,8 @@ export interface ServiceAccountTokenDependencies {
 }
 
 /**
- * Maximum of tokens whose verified signature is cached. Expiry and bound
- * objects are checked for each request.
+ * The maximum number of tokens whose verified signature is cached. Expiry and bound objects are checked for
+ * each request.
  */
 const cachedTokensMax = 1_024;
 /**
@@ -98,6 +98,7 @@ async function validateBoundToken(
   return { isValid: true, user: boundTokenUser(tokenClaims), audiences };
 }
 
+/** Returns an error message if an object to which the token is bound no longer exists. */
 async function checkBoundObjects(
   dependencies: ServiceAccountTokenDependencies,
   { namespace, serviceAccount, pod, secret, node }: TokenClaims,
@@ -132,8 +133,8 @@ function stillExists(
 }
 
 /**
- * A token that is stored in a Secret. It does not expire, but becomes invalid when the Secret
- * is deleted or its token changes.
+ * Validates a legacy token, which is stored in a Secret. It does not expire, but becomes invalid when the
+ * Secret is deleted or its token changes.
  */
 async function validateLegacyToken(
   dependencies: ServiceAccountTokenDependencies,

@@ -4,6 +4,7 @@ import { requestBytesMax } from './schema-type.js';
 /** Kubernetes' limits for the estimated cost of an expression, and of all expressions in a schema. */
 const expressionCostMax = 10_000_000;
 const schemaCostMax = 100_000_000;
+/** Costs are capped at this value, because Kubernetes computes them as 64-bit unsigned integers. */
 const saturationLimit = 2 ** 64;
 /** Number of expensive rules that an error names. */
 const reportedRulesMax = 4;
@@ -36,15 +37,18 @@ export function childOccurrencesMax(schema: Schema, count: number | undefined): 
     : Math.min(saturationLimit, count * childrenMax);
 }
 
-/** Adds up the estimated costs of a schema's rules, and rejects rules that could take too long. */
+/**
+ * Adds up the estimated costs of a CRD schema's CEL validation rules, and rejects rules that could take too
+ * long.
+ */
 export class RuleCosts {
   readonly errors: FieldError[] = [];
   readonly #costlyRules: { readonly field: string; readonly cost: number }[] = [];
   #schemaCost = 0;
 
   /**
-   * `count` is how often the rule can be evaluated for an object. If it is undefined, the maximum request
-   * size gives the upper bound.
+   * `count` is how often the rule can be evaluated for an object. If it is undefined, the bound is how many
+   * values of the minimum size `bytesMin` fit into one request.
    */
   add(
     expressionField: 'rule' | 'messageExpression',

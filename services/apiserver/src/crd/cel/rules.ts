@@ -51,7 +51,7 @@ interface CompiledRule {
   readonly program: CelProgram;
   readonly messageProgram: CelProgram | undefined;
   readonly usesOldSelf: boolean;
-  /** Relative to the field with the rule. */
+  /** The field at which a violation is reported, relative to the field that has the rule. */
   readonly fieldPath: string;
 }
 
@@ -113,6 +113,7 @@ interface SchemaLocation {
   readonly name: string;
   /** How often the schema's values can occur in an object. Undefined if there is no limit. */
   readonly occurrencesMax: number | undefined;
+  /** True for the root object and for embedded resources, which have apiVersion, kind and metadata. */
   readonly isResource: boolean;
   /**
    * The path of the outermost list without keys around the schema. Its items cannot be correlated with the
@@ -331,7 +332,10 @@ class RuleEvaluator {
     this.#warn = warn;
   }
 
-  /** A default must pass its rules both as an unchanged and as a new value. `path` is that of the schema. */
+  /**
+   * A default must pass its rules both as an unchanged and as a new value. `path` is the schema's position in
+   * the CRD.
+   */
   validateDefaults(node: RuleNode, path: string): void {
     const value = node.schema.default;
     const errorCount = this.errors.length;

@@ -18,7 +18,10 @@ import {
   types,
 } from '@kubelab/api/cel';
 
-/** The CEL type of a CRD schema, and the minimum size of a value as JSON, which cost estimation needs. */
+/**
+ * The CEL type of a CRD schema, and the minimum size of a value as JSON, which cost estimation needs. The
+ * small constants in this file count JSON punctuation, such as 2 for a pair of quotes or brackets.
+ */
 export interface SchemaType {
   readonly type: Type;
   readonly bytesMin: number;

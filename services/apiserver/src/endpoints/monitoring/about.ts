@@ -7,6 +7,7 @@ import { jsonForm, reply, textReply } from '../negotiate.js';
 /** The handlers of /version, /statusz and /flagz, by path. */
 export type AboutPages = ReadonlyMap<string, (call: ApiCall) => ApiReply>;
 
+/** The diagnostic endpoints that /statusz lists. */
 const paths = ['/flagz', '/healthz', '/livez', '/metrics', '/readyz', '/version'];
 
 export function createAboutPages(world: World, flags: object = {}): AboutPages {
@@ -36,6 +37,7 @@ export function createAboutPages(world: World, flags: object = {}): AboutPages {
   return pages;
 }
 
+/** Formats a flag's value for /flagz. A LiveValue is a flag that can change at run time. */
 function flagText(value: unknown): string {
   if (value instanceof LiveValue) return flagText(value.current);
   return isObject(value) ? `${value.host}:${value.port}` : String(value);

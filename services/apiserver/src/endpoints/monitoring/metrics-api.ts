@@ -69,7 +69,7 @@ interface UsageReport {
 }
 
 export class MetricsApi {
-  /** For discovery. */
+  /** The served versions of metrics.k8s.io, which discovery lists. */
   readonly groupVersions: readonly GroupVersion[];
   readonly #context: WireContext;
   readonly #tls: TlsMaterial;

@@ -24,15 +24,16 @@ import { Lookup } from '../../storage/lookup.js';
 import { parseOptionalBody, reply } from '../negotiate.js';
 import { type ObjectCall, parseDeleteOptions } from '../objects.js';
 
-/** Maximum of evictions per budget that the disruption controller has not processed yet. */
+/** The maximum number of evictions per budget that the disruption controller has not processed yet. */
 const disruptedPodsMax = 2_000;
 const retryAfterSeconds = 10;
 const causeReason = 'DisruptionBudget';
 
 /**
  * POST pods/NAME/eviction (https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/): deletes a
- * pod if its disruption budget allows that. The budget's status is decreased by compare-and-swap before the
- * deletion, so that only one of several concurrent requests gets the last allowed disruption.
+ * pod if its disruption budget allows that. The budget's disruptionsAllowed is decremented by
+ * compare-and-swap before the deletion, so that only one of several concurrent requests gets the last allowed
+ * disruption.
  */
 export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const { apiObjects, namespace, name } = request;

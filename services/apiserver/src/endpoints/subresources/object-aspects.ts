@@ -1,4 +1,4 @@
-// An Aspect defines which fields an update through a subresource may change. `merge` combines the stored
+// A merge rule defines which fields an update through a subresource may change. `merge` combines the stored
 // object with the one in the request.
 
 import { isObject } from '@kubelab/api';

@@ -1,5 +1,5 @@
-// An Aspect defines which fields an update through a subresource may change. `merge` combines the stored pod
-// with the one in the request.
+// A merge rule defines which fields an update through a subresource may change. `merge` combines the stored
+// pod with the one in the request.
 
 import {
   applyDefaults,

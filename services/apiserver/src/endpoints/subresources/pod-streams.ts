@@ -8,7 +8,10 @@ import { textReply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
 import { dialKubelet, resolveContainerName } from './pods.js';
 
-/** Maximum of ports per request. Each one uses two of the 255 channels. */
+/**
+ * The maximum number of ports per port-forward request. Each port uses two of the WebSocket protocol's 255
+ * channels.
+ */
 const portsMax = 100;
 
 /**

@@ -1,3 +1,6 @@
+// Serves the pod subresources /binding and /log. Also has the helpers that find a request's container and
+// connect to its kubelet.
+
 import {
   apiError,
   bindingKind,
@@ -26,7 +29,7 @@ import { parseBody, reply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
 import { continuePodTrace } from './binding-trace.js';
 
-/** The resource that conflict errors name. */
+/** The resource name that appears in a binding's Conflict errors. */
 const bindingResource = { group: '', resource: 'pods/binding' };
 
 /** POST pods/NAME/binding or bindings: assigns a pod to the node that the scheduler chose. */

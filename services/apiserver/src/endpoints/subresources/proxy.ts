@@ -23,11 +23,11 @@ import { dialKubelet } from './pods.js';
 interface ProxyReference {
   readonly scheme: 'http' | 'https';
   readonly name: string;
-  /** Number or name. If it is empty, the first port is used. */
+  /** A port number or port name. If it is empty, the first port is used. */
   readonly port: string;
 }
 
-/** `name`, `name:port` or `scheme:name:port`. */
+/** Parses the target in a proxy URL: `name`, `name:port` or `scheme:name:port`. */
 export function parseProxyReference(text: string): ProxyReference {
   const parts = text.split(':');
   const [first = '', second = '', third = ''] = parts;
@@ -65,6 +65,10 @@ export async function serveProxy(
   return 'code' in target ? target : proxyHttp(request.world, call, { ...urlParts, ...target });
 }
 
+/**
+ * The host and port to connect to. If `stream` is set, the connection goes through a kubelet. Call `done` to
+ * release it.
+ */
 export type Target = Omit<ProxyTarget, 'path' | 'prefix' | 'scheme'>;
 
 async function connectToPod(

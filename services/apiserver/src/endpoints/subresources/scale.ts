@@ -27,8 +27,8 @@ import { includeObjectOf, reply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
 
 /**
- * Represents a missing field while a patch is applied, because a Scale cannot distinguish a missing field
- * from 0.
+ * Stands in for a missing replicas field while a patch is applied, because a Scale cannot distinguish a
+ * missing field from 0.
  */
 const missingReplicasMarker = -(2 ** 31);
 
@@ -117,6 +117,7 @@ function requestedScale({ call, scope, world, kind }: ObjectCall, old: Scale): K
   if (call.method === 'PUT') return trackFields(decodeBody(request));
   const patch = readPatch(request, kind);
   if (patch.type === 'apply') {
+    // `intent` is the object in the body of the server-side apply.
     patch.intent.metadata.name ||= old.metadata.name;
     return applyIntent({ ...context, force: patch.force }, old, deepClone(patch.intent));
   }

@@ -54,6 +54,7 @@ function timeErrors(
   const [validFromMs, validUntilMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
   const { notBefore = '', notAfter = '', beginRefreshAt = '' } = status;
   const { maxExpirationSeconds: lifetimeSecondsMax = 0 } = spec;
+  // Each rule has a status field, the condition that must hold, and the error message.
   const rules = [
     [
       'notBefore',

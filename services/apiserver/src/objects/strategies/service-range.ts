@@ -49,7 +49,7 @@ export class ServiceRange {
     );
   }
 
-  /** The positions from which Services get an address automatically. */
+  /** The offsets in the range from which Services get an address automatically. */
   get dynamicBand(): { readonly first: number; readonly count: number } {
     const first = this.#size > staticBandSize ? staticBandSize : 1;
     return { first, count: this.#size - first };

@@ -100,6 +100,10 @@ export class ServiceAllocator {
     if (errors.length > 0) throw statusErrors.invalid(serviceKind, metadata.name, errors);
   }
 
+  /**
+   * Allocates the new Service's addresses and ports, and returns the etcd conditions and writes that claim
+   * them and release the old ones.
+   */
   async companions(
     oldService: KubeObject | undefined,
     newService: KubeObject | undefined,
@@ -301,7 +305,7 @@ export class ServiceAllocator {
     return new Set(kvs.map((kv) => textOf(kv.key).slice(prefix.length)));
   }
 
-  /** Added ranges are used once the cluster's own range is full. */
+  /** Additional ServiceCIDRs are used once the cluster's own range is full. */
   async #findFreeAddress(serviceRange: ServiceRange): Promise<string> {
     const takenAddresses = await this.#readAllocations(ipPrefix);
     const findFreeIn = async (range: ServiceRange): Promise<string | undefined> => {
@@ -355,7 +359,10 @@ export class ServiceAllocator {
   }
 }
 
-/** Only TCP ports get the few preferred NodePorts, because those are published for TCP only. */
+/**
+ * Only TCP ports get the few preferred NodePorts, because those NodePorts are forwarded from the host for TCP
+ * only.
+ */
 function mayUsePreferredPort(ports: readonly ServicePort[], portNumber: number): boolean {
   return ports.some(({ port, protocol = 'TCP' }) => port === portNumber && protocol === 'TCP');
 }

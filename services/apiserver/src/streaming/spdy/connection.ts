@@ -14,8 +14,8 @@ import {
 } from '@kubelab/wire/spdy';
 
 /**
- * Maximum of open streams per connection. Further streams are refused. Each port-forward connection uses two
- * streams.
+ * The maximum number of open streams per connection. Further streams are refused. Each port-forward
+ * connection uses two streams.
  */
 const streamsMax = 1_000;
 

@@ -123,6 +123,7 @@ export class DiskFolder {
     );
     const guardPipes = guardPipeNames.map((name) => `${attachment(node)}/${name}`);
     const deadlineAtMs = clock.monotonicMs() + guardWaitMs;
+    // Each guard reads from a named pipe, so the write succeeds until that guard has exited.
     for (const guardPipe of guardPipes)
       while (await writeToPipe(guardPipe, 'end\n')) {
         if (clock.monotonicMs() > deadlineAtMs) return false;

@@ -47,8 +47,8 @@ export const tokenCleaner: Controller = {
 };
 
 /**
- * Signs the kubeconfig in the ConfigMap `cluster-info` with each bootstrap token. By this signature, a new
- * node that knows only its token can trust the CA in that kubeconfig.
+ * Signs the kubeconfig in the ConfigMap `cluster-info` with each bootstrap token. By verifying this
+ * signature, a new node that knows only its token can trust the CA in that kubeconfig.
  */
 export const bootstrapSigner: Controller = {
   name: 'bootstrap-signer',

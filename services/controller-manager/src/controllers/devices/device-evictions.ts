@@ -91,6 +91,7 @@ function collectDriverTaints(slices: readonly ResourceSlice[]): Map<string, Devi
   );
 }
 
+/** Returns the time at which the taint evicts the device's pod, or infinity if it never does. */
 function toleratedUntilMs({ tolerations = [] }: DeviceRequestAllocationResult, taint: DeviceTaint): number {
   if (taint.effect !== 'NoExecute') return never;
   const toleratedSeconds = tolerations

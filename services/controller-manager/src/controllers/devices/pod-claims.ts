@@ -16,6 +16,7 @@ import { controllerReference, isOwnedBy } from '../../owners.js';
 
 /** Names the entry of the pod's `resourceClaims` for which a claim was made. */
 const entryAnnotation = 'resource.kubernetes.io/pod-claim-name';
+/** Leaves room for the random suffix of `generateName` within a name of 63 characters. */
 const prefixLengthMax = 57;
 
 export function claimKeysOf(pod: Pod): string[] {
@@ -36,6 +37,7 @@ export async function ensurePodClaims(
   const claims = context.informer<ResourceClaim>(resourceClaimKind);
   const entriesWithoutClaim = (pod.spec?.resourceClaims ?? []).filter((entry) => {
     const source = resolveResourceClaim(pod, entry);
+    // The entry refers to a template, and the pod's status names no claim for it yet.
     if (source === undefined) return true;
     // Nothing is created for an entry that names its claim directly, or that needs no claim.
     if (source === entry || source.resourceClaimName === undefined) return false;

@@ -18,7 +18,7 @@ function isPodDone({ metadata, spec, status }: Pod): boolean {
   return metadata.deletionTimestamp !== undefined && !spec?.nodeName;
 }
 
-/** Makes pods' ResourceClaims from templates, and frees the claims of pods that are done (KEP-4381). */
+/** Creates ResourceClaims from templates for pods, and releases the claims of finished pods (KEP-4381). */
 export const resourceClaimController: Controller = {
   name: 'resourceclaim',
   eventSource: 'resource_claim',

@@ -19,7 +19,7 @@ import { finalConditionOf } from './job-conditions.js';
 
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 /**
- * Wait a little longer than needed, so that a small clock difference to the apiserver
+ * The controller wakes up this long after a scheduled time, so that a small clock difference to the apiserver
  * does not make a run appear early.
  */
 const graceMs = 100;
@@ -27,8 +27,8 @@ const graceMs = 100;
 const missedRunsMax = 100;
 
 /**
- * Creates Jobs on a schedule (cronjob_controllerv2). Each Job's name contains its scheduled time, so no run
- * is created twice.
+ * Creates Jobs on a schedule (like Kubernetes' cronjob_controllerv2.go). Each Job's name contains its
+ * scheduled time, so no run is created twice.
  */
 export const cronJobController: Controller = {
   name: 'cronjob',
@@ -245,6 +245,7 @@ export function mostRecentScheduleTime(
   return { atMs, missedCount };
 }
 
+/** Finds the last scheduled time up to now, by searching a window that ends now and doubles in length. */
 function findLatestRun(schedule: Schedule, fromMs: number, nowMs: number): number {
   let latestRunMs = fromMs;
   for (let windowMs = 60_000; windowMs <= 2 * (nowMs - fromMs); windowMs *= 2) {
@@ -405,6 +406,7 @@ async function pruneHistory(
   callContext: CallContext,
 ): Promise<Job[]> {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
+  // A Job without a start time gets the year 9999, so that it sorts last.
   const startedAtMsOf = ({ status }: Job) => Date.parse(status?.startTime ?? '9999');
   const byStart = (a: Job, b: Job) =>
     startedAtMsOf(a) - startedAtMsOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1);

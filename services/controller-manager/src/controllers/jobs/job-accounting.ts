@@ -9,9 +9,9 @@ import { formatIndexes, parseIndexes } from './job-indexes.js';
 import { completionIndexOf, isFailed, isIndexed, isSucceeded, matchFailurePolicy } from './job-policy.js';
 
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking';
-/** Limit of uids in status.uncountedTerminatedPods, the same as in Kubernetes. */
+/** The maximum number of uids in status.uncountedTerminatedPods, the same as in Kubernetes. */
 const uncountedMax = 500;
-/** Limit of concurrent patches that remove the finalizer of terminated pods. */
+/** The maximum number of concurrent patches that remove the finalizer of terminated pods. */
 const concurrentPatchesMax = 20;
 
 export interface PodAccounting {
@@ -35,7 +35,8 @@ export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.include
  * Computes a Job's pod counts so that each pod is counted exactly once (KEP-2307). The uids of terminated
  * pods are added to status.uncountedTerminatedPods, and the status is written. Then their finalizers are
  * removed. Finally, the uids of pods without a finalizer are removed from the list and added to the counts.
- * After a crash at any point, either the finalizer or the uid still exists. Pure.
+ * After a crash at any point, either the finalizer or the uid still exists. This function only computes, and
+ * the caller makes the writes.
  */
 export function countPods(job: Job, pods: readonly Pod[], endingCondition?: EndingCondition): PodAccounting {
   const oldStatus = job.status ?? {};

@@ -62,6 +62,7 @@ export function readFailureCounts({ metadata }: Pod): { counted: number; ignored
   return { counted, ignored, all: counted + ignored };
 }
 
+/** Returns the earliest time at which a failed pod may be replaced, in a Job with backoffLimitPerIndex. */
 export function indexBackoffEndMs(failedPod: Pod | undefined): number {
   return failedPod === undefined
     ? 0

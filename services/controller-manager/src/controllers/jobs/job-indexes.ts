@@ -1,6 +1,6 @@
 /** The annotation and label with the index of a pod in an Indexed job. */
 export const completionIndexKey = 'batch.kubernetes.io/job-completion-index';
-/** The annotation with the number of failures of the index before this pod. */
+/** The annotation that counts how many earlier pods with the same index have failed. */
 export const indexFailureKey = 'batch.kubernetes.io/job-index-failure-count';
 /** The annotation with the number of earlier failures that the podFailurePolicy has ignored. */
 export const indexIgnoredKey = 'batch.kubernetes.io/job-index-ignored-failure-count';

@@ -42,6 +42,7 @@ export function planPods(
   if (completions === undefined && succeededCount > 0) return {};
   const desiredCount = Math.min(parallelism, Math.max(0, (completions ?? parallelism) - succeededCount));
   const podsToDelete = findSurplusPods(job, active, desiredCount).slice(0, burstMax);
+  // These pods count against the Job's parallelism.
   const occupyingPods = replacesOnlyFailed(job) ? [...active, ...terminating] : active;
   const missingCount = Math.min(desiredCount - occupyingPods.length, burstMax);
   if (missingCount <= 0 || podsToDelete.length > 0) return { podsToDelete };
@@ -64,6 +65,7 @@ function findSurplusPods(job: Job, active: readonly Pod[], desiredCount: number)
   const retainedSlots = new Set<Pod | number | undefined>();
   const excessPods: Pod[] = [];
   for (const pod of sortForDeletion(active).reverse()) {
+    // An Indexed Job keeps one pod per index. In other Jobs, each pod has its own slot.
     const slot = isIndexed(job.spec) ? completionIndexOf(pod) : pod;
     if (retainedSlots.size < desiredCount && !retainedSlots.has(slot) && hasValidIndex(job, pod))
       retainedSlots.add(slot);

@@ -43,6 +43,8 @@ export async function migrate(
   const definition = await ignoringNotFound(
     client.for<CustomResourceDefinition>(crdKind).get(undefined, name, callContext),
   );
+  // Besides the built-in and aggregated kinds, a migration may name a view: a kind whose objects are stored
+  // as another kind.
   const knownKinds = [
     ...kindsOf(world),
     ...viewKinds,

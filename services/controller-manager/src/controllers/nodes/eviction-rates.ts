@@ -7,6 +7,10 @@ import type { World } from '@kubelab/world';
  */
 const normalPerSecond = 0.1;
 const secondaryPerSecond = 0.01;
+/**
+ * In a partially disrupted zone, evictions continue at the secondary rate only if it has more nodes than
+ * this.
+ */
 const largeClusterNodes = 50;
 /** If this share of a zone's nodes is unhealthy, the zone itself probably has a problem. */
 const unhealthyFraction = 0.55;

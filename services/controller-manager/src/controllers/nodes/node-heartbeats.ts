@@ -6,12 +6,12 @@ import type { ControllerContext, ControllerOptions } from '../../controller.js';
 export const nodeMonitorGraceMsDefault = 40_000;
 const nodeRestartGraceMsDefault = 5_000;
 /**
- * Kubelets renew their lease every 10 s (KEP-589), so with a shorter limit healthy nodes could appear lost.
+ * Kubelets renew their lease every 10 s (KEP-589), so with a shorter timeout healthy nodes could appear lost.
  */
 const twoRenewalsMs = 20_000;
 /**
- * Limit of kubelets whose process is watched. Beyond the limit, a failure is detected only by missing
- * heartbeats. Hollow nodes share one kubelet.
+ * The maximum number of kubelets whose process is watched. Beyond the limit, a failure is detected only by
+ * missing heartbeats. Hollow (simulated) nodes share one kubelet.
  */
 const watchesMax = 256;
 
@@ -23,8 +23,8 @@ export interface NodeTimeouts {
 }
 
 /**
- * If the user sets only the limit for heartbeats, it also applies to a kubelet's restart, so no node counts
- * as lost before that limit.
+ * If the user sets only the heartbeat timeout, it also applies to a kubelet's restart, so no node counts as
+ * lost before that timeout.
  */
 export function resolveNodeTimeouts({
   nodeMonitorGraceMs,
@@ -36,7 +36,7 @@ export function resolveNodeTimeouts({
 }
 
 interface Heartbeat {
-  /** Time of this controller's monotonic clock. */
+  /** When the heartbeat arrived, by this controller's monotonic clock. */
   readonly atMs: number;
   /** The same moment in ObservedTime, which leaves out periods in which this process did not run. */
   readonly observedAtMs: number;

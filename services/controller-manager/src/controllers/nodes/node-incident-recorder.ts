@@ -42,7 +42,8 @@ export class NodeIncidentRecorder {
 
   /**
    * Records that a node is declared lost, and returns the traced context for the API writes that follow.
-   * Repeated calls continue the same trace.
+   * Repeated calls continue the same trace. The reason is `ended` if the kubelet has exited, and `silent` if
+   * it sends no heartbeats.
    */
   recordLoss(node: string, reason: 'ended' | 'silent', callContext: CallContext): CallContext {
     const tracer = this.#tracer;
@@ -56,6 +57,7 @@ export class NodeIncidentRecorder {
     span?.set('k8s.object', node);
     span?.end();
     this.#lossesByNode.set(node, { trace });
+    // This cause is a fallback, which counts only if no earlier cause in the list is found.
     const inferredCause = { ...failureCauseOf(node), inferred: true, otherwise: true } as const;
     tracer.recordStep({
       kind: 'node.lost',
@@ -174,6 +176,7 @@ export class NodeIncidentRecorder {
     });
   }
 
+  /** Names the setting that made the controller wait, with its value in kubelab and in Kubernetes. */
   #describeWait(reason: 'ended' | 'silent'): StepWait {
     const { restartGraceMs, heartbeatTimeoutMs } = this.#limits;
     if (reason === 'silent')

@@ -17,7 +17,7 @@ import { recordNodeEvent } from './node-lifecycle.js';
 
 const nodePrefixLength = 24;
 const addressesPerNode = 2 ** (32 - nodePrefixLength);
-/** Limit of subnets of a range that are tried. */
+/** The search considers at most this many subnets. */
 const subnetsMax = 4_096;
 const configKey = `${joinConfigMap.namespace}/${joinConfigMap.name}`;
 

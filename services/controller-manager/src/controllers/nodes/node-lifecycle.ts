@@ -21,8 +21,9 @@ import { computeTaints, isReadinessNoExecute, unreachableTaintKey } from './node
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
 /**
- * Handles lost nodes (node-heartbeats.ts): sets their conditions to Unknown, and keeps taints in line with
- * conditions. The taint-eviction controller then evicts pods from nodes with a NoExecute taint.
+ * Handles lost nodes, whose kubelet has exited or sends no heartbeats (node-heartbeats.ts). It sets their
+ * conditions to Unknown, and keeps taints in line with conditions. The taint-eviction controller then evicts
+ * pods from nodes with a NoExecute taint.
  */
 export const nodeLifecycleController: Controller = {
   name: 'node-lifecycle',
@@ -96,6 +97,7 @@ export const nodeLifecycleController: Controller = {
 };
 
 interface NodeContext extends ControllerContext {
+  /** Records this controller's actions in kubelab's incident timeline. */
   readonly incidents: NodeIncidentRecorder;
 }
 

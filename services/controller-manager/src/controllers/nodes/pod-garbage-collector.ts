@@ -48,6 +48,7 @@ export const podGarbageCollector: Controller = {
     queue.add(sweepKey);
     return async (key, callContext) => {
       if (key === sweepKey) {
+        // Unscheduled pods are indexed under the empty node name.
         for (const pod of podsByNode.get('').filter(isTerminatingWhilePending))
           await failAndDelete(context, pod, false, callContext);
         return sweepTerminatedPods(context, callContext);

@@ -147,6 +147,10 @@ const consequences: Readonly<Record<string, string>> = {
   StatefulSet: '. Its StatefulSet only replaces it once the node has confirmed its end',
 };
 
+/**
+ * Builds the eviction's entry (a step) in the incident timeline. The entry compares the pod's toleration time
+ * with Kubernetes' default. For a pod without a controller, no further step follows.
+ */
 function buildEvictionStep(pod: Pod, taints: readonly Taint[]): Step {
   // Pretend that all taints were added at time 0. The eviction time then equals the toleration's length.
   const toleratedMs = computeEvictionTime(pod, taints, () => 0) ?? 0;

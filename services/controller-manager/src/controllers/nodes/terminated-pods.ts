@@ -6,7 +6,7 @@ import type { ControllerContext } from '../../controller.js';
 /** Kubernetes' default of --terminated-pod-gc-threshold. */
 export const terminatedPodsMaxDefault = 12_500;
 const sweepEveryMs = 20_000;
-/** Limit of concurrent deletions. */
+/** The maximum number of pods that are deleted concurrently. */
 const concurrentDeletionsMax = 16;
 
 /**

@@ -1,13 +1,13 @@
 import type { HorizontalPodAutoscalerSpec, HPAScalingPolicy, HPAScalingRules } from '@kubelab/api';
 
-/** A recommendation or a change of size, with its time. */
+/** A recommended replica count, or the number of replicas that were added or removed, with a timestamp. */
 export interface TimedReplicas {
   readonly atMs: number;
   readonly replicas: number;
 }
 
 export interface ScalingHistory {
-  /** The sizes that the metrics recommended. */
+  /** The replica counts that the metrics recommended. */
   recommendations: TimedReplicas[];
   /** The number of replicas that each recent scale-up added. */
   scaleUps: TimedReplicas[];
@@ -168,7 +168,7 @@ function computeScaleDownLimit(
   return Math.min(currentReplicas, selectPolicy === 'Min' ? Math.max(...limits) : Math.min(...limits));
 }
 
-/** Records a change of size. Policies consider at most the last half hour. */
+/** Records a change of the replica count. Policies consider at most the last half hour. */
 export function recordScaleEvent(
   history: ScalingHistory,
   oldReplicas: number,

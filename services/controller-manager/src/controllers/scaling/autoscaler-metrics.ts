@@ -11,12 +11,17 @@ import {
 import { readyConditionOf } from '../../pods.js';
 
 /**
- * The size is not changed while the ratio of usage to target is within this tolerance of 1 (Kubernetes'
+ * The HPA keeps the replica count while the ratio of usage to target is within this tolerance of 1
+ * (Kubernetes'
  * --horizontal-pod-autoscaler-tolerance).
  */
 export const toleranceDefault = 0.1;
 /** For this time after a pod's start, its CPU usage says little about the load. */
 const cpuInitializationMs = 300_000;
+/**
+ * An unready pod whose readiness last changed within this time of its start counts as never having been
+ * ready.
+ */
 const initialReadinessMs = 30_000;
 
 /** The usage of one pod by container, in cores or bytes. */
@@ -60,6 +65,7 @@ const invalidResponseStatus = {
   code: 500,
 } as const;
 
+/** The replica count that one metric of a HorizontalPodAutoscaler recommends. */
 export interface Proposal {
   readonly replicas: number;
   readonly status: MetricStatus;
@@ -234,7 +240,10 @@ function describeMissingRequest(
   return undefined;
 }
 
-/** Amounts are in thousandths. */
+/**
+ * Describes how the pods' usage compares with a metric's target. All amounts are in thousandths, such as
+ * millicores.
+ */
 interface Load {
   /** The usage of all measured pods. */
   readonly totalUsage: number;
@@ -245,8 +254,9 @@ interface Load {
 }
 
 /**
- * Returns the recommended size, which is conservative if some pods have no metrics: they count as idle when
- * scaling up and as fully used when scaling down. If that reverses the direction, the size stays.
+ * Returns the recommended replica count, which is conservative if some pods have no metrics: they count as
+ * idle when scaling up and as fully used when scaling down. If that reverses the direction, the count is
+ * unchanged.
  */
 function computeReplicas(
   { currentReplicas, tolerance }: ScalingInput,

@@ -41,7 +41,10 @@ interface MetricValue {
   readonly value: number;
 }
 
-/** Reads a metric and returns the size that it recommends, or an error message if that is not possible. */
+/**
+ * Reads a metric and returns the replica count that it recommends to an HPA, or an error message if that is
+ * not possible.
+ */
 export async function proposeByMetric(
   reader: MetricsReader,
   input: Omit<ScalingInput, 'usage'>,
@@ -53,7 +56,10 @@ export async function proposeByMetric(
   return typeof proposal === 'string' ? `failed to get ${source.name} ${measure}: ${proposal}` : proposal;
 }
 
-/** Returns the prefix of a metric's error message in the Event about all metrics. */
+/**
+ * Returns the prefix of a metric's error message in the FailedComputeMetricsReplicas Event, in Kubernetes'
+ * wording.
+ */
 export function failurePrefixOf({ resource, containerResource, object, external }: MetricSpec): string {
   if (resource !== undefined) return `failed to get ${resource.name} resource metric value: `;
   if (containerResource !== undefined)

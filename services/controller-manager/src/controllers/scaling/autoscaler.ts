@@ -44,6 +44,7 @@ export const autoscalerController: Controller = {
   start: (context, queue) => {
     const histories = new Map<string, ScalingHistory>();
     const selectors: Selectors = new Map();
+    // Registers the informers that reconciliations read later, so that they are synced first.
     context.informer<Pod>(podKind);
     context.informer(crdKind);
     context.informer<Autoscaler>(autoscalerKind).addHandlers({

@@ -22,7 +22,7 @@ import { formatGoSelector } from './go-selector.js';
 import { getScale, groupResourceOf, hasScale, kindOfReference } from './scale-target.js';
 import { disruptionExpiryMsOf, resetStaleDisruption } from './stale-disruption.js';
 
-/** A granted eviction counts for this long, unless the pod's deletion is seen earlier. */
+/** A granted eviction counts against the budget for this long, unless the pod's deletion is seen earlier. */
 const deletionTimeoutMs = 120_000;
 /** Distinguishes pod keys from PodDisruptionBudget keys in the work queue. */
 const podPrefix = 'pod:';
@@ -38,6 +38,7 @@ export const disruptionController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const budgets = context.informer<Budget>(disruptionBudgetKind);
+    // Registers the informers that reconciliations read later, so that they are synced first.
     context.informer(crdKind);
     context.informer(replicaSetKind);
     budgets.addHandlers({ changed: (budget, _old, trace) => queue.add(keyOf(budget), trace) });
@@ -172,8 +173,8 @@ async function computeExpectedCounts(
 }
 
 /**
- * Returns the total scale of the pods' controllers. Pods without a controller
- * do not count (getExpectedScale).
+ * Returns the total scale of the pods' controllers. Pods without a controller do not count (as in Kubernetes'
+ * getExpectedScale).
  */
 async function sumOwnerScales(
   context: ControllerContext,

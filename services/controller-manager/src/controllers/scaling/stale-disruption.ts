@@ -10,6 +10,10 @@ const conditionType = 'DisruptionTarget';
  */
 const staleAfterMs = 120_000;
 
+/**
+ * Returns the time at which the pod's DisruptionTarget condition becomes stale, or undefined if no reset is
+ * needed.
+ */
 export function disruptionExpiryMsOf(pod: Pod): number | undefined {
   const condition = pod.status?.conditions?.find((candidate) => candidate.type === conditionType);
   // Keep a condition that the kubelet has set, because the kubelet terminates pods without deleting them.

@@ -23,7 +23,7 @@ import { definedEntries, headlessLabel, leaderAnnotation } from './metadata.js';
 import { sortPortsByHash } from './port-order.js';
 import { TriggerTimes, triggerTimeAnnotation } from './trigger-times.js';
 
-/** Limit of addresses in Endpoints. EndpointSlices contain all of them. */
+/** An Endpoints object is truncated to this many addresses. EndpointSlices are not truncated. */
 const addressesMax = 1_000;
 const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity';
 /** The label with the name of the controller that wrote the Endpoints. */
@@ -90,7 +90,7 @@ export function listSelectedPods(context: ControllerContext, service: Service): 
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
 }
 
-/** Whether the pod has an address of the family, and has not terminated. */
+/** Whether the pod has an address of the given IP family, and has not terminated. */
 export function isBackend(pod: Pod, family: IpFamily): boolean {
   const phase = pod.status?.phase;
   return phase !== 'Failed' && phase !== 'Succeeded' && podAddressOf(pod, family) !== undefined;
@@ -279,7 +279,7 @@ export function needsUserAction(error: unknown): error is ApiError {
 }
 
 function buildSubsets(service: Service, matchingPods: readonly Pod[]) {
-  // Endpoints have only the first family of a Service. Its EndpointSlices have both.
+  // Endpoints have only the first IP family of a Service. Its EndpointSlices have both.
   const [family = 'IPv4'] = serviceFamilies(service);
   const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
   const countsAsReady = (pod: Pod) => publishesNotReady || isReady(pod);

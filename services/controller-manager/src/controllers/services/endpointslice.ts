@@ -31,7 +31,7 @@ import { TriggerTimes } from './trigger-times.js';
 const endpointsMax = 100;
 const manager = 'endpointslice-controller.k8s.io';
 const zoneLabel = 'topology.kubernetes.io/zone';
-/** The interval of checks while the Node of a pod is missing. */
+/** A Service is reconciled again at this interval while one of its pods is bound to a missing Node. */
 const missingNodeRetryMs = 2_000;
 
 /** Maintains the EndpointSlices of Services with a selector. */

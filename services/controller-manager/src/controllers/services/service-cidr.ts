@@ -60,6 +60,7 @@ export const serviceCidrController: Controller = {
   },
 };
 
+/** Whether the ServiceCIDR contains an allocated IP that would lie outside every remaining ServiceCIDR. */
 function hasUncoveredAddresses(context: ControllerContext, range: ServiceCIDR): boolean {
   const liveRanges = context.informer<ServiceCIDR>(serviceCidrKind).list().filter(isLive);
   return context

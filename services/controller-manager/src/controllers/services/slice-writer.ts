@@ -32,6 +32,7 @@ const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
 const isEmpty = ({ endpoints, ports }: EndpointSlice | EndpointGroup) => !endpoints?.length && !ports?.length;
 
 interface WriterOptions {
+  /** The controller's value for the managed-by label. */
   readonly manager: string;
   readonly ownerKind: KindInfo;
   readonly endpointsMax: number;
@@ -61,6 +62,7 @@ export class SliceWriter {
     string,
     { version: number; untilMs: number; trace?: CallContext['trace'] }
   >();
+  /** The highest resourceVersion of an EndpointSlice that the informer has reported. */
   #cacheVersion = 0;
 
   constructor(context: ControllerContext, queue: WorkQueue, options: WriterOptions) {
@@ -225,6 +227,7 @@ function createChangeRecorder(
       const removalCauseKinds = isLeaving
         ? (['pod.evicted', 'pod.deleted'] as const)
         : (['pod.notReady'] as const);
+      // The causes are alternatives: only the first kind that has a recent entry in the timeline counts.
       const cause = {
         subject: `pod/${namespace}/${pod}`,
         withinMs: podChangeAgeMaxMs,

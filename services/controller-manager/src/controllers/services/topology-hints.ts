@@ -131,7 +131,7 @@ const enabledMessage = 'Topology Aware Hints has been enabled';
 /** Writes an Event when topology-aware hints are enabled or disabled for a Service. */
 export class HintEventRecorder {
   readonly #events: EventRecorder;
-  /** By the Service's key and the type of addresses. */
+  /** The message of the last Event, by Service key and address type. */
   readonly #reportedStates = new Map<string, string>();
 
   constructor(events: EventRecorder) {

@@ -46,7 +46,8 @@ export function allowsSeveralNodes({ spec }: PersistentVolume): boolean {
 }
 
 /**
- * Returns the name of the attachment of a volume in a Node's status, or undefined if it is not a CSI volume.
+ * Converts a volume name from a Node's status to the VolumeAttachment's name. Returns undefined for a non-CSI
+ * volume.
  */
 export function attachmentNameOf(uniqueName: string, nodeName: string): string | undefined {
   const id = parseUniqueVolumeName(uniqueName);

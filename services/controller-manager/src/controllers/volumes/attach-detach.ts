@@ -236,7 +236,8 @@ class AttachDetach {
   }
 
   /**
-   * Creates the missing attachments, and records Events for pods that wait. Returns the times until timeouts.
+   * Creates the missing attachments, and records Events for pods that wait. Returns how long each pending
+   * attachment has until it times out.
    */
   async #attachAll(
     nodeName: string,

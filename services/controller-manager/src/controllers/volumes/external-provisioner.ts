@@ -33,7 +33,7 @@ export const externalLocalProvisioner: Controller = {
       changed: (volume, _old, trace) => queue.add(`volume ${volume.metadata.name}`, trace),
     });
     context.informer<StorageClass>(storageClassKind);
-    // Registers the informer from which the provisioner later reads Nodes.
+    // These two calls register the informers from which the provisioner later reads StorageClasses and Nodes.
     context.informer<Node>(nodeKind);
     return async (key, callContext) => {
       const [kind, name = ''] = key.split(' ');

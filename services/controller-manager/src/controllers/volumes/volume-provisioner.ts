@@ -74,6 +74,7 @@ export async function provision(
     return;
   }
   const name = `pvc-${claim.metadata.uid}`;
+  // The parameter `path` overrides the parent directory. With `shared`, the PV gets no node affinity.
   const { path, shared } = storageClass.parameters ?? {};
   const rootDirectory = path ?? context.options.localVolumeDir;
   const folderAnnotations: Record<string, string> =

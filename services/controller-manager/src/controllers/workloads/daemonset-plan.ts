@@ -142,6 +142,7 @@ function surgeMaxOf(set: DaemonSet, desiredCount: number): number {
  * Plans one pod per eligible node. `finishedPods` are pods that must be deleted before they can be replaced.
  */
 export function planDaemons(state: DaemonSetState): DaemonPlan & { readonly finishedPods: readonly Pod[] } {
+  // Any positive maxSurge rounds up to at least 1, so the real number of nodes does not matter here.
   const allowsSurge = surgeMaxOf(state.set, 1) > 0;
   const nodesNeedingPod: string[] = [];
   const podsToDelete = [...state.podsForMissingNodes];

@@ -122,11 +122,14 @@ class DaemonManager {
     const unusedRevisions = all.filter(
       (revision) => revision !== update && !usedHashes.has(hashOf(revision)),
     );
+    // The current template's revision does not count towards revisionHistoryLimit.
     await truncateHistory(context, set, { unusedRevisions, counted: all.length - 1 }, callContext);
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const availableInMs = pods.flatMap(
       (pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? [],
     );
+    // Reconciles again just after the next pod has been ready for minReadySeconds. The 50 ms are a safety
+    // margin.
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
     return undefined;

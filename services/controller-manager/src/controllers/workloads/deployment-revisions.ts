@@ -108,7 +108,9 @@ export function metadataWithRevision(
   return { ...metadata, annotations: { ...metadata.annotations, [revisionAnnotation]: revision } };
 }
 
-/** Builds the ReplicaSet for the current template, with the size of the rollout's first step. */
+/**
+ * Builds the ReplicaSet for the current template, with as many replicas as the rollout's first step allows.
+ */
 export function buildReplicaSet(deployment: Deployment, oldSets: readonly ReplicaSet[]): ReplicaSet {
   const { spec, metadata } = deployment;
   const hash = stableHash(spec?.template, deployment.status?.collisionCount ?? 0);
@@ -135,7 +137,10 @@ export function buildReplicaSet(deployment: Deployment, oldSets: readonly Replic
   };
 }
 
-/** Returns the Deployment with the template and the annotations that it had when the set was current. */
+/**
+ * Returns the Deployment with the template and the annotations that it had when the given ReplicaSet was
+ * current.
+ */
 export function rollBackTo(deployment: Deployment, set: ReplicaSet): Deployment {
   const { metadata, spec } = deployment;
   const annotations = Object.fromEntries([

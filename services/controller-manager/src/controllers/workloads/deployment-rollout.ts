@@ -21,7 +21,7 @@ const totalSizeOf = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, s
 const availableCountOf = (set: ReplicaSet): number =>
   Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
 
-/** Returns the sizes that the ReplicaSets should have now, which are the next steps of a rollout. Pure. */
+/** Plans the next steps of a Deployment's rollout. Each step gives a ReplicaSet a new replica count. Pure. */
 export function planRollout(
   deployment: Deployment,
   currentSet: ReplicaSet | undefined,
@@ -38,7 +38,7 @@ export function planRollout(
     : [{ set: currentSet, replicas }];
 }
 
-/** Returns the size to which the current set may grow. */
+/** Returns the replica count to which the ReplicaSet with the current template may grow. */
 export function computeNextSize(
   deployment: Deployment,
   size: number,
@@ -59,6 +59,7 @@ function scaleDown(
 ): ScaleStep[] {
   const minAvailable = (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
   const steps: ScaleStep[] = [];
+  /** Removes up to `budget` replicas. Appends the changes to `steps`, and returns the resized ReplicaSets. */
   const shrink = (
     sets: readonly ReplicaSet[],
     budget: number,
@@ -137,7 +138,10 @@ export function scaleProportionally(
   }));
 }
 
-/** Returns whether the new set was last sized for the desired replicas, and has that many available pods. */
+/**
+ * Returns whether the current ReplicaSet was last sized for the desired replicas, and has that many available
+ * pods.
+ */
 function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
   const annotatedReplicas = Number(

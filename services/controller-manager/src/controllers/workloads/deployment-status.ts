@@ -87,8 +87,8 @@ export function withProgress(deployment: Deployment, state: ConditionState, nowM
 }
 
 /**
- * Records in the conditions that the Deployment was paused, was resumed, or adopted a set. Resuming and
- * adopting restart the progress deadline.
+ * Records in the conditions that the Deployment was paused, was resumed, or adopted a ReplicaSet. Resuming
+ * and adopting restart the progress deadline.
  */
 export function withInitialProgress(
   deployment: Deployment,

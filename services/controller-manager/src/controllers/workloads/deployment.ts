@@ -90,6 +90,7 @@ async function reconcile(
   )
     await context.client.for<Deployment>(deploymentKind).updateStatus(next, callContext);
   const remainingMs = mayAdvanceRollout ? msUntilDeadline(next, nowMs) : undefined;
+  // Reconciles again one second after the progress deadline, to report a stuck rollout.
   return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
 }
 

@@ -120,6 +120,8 @@ class ReplicaManager<T extends ReplicaSetLike> {
     const available = availabilities.filter((state) => state.available).length;
     await this.#writeStatus(set, { activePods, available, failure, mayScale }, callContext);
     const availableInMs = availabilities.flatMap((state) => state.availableInMs ?? []);
+    // Reconciles again just after the next pod has been ready for minReadySeconds. The 50 ms are a safety
+    // margin.
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
     return undefined;

@@ -42,6 +42,7 @@ export const statefulSetController: Controller = {
   workers: 4,
   start: (context, queue) => {
     const sets = context.informer<StatefulSet>(statefulSetKind);
+    // Registers the informer from which reconciliations later read ControllerRevisions.
     context.informer<ControllerRevision>(controllerRevisionKind);
     context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).addHandlers({
       // A pod may be waiting for the deletion of its former claim.
@@ -123,6 +124,8 @@ async function reconcile(
   await truncateHistory(context, set, { unusedRevisions, counted: unusedRevisions.length }, callContext);
   const minReadySeconds = set.spec.minReadySeconds ?? 0;
   const availableInMs = pods.flatMap((pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? []);
+  // Reconciles again just after the next pod has been ready for minReadySeconds. The 50 ms are a safety
+  // margin.
   if (availableInMs.length > 0) queue.addAfter(key, Math.min(...availableInMs) + 50);
   if (failure !== undefined) throw failure;
   return undefined;

@@ -21,7 +21,10 @@ const styleSheet = new CSSStyleSheet();
 styleSheet.replaceSync(incidentStyles);
 document.adoptedStyleSheets = [...document.adoptedStyleSheets, styleSheet];
 
-/** Shows an incident, and appends new steps. With the id `last`, it switches to each new incident. */
+/**
+ * Shows an incident: a failure and the timeline of steps that the cluster took in response. New steps appear
+ * as they happen. With the id `last`, it switches to each new incident.
+ */
 export function IncidentDetail({ id }: { readonly id: string }) {
   const request = { id: /^\d+$/.test(id) ? Number(id) : id };
   const { data, receivedMs, error } = useHistoryQuery<Incident>(
@@ -120,8 +123,8 @@ function linksForStep({
 }: IncidentStep): { text: string; href: string }[] {
   const period = paddedPeriod({ startMs: timeMs, lastMs: timeMs });
   const pod = podOf(subject);
-  // Link to the log of the affected component, which shows the cause. The reporting instance (supervisor or
-  // history-0) only observed the exit.
+  // Link to the log of the affected component, which shows the cause. The reporting instance (the process
+  // supervisor or the history service) only observed the exit.
   const component = (kind.startsWith('component.') ? componentOf(subject) : undefined) ?? instance;
   const podLogLink =
     pod && viewLink('/logs', { ...pod, sinceMs: period.sinceMs - podLogLookbackMs, untilMs: period.untilMs });

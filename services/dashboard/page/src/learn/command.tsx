@@ -14,6 +14,7 @@ import {
   stateOf,
 } from './steps.js';
 
+/** The button's label for each state of a step, which is one command on a page of a guide. */
 const actionLabels: Readonly<Record<StepState, string>> = {
   open: 'Run',
   running: 'Running…',

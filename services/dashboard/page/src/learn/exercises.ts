@@ -112,6 +112,7 @@ async function* streamLatestMessages<Message>(method: string, params: object): A
       if (inbox.latest === undefined) await new Promise<void>((resolve) => (wakeReader = resolve));
       // Wait for the replayed events: the cluster's Web Worker responds to this call only after it has sent
       // them.
+      // The result, a list of the open streams, is not needed.
       await browserCluster.value?.openStreams();
       const { latest } = inbox;
       inbox.latest = undefined;
@@ -123,6 +124,7 @@ async function* streamLatestMessages<Message>(method: string, params: object): A
   }
 }
 
+// The user can rewind an in-browser cluster to an earlier time, which makes this state obsolete.
 onRewind(() => {
   activeExercise.value = undefined;
   actionError.value = undefined;

@@ -8,7 +8,8 @@ import { guidePath, isGuideRoute } from './open-guide.js';
 
 /**
  * Applies a guide page's illustration: which parts the topology diagram shows and highlights, and which view
- * opens. Outside the guide's route, the diagram is not filtered.
+ * opens. Outside the guide's route, the diagram is not filtered. The diagram reads its shown and highlighted
+ * parts from the `scene` signal.
  */
 export function useIllustration({ show, highlight, view }: Illustration, pageKey: string): void {
   const controlsDiagram = isGuideRoute.value;

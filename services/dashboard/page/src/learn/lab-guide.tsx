@@ -76,6 +76,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
   const slides = buildSlides(run);
   const page = labSlideIndex.value;
   const slide = slides[page];
+  // A lesson is a pause in the lab, with an explanation, a question (`ask`) and its answer.
   const lesson = slide?.kind === 'goal' ? undefined : slide?.lesson;
   useIllustration({ ...run.lab, ...lesson }, String(page));
   if (slide === undefined) return null;
@@ -125,8 +126,8 @@ function RunningLab({ run }: { readonly run: LabRun }) {
 }
 
 /**
- * Suggests commands for watching the lab's objects. Shown only after the lab has started, because the objects
- * do not exist earlier.
+ * Suggests commands for watching the lab's objects, from the `look` field of lab.yaml. Shown only after the
+ * lab has started, because the objects do not exist earlier.
  */
 function WatchCommands({ lab }: { readonly lab: LabSummary }) {
   return (

@@ -1,3 +1,5 @@
+// Starts, follows and stops a lab: a guided failure scenario that the chaos service (chaos-0) runs.
+
 import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
@@ -62,8 +64,11 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
       message: (event) => {
         if (isStopped) return;
         updateRun((run) => applyLabEvent(run, event));
+        // A `loan` is the lab's request for temporary permissions.
         if ('loan' in event && event.loan !== undefined)
           grantTemporarily(grantor, event.loan).catch((error: unknown) => isStopped || abortLab(error));
+        // A `lesson` is a pause with a question. The first one moves the learner past the slide with the
+        // lab's goal.
         if ('lesson' in event && labRun.value?.lessons.length === 1) labSlideIndex.value = 1;
         if (pageToRestore > 0) restorePage();
         if (labRun.value?.result === 'passed') markCompleted('lab', lab.name);

@@ -33,6 +33,8 @@ function renderToken(token: Token): ComponentChildren {
   if (isToken(token, 'code')) return <CodeBlock code={token} />;
   if (isToken(token, 'table')) return <Table table={token} />;
   if (isToken(token, 'link')) return <Link href={token.href}>{plainText(token.tokens)}</Link>;
+  // A name in the text can highlight its box in the topology diagram. `scene` lists the parts that the
+  // diagram shows.
   if (isToken(token, 'codespan'))
     return (
       <PartName part={findDiagramPart(token.text, scene.value)}>

@@ -10,7 +10,10 @@ import { storedList } from '../ui/stored-list.js';
 const guideRoutePattern = /^\/(start(\/|$)|(labs|course|exercises)\/.)/;
 const listRoutePattern = /^\/(labs|course|exercises)\/?$/;
 
-/** `kubelab site --only-own` adds this element. Such a site has neither the course nor the first steps. */
+/**
+ * `kubelab site --only-own` adds this element. That command builds a static website with only the user's labs
+ * and exercises, without the course or the first steps.
+ */
 export const hasOnlyCustomMaterial = document.querySelector('meta[name=kubelab-only-own]') !== null;
 
 const storedPath = storedList(sessionStorage, 'kubelab-guide');

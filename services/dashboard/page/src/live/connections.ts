@@ -52,5 +52,6 @@ export function addConnections(reportedConnections: readonly Connection[]): void
 
 /** Returns the new connections per second of each Service. */
 export function connectionRates(): Map<string, number> {
+  // `Rates` tracks pairs of names, `a` and `b`. Here `a` is always empty, and `b` is the Service.
   return new Map(serviceRates.list(clusterNowMs()).map(({ b: service, perSecond }) => [service, perSecond]));
 }

@@ -31,6 +31,7 @@ export interface ComponentState {
 
 /** One WebSocket message from the server. */
 interface Frame {
+  /** Carries the server's time, to which the dashboard sets its clock. */
   readonly hello?: { readonly nowMs: number };
   readonly states?: readonly ComponentState[];
   readonly connections?: readonly Connection[];
@@ -72,6 +73,7 @@ export function lacksComponent(kind: string): boolean {
   return components.value.length > 0 && !components.value.some(({ component }) => component === kind);
 }
 
+/** Subscribes to flows. A flow counts the messages of one kind that one component has sent to another. */
 export function onFlow(listener: FlowListener): () => void {
   flowListeners.add(listener);
   return () => void flowListeners.delete(listener);

@@ -16,11 +16,15 @@ interface Props {
 
 const minuteMs = 60_000;
 const minutesByPeriod = { '5 min': 5, '1 h': 60, '8 h': 480, '24 h': 1_440 };
+/**
+ * The source buttons, as [label, value of the `of` filter]. That filter selects pod logs or component logs.
+ */
 const sourceOptions = [
   ['All', undefined],
   ['Pods', 'pods'],
   ['Components', 'components'],
 ] as const;
+/** The text inputs that filter pod logs, as [filter key, label, placeholder]. */
 const podFields = [
   ['pod', 'Pod', 'web-7d4f'],
   ['owner', 'Controller', 'deployment/web'],

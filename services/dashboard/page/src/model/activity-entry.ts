@@ -1,6 +1,6 @@
 import type { IncidentStep } from '@kubelab/history/incidents';
 
-/** A line in the list of events below the topology. */
+/** An entry in the dashboard's activity feed, which is shown below the topology diagram. */
 export interface ActivityEntry {
   readonly atMs: number;
   /** The subject of the line, such as a component, a Service or a user. */
@@ -13,6 +13,6 @@ export interface ActivityEntry {
   readonly step?: IncidentStep['kind'];
   /** The URL to which the entry links. By default, the entry links to a related incident report. */
   readonly target?: string;
-  /** The scheduler that has bound the pods of this event. */
+  /** For an entry about replaced pods, the scheduler instance that was active at the time. */
   readonly scheduler?: string | undefined;
 }

@@ -49,7 +49,7 @@ export class ActivityLog {
   readonly #members = new Map<string, Member>();
   readonly #preVotingSinceMs = new Map<string, number>();
   readonly #partitionedMembers = new Set<string>();
-  /** The latest line about replaced pods, by the node that lost them. */
+  /** The latest entry about replaced pods, keyed by the node that lost the pods. */
   readonly #replacements = new Map<string, { entry: ActivityEntry; count: number; targets: Set<string> }>();
   #serviceReadiness: ReadonlyMap<string, boolean> = new Map();
   /** When Services lost their last endpoint. */
@@ -195,7 +195,9 @@ export class ActivityLog {
     this.#entries = entries.toSorted((a, b) => b.atMs - a.atMs).slice(0, entriesMax);
   }
 
-  /** A member is cut off if it keeps asking for votes although a leader has a majority. */
+  /**
+   * Reports an etcd member as partitioned if it keeps requesting pre-votes although a leader has a majority.
+   */
   #detectPartitions(atMs: number): void {
     const respondingMembers = [...this.#members.values()].filter(({ name }) => !this.#outages.has(name));
     const leader = respondingMembers.find(
@@ -280,6 +282,7 @@ export class ActivityLog {
  * traces.
  */
 export function activityEntryOf(change: Change, signedInUser: string | undefined): ActivityEntry {
+  // `trace` is a W3C traceparent. It contains the trace ID, and ends in `-01` if the trace was sampled.
   const { timeMs, user, kind, namespace, name, trace } = change;
   return {
     atMs: timeMs,

@@ -1,4 +1,7 @@
-/** A frame of `WS /dashboard/api-health`, which is sent on connection and after each change of `state`. */
+/**
+ * Tells the browser whether the Kubernetes API serves up-to-date data. The dashboard server sends it over the
+ * WebSocket `/dashboard/api-health` on connection and whenever `state` changes.
+ */
 export interface ApiHealth {
   /**
    * - `current`: no outage is known
@@ -6,11 +9,17 @@ export interface ApiHealth {
    * - `unreachable`: no apiserver responds
    */
   readonly state: 'current' | 'cached' | 'unreachable';
-  /** When an apiserver and etcd were last seen ready. Absent if dashboard-0 has started during the outage. */
+  /**
+   * When an apiserver and etcd were last seen ready. Absent if the dashboard server started during the
+   * outage.
+   */
   readonly asOfMs?: number | undefined;
 }
 
-/** The response of `POST /dashboard/last-known/table`, without the fields of a Kubernetes Table. */
+/**
+ * During an API outage, `POST /dashboard/last-known/table` returns the last known objects as a Kubernetes
+ * Table with these extra fields.
+ */
 export interface LastKnownFacts {
   readonly asOfMs?: number | undefined;
   /** False if objects that have not changed recently may be missing. */

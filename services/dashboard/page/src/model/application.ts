@@ -39,7 +39,10 @@ export interface RowHeader extends Partial<IngressCard> {
   readonly pods?: readonly PodCell[] | undefined;
 }
 
-/** A band across all nodes. Each pod is in one row, so Services with common pods share a row. */
+/**
+ * A row of the diagram, which spans all nodes. Each pod is in one row, so Services with common pods share a
+ * row.
+ */
 export interface Row {
   readonly headers: readonly RowHeader[];
   readonly pods: readonly PodCell[];
@@ -81,7 +84,7 @@ export function toIngressCard({ metadata: { namespace, name }, spec, status }: I
   return { key: `${namespace}/${name}`, rules, isServed: Boolean(status?.loadBalancer?.ingress?.length) };
 }
 
-/** Returns the names by which a guide can show or highlight this pod. */
+/** Returns the names by which a tutorial can show or highlight this pod. */
 export function partsOfPod({ name, workload }: PodCell): string[] {
   return ['pods', `pod/${name}`, `pod/${workload}`];
 }
@@ -91,7 +94,10 @@ export function partsOfHeader({ kind, key }: RowHeader): string[] {
   return [kind === 'service' ? 'services' : 'ingresses', `${kind}/${key.split('/')[1]}`];
 }
 
-/** Returns the rows that `show` selects: Ingresses, then Services, then other pods. */
+/**
+ * Returns the rows for the diagram parts listed in `show`, or all rows if it is undefined: Ingresses, then
+ * Services, then other pods.
+ */
 export function buildRows(application: Application, show: Scene['show']): Row[] {
   const isShown = (header: RowHeader) => showsAny(show, partsOfHeader(header));
   const systemServiceKeys: readonly string[] = Object.values(systemServices);

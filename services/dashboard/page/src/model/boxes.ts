@@ -13,6 +13,10 @@ export interface Box extends Size {
 /** The position of a component's card. */
 export interface PlacedCard extends Box {
   readonly name: string;
+  /**
+   * The area of the diagram: the etcd row (`store`), the apiserver row, a side column, or the machines at the
+   * bottom.
+   */
   readonly zone: 'store' | 'api' | 'side' | 'machine';
   /** The x coordinate of the vertical line (rail) along which links run to the card. */
   readonly railX: number;

@@ -45,7 +45,10 @@ const unavailableStates: Readonly<Record<string, CardStatus>> = {
   crashed: { variant: 'down', statusText: 'crashed' },
 };
 
-/** `state` is undefined for the clients, and in a recording before a component's first status. */
+/**
+ * `report` is undefined for the card that represents API clients, and in a recording before a component's
+ * first status.
+ */
 export function buildCard(
   name: string,
   report: ComponentReport | undefined,

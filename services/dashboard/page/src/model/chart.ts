@@ -4,6 +4,10 @@ import type { Box } from './boxes.js';
 import type { Layout } from './layout.js';
 import { type Band, headerWidth, type Machine, podBox, type RowSize } from './machine-layout.js';
 
+/**
+ * A pod's box in the topology diagram. It lies where a band (the horizontal strip in which a row is drawn)
+ * crosses a machine's column.
+ */
 export interface PlacedPod extends Box {
   readonly pod: PodCell;
   readonly band: Band;

@@ -20,7 +20,7 @@ import { type Point, type Route, roundCorners } from './routes.js';
  */
 export interface ConnectionRoute {
   readonly route: Route;
-  /** An SVG path with an arrowhead at each stop. */
+  /** An SVG path with an arrowhead at each waypoint. */
   readonly arrowheads: string;
   readonly isFailed: boolean;
   /** The centre of the failure marker. */
@@ -30,8 +30,8 @@ export interface ConnectionRoute {
 const markRadius = 11;
 
 /**
- * A box that a connection passes through. `entrance` is the external clients or the load balancer. `head` is
- * the card of a Service or Ingress.
+ * A box that a connection passes through. `entrance` is the external clients or the load balancer. The kind
+ * 'head' is the header card of a Service or Ingress.
  */
 type Stop =
   | { readonly kind: 'entrance'; readonly box: Box }
@@ -144,7 +144,7 @@ function detourAround(machines: readonly Machine[], corners: readonly Point[]): 
   });
 }
 
-/** Returns the corners from one stop to the next. */
+/** Returns the corners from one waypoint to the next. */
 function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[] {
   if (from === undefined || from === to) return [];
   const [start, end] = [middleOf(from.box), middleOf(to.box)];
@@ -164,7 +164,7 @@ function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[]
   return [...exitPath, { x, y: entry.y }, ...entryPath];
 }
 
-/** Returns the corners from a stop to the vertical line on which the connection continues. */
+/** Returns the corners from a waypoint to the vertical line on which the connection continues. */
 function exitCorners(stop: Stop, gutterX: number): Point[] {
   const middle = middleOf(stop.box);
   if (stop.kind === 'proxy') return [{ x: railXOf(stop.machine), y: middle.y }];
@@ -181,8 +181,8 @@ function exitCorners(stop: Stop, gutterX: number): Point[] {
 }
 
 /**
- * Returns the corners to a stop. The first corner is reached horizontally from the vertical line through
- * `at`.
+ * Returns the corners that lead to a waypoint. The first corner is reached horizontally from the vertical
+ * line through `origin`.
  */
 function entryCorners(
   stop: Stop,

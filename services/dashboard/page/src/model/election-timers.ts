@@ -24,8 +24,9 @@ export class ElectionTimers {
   }
 
   /**
-   * Returns the timer at a moment. It counts down from the previous report, or from the reset that the next
-   * report shows. Returns undefined if the member has no timer at that time or there is no recent report.
+   * Estimates the timer at `atMs` by counting down from the previous report. If the next report shows that
+   * the timer had already been reset by then, that report is used instead. Returns undefined if the member
+   * has no timer at that time or there is no recent report.
    */
   timerAt(atMs: number): RaftElectionTimer | undefined {
     const index = this.#reports.findLastIndex((report) => report.atMs <= atMs);

@@ -7,6 +7,7 @@ export interface Flow {
   readonly bytes: number;
 }
 
+/** The names of a sending and a receiving component. */
 type Edge = readonly [string, string];
 
 /**

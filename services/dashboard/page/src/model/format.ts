@@ -1,5 +1,6 @@
 export { bytesText } from '@kubelab/world/helpers';
 
+/** Formats a timestamp as the local time of day, such as `14:05:09.120`. */
 export function clockText(ms: number): string {
   const date = new Date(ms);
   const twoDigits = (value: number) => String(value).padStart(2, '0');

@@ -12,6 +12,8 @@ export function summarizeImpact({
 }: Pick<Effect, 'noWrites' | 'services'>): string | undefined {
   const formatLabel = (name: string, outages: readonly Interval[]) =>
     outages.some(({ toMs }) => toMs === undefined) ? `${name} (still failing)` : name;
+  // `noWrites`, `noPod` and `failing` are lists of outage intervals. An interval without `toMs` has not ended
+  // yet.
   const affectedLabels = [
     ...(noWrites.length === 0 ? [] : [formatLabel('API writes', noWrites)]),
     ...services

@@ -34,8 +34,9 @@ export interface Layout extends Size, Omit<MachineLayout, 'places'> {
 
 export interface Contents {
   readonly names: readonly string[];
+  /** The diagram parts to draw, such as `pods` or `apiserver`. Undefined means all parts. */
   readonly show?: Scene['show'];
-  /** Undefined in a recording, which has no pods. */
+  /** Undefined in a recording, which is replayed without pod data. */
   readonly rows: readonly RowSize[] | undefined;
   /** Whether to draw the card for external clients, which is needed if a Service or Ingress is shown. */
   readonly hasVisitors?: boolean;
@@ -70,12 +71,17 @@ const firstRows = { count: 3, scaleMin: 0.8 };
 const largeScaleRatioMin = 0.9;
 /** The diagram does not shrink further to fit a short frame. It scrolls instead. */
 const scaleMin = 0.62;
+/**
+ * In a frame narrower than `widthMax`, a diagram with few parts shrinks as far as `scaleMin` instead of
+ * scrolling.
+ */
 const compactLimits = { widthMax: 600, scaleMin: 0.35 };
 const phoneWidthMax = 440;
 const scaleStep = 0.02;
 /** The wide layout is preferred if its scale is at least this fraction of the narrow layout's scale. */
 const wideScaleRatioMin = 0.85;
 
+/** The groups of cards in the left and the right column, each as [zone, caption]. */
 const sideColumns: readonly (readonly (readonly [Appearance['zone'], string])[])[] = [
   [
     ['clients', 'Entry points'],
@@ -122,7 +128,7 @@ export function fitLayout(contents: Contents, frame: Size): { layout: Layout; sc
 
 /**
  * Finds the largest scale that fits. Prefers the wide layout even at a slightly smaller scale, so that
- * components keep their places when a panel opens.
+ * components keep their positions when a panel opens.
  */
 function fitToFrame(parts: Parts, frame: Size, minScale: number) {
   const shrinkToFit = (startScale: number) => {

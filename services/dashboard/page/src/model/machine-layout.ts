@@ -11,9 +11,9 @@ import {
 } from './boxes.js';
 
 /**
- * Computes the lower part of the diagram, which is a table. Its columns are the machines, and its rows are
- * bands with the pods of a Service. A gutter at the left has the cards of the Services and of their clients.
- * Machines that do not fit side by side form further tiers, each with its own bands.
+ * Computes the lower part of the topology diagram, which is a table. Its columns are the machines, and its
+ * rows are bands with the pods of a Service. A gutter at the left has the cards of the Services and of their
+ * clients. Machines that do not fit side by side form further tiers, each with its own bands.
  */
 export interface Machine extends Box {
   /** The name of its node, `otherNodes` or `noMachine`. */
@@ -59,6 +59,7 @@ export interface MachineContents {
 }
 
 export interface MachineLayout {
+  /** The positioned cards of the components in this part of the diagram. */
   readonly places: readonly PlacedCard[];
   readonly machines: readonly Machine[];
   readonly bands: readonly Band[];
@@ -66,7 +67,7 @@ export interface MachineLayout {
   readonly visitors: Box | undefined;
 }
 
-/** The invisible box that holds all pods in a scene without nodes. */
+/** The invisible box that holds all pods when the nodes are hidden. */
 export const noMachine = 'no machine';
 /** The height of the space above each tier, in which links run. */
 export const channelHeight = 34;
@@ -246,21 +247,25 @@ function podsPerLine(pod: Size, machineWidth: number): number {
   return Math.max(1, Math.floor((machineWidth - railWidth - 4) / podSpacingOf(pod).width));
 }
 
-/** Returns the box of the pod at index `at` in the cell where a band crosses a machine. */
+/** Returns the box of the pod at `index` in the cell where a band crosses a machine. */
 export function podBox({ pod, y }: Band, machine: Machine, index: number): Box {
   const [count, step] = [podsPerLine(pod, machine.width), podSpacingOf(pod)];
   const x = machine.x + railWidth + (index % count) * step.width;
   return { x, y: y + spaceAbove(pod) + Math.floor(index / count) * step.height, ...pod };
 }
 
-/** A guest is a component, such as a cloud-controller-manager, that shares a node's machine. */
+/**
+ * Returns true for a component, such as a cloud-controller-manager, that only shares a node's machine and is
+ * not part of the node.
+ */
 export function isGuest(name: string): boolean {
   return parseInstanceName(name)?.description.appearance.zone !== 'machine';
 }
 
 /**
- * Places cards relative to their box, with kube-proxy above the rail. A guest that does not fit next to the
- * others goes below them, where links reach it through the gap between the kube-proxy and the kubelet.
+ * Places cards relative to their box, with kube-proxy above the rail. A colocated component that does not fit
+ * next to the others goes below them, where links reach it through the gap between the kube-proxy and the
+ * kubelet.
  */
 function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
   const innerWidth = boxWidth - 2 * padding;

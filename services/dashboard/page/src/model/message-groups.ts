@@ -1,4 +1,7 @@
-/** Groups of messages with a common colour, which styles/tokens.css defines (`--kind-NAME`). */
+/**
+ * The dashboard sorts the messages between components into these groups. Each group has a colour, which
+ * styles/tokens.css defines (`--kind-NAME`).
+ */
 export const messageGroups = ['raft', 'store', 'request', 'watch', 'node', 'other'] as const;
 export type MessageGroup = (typeof messageGroups)[number];
 

@@ -5,7 +5,7 @@ import { durationText } from './format.js';
 const delayMsMax = 20_000;
 /** An overload episode ends when no component has been late for this long. */
 const episodeGapMs = 30_000;
-/** The number of independent sources (see `sourceOf`) that must be delayed to suggest overload. */
+/** The number of independent component groups (see `sourceOf`) that must be delayed to suggest overload. */
 const sourcesMin = 3;
 const delaysMax = 500;
 

@@ -2,6 +2,7 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import type { RecordedFault, RecordedStatus, Recording, RecordingEntry } from '@kubelab/telemetry/recording';
 import { RaftHistory } from './raft-history.js';
 
+/** The number and total size of the messages of one kind that one component sent to another. */
 export interface PlaybackFlow {
   readonly from: string;
   readonly to: string;
@@ -10,6 +11,7 @@ export interface PlaybackFlow {
   readonly bytes: number;
 }
 
+/** A label on the player's timeline, `t` milliseconds after the start of the recording. */
 export interface TimedNote {
   readonly t: number;
   readonly text: string;
@@ -27,7 +29,7 @@ type Timed<T> = { readonly t: number; readonly value: T };
 export class Playback {
   readonly recording: Recording;
   readonly lengthMs: number;
-  /** Uses wall-clock times: header.startedAtMs + t. */
+  /** The Raft states of the etcd members, indexed by wall-clock time (`header.startedAtMs + t`). */
   readonly raft = new RaftHistory();
   readonly notes: readonly TimedNote[];
   readonly #messages: readonly Timed<MessageRecord>[];

@@ -22,7 +22,7 @@ export class PodMoveTracker {
 
   /**
    * Returns the replacements that were scheduled to a different node from their predecessors since the last
-   * call. `owners` distinguish the loss of a pod from a scale-down.
+   * call. The desired replica counts in `owners` distinguish the loss of a pod from a scale-down.
    */
   update(
     pods: readonly PodCell[],
@@ -91,6 +91,7 @@ export class PodMoveTracker {
   }
 }
 
+/** A pod counts as lost if it is terminating or was evicted. */
 function isLost({ tone, status }: PodCell): boolean {
   return tone === 'deleting' || status === 'Evicted';
 }

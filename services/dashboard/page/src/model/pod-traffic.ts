@@ -12,6 +12,7 @@ const linksMax = 200;
 
 /** A network problem that is shown instead of the pod's API status. */
 export interface PodProblem {
+  /** Selects the pod's colour. It is 'cut' if an injected network fault targets the pod. */
   readonly tone: 'cut' | 'stalled';
   readonly state: string;
 }

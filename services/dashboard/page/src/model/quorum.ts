@@ -8,7 +8,10 @@ const electionMsMax = 5_000;
 type MemberState = Pick<ComponentReport, 'name' | 'state'>;
 
 export interface Quorum {
-  /** `unknown`: too few members have reported, but the others may only be slow. */
+  /**
+   * `held`: a majority responds and a leader is known. `unknown`: too few members have reported, but the
+   * others may only be slow.
+   */
   readonly state: 'held' | 'electing' | 'lost' | 'unknown';
   readonly voterCount: number;
   readonly quorumSize: number;
@@ -75,7 +78,7 @@ export function quorumAt(
   };
 }
 
-/** `quorum lost: 1 of 3 voters responding, 2 needed` */
+/** Returns a text such as `quorum lost: 1 of 3 voters responding, 2 needed`. */
 export function quorumText({ state, voterCount, quorumSize, learnerCount, missingVoters }: Quorum): string {
   const prefix = state === 'lost' || state === 'unknown' ? `quorum ${state}: ` : '';
   const respondingText = `${voterCount - missingVoters.length} of ${pluralize(voterCount, 'voter')} responding`;

@@ -118,8 +118,8 @@ export class RaftHistory {
   }
 
   /**
-   * Returns the votes in the term of a candidate or leader, and nothing for other roles. They come from the
-   * voters' own reports, so the candidate may not have received them yet.
+   * Returns the votes in the term of a candidate or leader, and nothing for other roles. The votes come from
+   * the voters' own reports, so the candidate may not have received them yet.
    */
   ballotsFor(candidate: RaftMemberStatus, atMs: number): Ballot[] {
     if (candidate.role !== 'candidate' && candidate.role !== 'leader') return [];
@@ -147,7 +147,10 @@ export class RaftHistory {
     return this.#timers.get(name)?.timerAt(atMs);
   }
 
-  /** Returns the time of the next change of any member after the moment, or of the previous one before it. */
+  /**
+   * Returns when any member's status next changed after `atMs` (direction 1), or last changed before `atMs`
+   * (direction -1).
+   */
   adjacentChangeMs(atMs: number, direction: 1 | -1): number | undefined {
     const times = [...this.#samplesByMember.values()].flatMap((samples) => {
       const index = indexAt(samples, direction === 1 ? atMs : atMs - 1);
@@ -208,7 +211,7 @@ function describeTransition(
   return undefined;
 }
 
-/** Returns the index of the last sample that is not later than the moment, or -1. */
+/** Returns the index of the last sample that is not later than `atMs`, or -1. */
 function indexAt(samples: readonly RaftSample[], atMs: number): number {
   let [low, high] = [0, samples.length];
   while (low < high) {

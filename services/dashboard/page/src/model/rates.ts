@@ -1,5 +1,6 @@
 const windowSeconds = 3;
 
+/** The traffic on the link between the components named `a` and `b`. `perSecond` counts messages. */
 export interface LinkRate {
   readonly key: string;
   readonly a: string;

@@ -20,6 +20,7 @@ export function unresolvedFailures(oldestFirst: readonly Connection[]): Connecti
   const reachedKeys = new Set<string>();
   const failures = oldestFirst.toReversed().filter((connection) => {
     const { service, hops } = connection;
+    // The empty name stands for any backend of the Service.
     const backendNames = ['', ...hops.flatMap(({ attempts }) => attempts.map(({ name }) => name))];
     const keys = backendNames.map((name) => `${hops[0].clientPod} ${service} ${name}`);
     if (hasProblem(connection)) return !keys.every((key) => reachedKeys.has(key));

@@ -8,7 +8,8 @@ import { linkKey } from './rates.js';
  * Routes the links between component cards in the topology diagram, so that no link passes behind another
  * card. Links to the apiservers run through the bus, a horizontal strip below them. Each client has a
  * separate lane in the bus and a separate attachment point on each apiserver, so that a message can be traced
- * to its sender.
+ * to its sender. A card's rail is the vertical line along which its links run. The `store` zone contains the
+ * etcd members.
  */
 export interface Point {
   readonly x: number;
@@ -27,7 +28,8 @@ const edgeX = 13;
 const zoneOrder: Readonly<Record<PlacedCard['zone'], number>> = { store: 0, api: 1, side: 2, machine: 3 };
 
 /**
- * Returns the keys of the links that the components declare in `calls`, whether or not they carry traffic.
+ * Returns the keys of the links that the components declare in `calledKinds`, whether or not they carry
+ * traffic.
  */
 export function plannedLinks(names: readonly string[]): Set<string> {
   const keys = new Set<string>();

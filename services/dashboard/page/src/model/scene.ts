@@ -1,7 +1,8 @@
 import { parseInstanceName } from '@kubelab/topology';
 
 /**
- * Selects what the topology diagram shows and highlights for a page of the course or a lab. A part is one of:
+ * A scene selects the parts that the topology diagram shows and highlights for a page of the course or a lab.
+ * A part is one of:
  * - `pods`, `services`, `ingresses`: all of them. Services include their clients and connections.
  * - `pod/NAME`, `service/NAME`, `ingress/NAME`: in any namespace. `pod/web` also means the pods of the
  *   workload `web`.

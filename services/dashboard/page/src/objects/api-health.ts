@@ -15,6 +15,7 @@ export const apiState = computed(() => apiHealth.value.state);
 /** The displayed lists that have fallen back to the last known objects from the history service. */
 export const lastKnownLists = signal<ReadonlyMap<object, LastKnownFacts>>(new Map());
 
+/** Adds a list to `lastKnownLists`, or removes the list if the second argument is undefined. */
 export function markLastKnown(list: object, facts: LastKnownFacts | undefined): void {
   const lists = new Map(lastKnownLists.peek());
   if (facts !== undefined) lastKnownLists.value = lists.set(list, facts);

@@ -40,7 +40,7 @@ export interface FeedOptions<Item extends { readonly key: string }> {
 export type FeedState =
   | { readonly kind: 'loading' }
   | { readonly kind: 'live' }
-  /** The objects come from history-0, and the API is retried. */
+  /** The objects come from kubelab's history service, and the API is retried. */
   | { readonly kind: 'last-known' }
   /** The previous data is kept, and the request is retried. */
   | { readonly kind: 'broken'; readonly error: ApiError | Error };
@@ -50,7 +50,7 @@ export type FeedState =
  * immediately and shown at the next render. An interrupted watch resumes at the last known revision. If that
  * has been compacted or the watch cannot be opened, the list is read again, with increasing delays.
  *
- * During an outage, the list comes from an apiserver's watch cache, or else from history-0.
+ * During an outage, the list comes from an apiserver's watch cache, or else from the history service.
  *
  * Watches use WebSockets, because browsers open at most six plain connections per server for all tabs
  * together.
@@ -151,7 +151,8 @@ export class Feed<Item extends { readonly key: string }> {
   async #tryReadFromApi(signal: AbortSignal): Promise<boolean> {
     const state = apiState.peek();
     if (state === 'unreachable') return false;
-    // Wait longer after a failure: if history-0 is unavailable too, a slow apiserver is the only source left.
+    // Wait longer after a failure: if the history service is unavailable too, a slow apiserver is the only
+    // source left.
     const timeoutMs = this.#state.peek().kind === 'broken' ? retryMaxMs : cachedReadTimeoutMs;
     try {
       if (state === 'current') await this.#readPages(signal, undefined);

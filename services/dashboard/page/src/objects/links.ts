@@ -1,7 +1,7 @@
 import { link } from '../router.js';
 import { type Kind, kindKey } from './model/kinds.js';
 
-/** Builds the dashboard URLs of API objects and their lists. */
+/** In the dashboard URL of a cluster-scoped object, this segment replaces the namespace. */
 const clusterScopeSegment = '-';
 
 /** Returns `#/objects/pods/default/web` or `#/objects/nodes/-/node-1`. */

@@ -30,6 +30,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
   const labels = query.get('labels') ?? '';
   const searchText = query.get('q') ?? '';
   const isWide = query.get('wide') === '1';
+  // A feed is a list of objects that a watch keeps up to date.
   const feed = useFeed(`${kindKey(kind)} ${kind.version} ${namespace} ${labels}`, () => ({
     path: pathOf(kind, { namespace }),
     include: 'Metadata' as const,
@@ -136,6 +137,7 @@ function Rows(props: {
   readonly showNamespace: boolean;
 }) {
   const { feed, kind, showNamespace } = props;
+  // Column -1 means that the user has not chosen a sort column.
   const [order, setOrder] = useState<SortOrder>({ column: -1, descending: false });
   const version = feed.version.value;
   const allColumns = feed.columns.value;

@@ -26,9 +26,11 @@ const nameCollator = new Intl.Collator('en', { numeric: true });
 /** At most this many nodes are shown. The search field finds the remaining nodes. */
 const cardsMax = 200;
 
-/** Shows the capacity, requests and use of nodes, and their pods. */
+/** Shows the capacity, requests and usage of nodes, and their pods. */
 export default function NodesView() {
   const nodes = useNodes();
+  // Watches the pods of all namespaces. Their `version` is never negative: the legend below reads it only to
+  // subscribe to changes.
   const pods = usePods('');
   const searchText = route.value.query.get('q') ?? '';
   return (
@@ -223,7 +225,7 @@ interface MeterAmounts {
   readonly capacity: number;
 }
 
-/** Two bars, relative to the allocatable amount: requests above, use below. */
+/** Two bars, relative to the allocatable amount: requests above, usage below. */
 function Meter(props: {
   readonly title: string;
   readonly amounts: MeterAmounts;

@@ -197,6 +197,7 @@ function areSame(left: readonly PodCell[], right: readonly PodCell[]): boolean {
   return left.length === right.length && left.every((pod, index) => pod === right[index]);
 }
 
+/** Shows the colour and the number of pods for each simplified pod state (`tone`). */
 export function ToneLegend({ pods }: { readonly pods: readonly PodCell[] }) {
   const counts = new Map<PodTone, number>();
   for (const { tone } of pods) counts.set(tone, (counts.get(tone) ?? 0) + 1);

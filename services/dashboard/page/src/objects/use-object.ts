@@ -41,6 +41,7 @@ export function useObject(
   }, [item, version]);
   const state = feed?.state.value ?? { kind: 'loading' };
   const object = item?.object ?? lastSeenObject;
+  // During an API outage, the list contains only the last known objects from the history service.
   if (state.kind === 'last-known' && object === undefined)
     return { object, error: new Error('it is not among the last known objects'), isDeleted: false };
   const isGone = state.kind === 'live' && item === undefined;

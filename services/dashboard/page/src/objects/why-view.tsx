@@ -143,7 +143,10 @@ function Decisions({ pod }: { readonly pod: string }) {
   );
 }
 
-/** Returns the running schedulers or, while these are unknown, the usual names. */
+/**
+ * Returns the running schedulers or, until the component list has loaded, the scheduler names of a default
+ * cluster.
+ */
 function schedulerNames(): string[] {
   const schedulers = components.value
     .filter(({ component }) => component === 'scheduler')

@@ -25,6 +25,8 @@ const systemNamespaces: ReadonlySet<string> = new Set(['kube-system', 'kube-publ
 export default function WorkloadsView() {
   const namespace = route.value.query.get('ns') ?? '';
   const searchText = (route.value.query.get('q') ?? '').toLowerCase();
+  // Each hook returns a feed, which is a list that a watch keeps up to date. A feed's `version` is never
+  // negative: the legend below reads it only to subscribe to changes.
   const pods = usePods(namespace);
   const replicaSets = useReplicaSets(namespace);
   const feeds = [

@@ -30,7 +30,7 @@ export type Phase =
 
 /**
  * `election`: Raft's votes, and the first entry of the new leader. `raft`: all of Raft except heartbeats.
- * `all`: everything except keep-alives and the monitoring traffic of history-0 and chaos-0.
+ * `all`: everything except keep-alives and the monitoring traffic of the history and chaos services.
  */
 export type MessageFilter = 'election' | 'raft' | 'all';
 
@@ -71,10 +71,13 @@ export interface InputMark {
 export type ShellEvent = { readonly id: number } & (
   | { readonly type: 'command'; readonly line: string }
   | { readonly type: 'output'; readonly stream: 'stdout' | 'stderr'; readonly text: string }
-  /** The command waits for finishEdit(), which causes `edited`. */
+  /**
+   * The command has opened an editor, as `kubectl edit` does. It waits for finishEdit(), which emits an
+   * `edited` event.
+   */
   | { readonly type: 'edit'; readonly name: string; readonly text: string }
   | { readonly type: 'edited' }
-  /** Whether the command waits for type(). */
+  /** Whether the command is waiting for standard input, which type() provides. */
   | { readonly type: 'reading'; readonly isReading: boolean }
   /** The command's output so far is erased. */
   | { readonly type: 'clear' }
@@ -85,6 +88,7 @@ export type ShellEvent = { readonly id: number } & (
 export interface OpenStream {
   readonly component: string;
   readonly method: string;
+  /** The stream's opening message, which contains its parameters. */
   readonly head: object;
 }
 
@@ -111,7 +115,7 @@ export interface TabCalls {
   interrupt(id: number): Promise<void>;
   /** Sends lines with their line breaks, or Ctrl+D as U+0004, to a running command. */
   type(id: number, text: string): Promise<void>;
-  /** `null` cancels. */
+  /** Returns the edited text to a command that opened an editor. `null` cancels the edit. */
   finishEdit(id: number, text: string | null): Promise<void>;
   /** Returns the words that can replace the last word of the line. */
   complete(line: string): Promise<readonly string[]>;
@@ -120,7 +124,7 @@ export interface TabCalls {
   saveFile(name: string, text: string | null): Promise<void>;
 
   /**
-   * Returns the open streams. To reconnect to a stream after a replay, call follow() of api.ts with its
+   * Returns the open streams. To reconnect to a stream after a replay, call `followStream` of api.ts with its
    * component, method and head. The stream is then delivered from its first message.
    */
   openStreams(): Promise<readonly OpenStream[]>;

@@ -8,7 +8,10 @@ export { Transcript } from './transcript.js';
  * string that encodes a run up to a point in time, so that the run can be replayed.
  */
 
-/** The content of a site, which `kubelab site` writes as JSON. */
+/**
+ * The data files of the static website in which the cluster runs. The `kubelab site` command builds that
+ * website and writes this object as JSON.
+ */
 export interface Site {
   /** The version of kubelab. */
   readonly version: string;
@@ -17,8 +20,8 @@ export interface Site {
   /** File contents by path: labs, exercises and manifests. */
   readonly files: readonly (readonly [path: string, text: string])[];
   /**
-   * The name of a bundle of further files, which is served next to the worker script and fetched when chaos-0
-   * first needs it.
+   * The name of a bundle of further files, which is served next to the worker script and fetched when the
+   * chaos service first needs it.
    */
   readonly material?: string;
 }
@@ -51,7 +54,10 @@ export type ToWorker =
    */
   | { readonly type: 'trail'; readonly site: Site; readonly moment: string; readonly atMs: number }
   | { readonly type: 'end' }
-  /** A worker that has outlived a reload ignores `beginning`, and continues with its run. */
+  /**
+   * Starts the cluster from the state in `beginning`. A worker that has outlived a reload ignores
+   * `beginning`, and continues with its run.
+   */
   | { readonly type: 'begin'; readonly site: Site; readonly beginning: InitialState }
   | ({ readonly id: number } & (
       | { readonly type: 'call'; readonly name: keyof WorkerCalls; readonly args: readonly unknown[] }

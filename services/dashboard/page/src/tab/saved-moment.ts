@@ -1,5 +1,5 @@
 // Saves and restores the in-browser cluster across page reloads. A "moment" is a string that encodes a run up
-// to a point in time.
+// to a point in time. A "handover" lists the Web Workers to which the reloaded page reconnects.
 
 import { route } from '../router.js';
 import type { InitialState } from './protocol.js';
@@ -7,7 +7,7 @@ import type { Handover } from './workers.js';
 
 /**
  * sessionStorage belongs to one tab, and survives a reload. The key includes the path, because one origin may
- * serve several sites.
+ * serve several builds of the dashboard.
  */
 const storageKey = `kubelab-moment:${location.pathname}`;
 const handoverKey = `kubelab-workers:${location.pathname}`;

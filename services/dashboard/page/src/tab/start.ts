@@ -18,10 +18,12 @@ let transcript = new Transcript();
 
 /**
  * Starts the in-browser cluster in a Web Worker, and resolves when the cluster is ready. `buildHash` is the
- * hash in the names of the site's asset files.
+ * hash in the names of the static website's asset files.
  */
 export function startTab(buildHash: string): Promise<void> {
+  // After a page reload, `handover` names the running workers to reconnect to.
   const { initialState, handover } = chooseInitialState();
+  // A `Site` contains the labs, exercises and manifests that the worker needs before it can start.
   const sitePromise = loadSite(buildHash).catch((error: unknown) =>
     markFailed(`The labs could not be loaded: ${String(error)}`),
   );
@@ -32,6 +34,7 @@ export function startTab(buildHash: string): Promise<void> {
     handleWorkerMessage(transport, message);
     if (message.type !== 'time' || phase.peek().type !== 'ready') return;
     // Keep spare workers paused at likely rewind targets, so that a rewind is fast.
+    // A `moment` is a string that encodes the run so far, so that another worker can replay it.
     const spareTimesMs = spareWorkerTimes(inputs.peek(), message.time.elapsedMs);
     withSite((loadedSite) => workers.positionSpares(loadedSite, message.moment, spareTimesMs));
   };

@@ -40,12 +40,13 @@ export class Workers {
 
   /**
    * Has one spare worker pause at each of `timesMs`, and terminates unused spares. `moment` is the encoded
-   * run to replay.
+   * run to replay, and `site` contains the lab files that the run needs.
    */
   positionSpares(site: Site, moment: string, timesMs: readonly number[]): void {
     const newSpares = timesMs.map((atMs) => {
       const spare = this.#takeSpare(atMs);
       const worker = spare?.worker ?? this.#openWorker();
+      // A 'trail' message tells the worker to replay up to `atMs` and pause there.
       if (spare?.atMs !== atMs || spare.isInherited) worker.post({ type: 'trail', site, moment, atMs });
       return { worker, atMs };
     });

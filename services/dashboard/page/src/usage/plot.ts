@@ -4,7 +4,10 @@ import 'uplot/dist/uPlot.min.css';
 import { type Chart, isolatedPoints, valueText } from './model/charts.js';
 import type { Period } from './model/view-state.js';
 
-/** usage.css places the marks and the cursor with the same sizes. */
+/**
+ * The height and margins of a chart in the Usage view, in pixels. usage.css must use the same values to
+ * position the markers and the cursor.
+ */
 const plotSize = { height: 150, left: 72, right: 26, top: 12, bottom: 24 };
 const colourCount = 10;
 /** Series that share a colour differ in their dashes. */

@@ -67,7 +67,7 @@ export function useUsage(viewState: UsageViewState): {
         if (JSON.stringify(usage.peek()?.viewState) !== JSON.stringify(viewState)) usage.value = undefined;
       }
     };
-    // Polls even if the period has ended, because samples may reach history-0 late.
+    // Polls even if the period has ended, because samples may reach the history service late.
     const { sinceMs } = periodOf(viewState, clusterNowMs());
     const stopPolling = poll(
       refresh,

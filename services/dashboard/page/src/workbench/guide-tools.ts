@@ -6,7 +6,8 @@ import { stepIntoElection } from './stepping.js';
 
 const narrowScreen = matchMedia('(max-width: 820px)');
 
-// Close the Messages pane when the guide moves to another page, to free the space.
+// A guide is a course chapter, a lab or an exercise. Close the Messages pane when the guide moves to another
+// page, to free the space.
 guidePath.subscribe(() => {
   if (openPane.peek() === 'Messages') showPane(undefined);
 });
@@ -18,10 +19,7 @@ function runGuideCommand(line: string): void {
   if (narrowScreen.matches && !/ (-it|edit) /.test(line)) showPane(undefined);
 }
 
-/**
- * What chapters, labs and exercises can do with the in-browser cluster: run commands, read their output and
- * embed buttons.
- */
+/** Guides use these tools to run commands in the in-browser cluster, read their output and embed buttons. */
 export const guideTools = {
   run: runGuideCommand,
   transcript,

@@ -44,6 +44,7 @@ export function enterLine(line: string): void {
 }
 
 export function endInput(): void {
+  // U+0004 is Ctrl+D, which closes the command's standard input.
   if (runningCommand.value?.isReading) showErrorOnFailure(getCluster().type(runningCommand.value.id, '\x04'));
 }
 

@@ -34,7 +34,7 @@ export interface InitialMember {
 
 /**
  * Records the member as the owner of a new data directory, or verifies that it owns an existing directory. A
- * member that used another's log could vote twice in one term. The write also proves that the folder is
+ * member that used another's log could vote twice in one term. The write also proves that the directory is
  * writable before the member votes or acknowledges entries. Returns the record of the first start. Rejects
  * with an Error that says what to do.
  */
@@ -67,7 +67,7 @@ export async function claimDataDirectory(
   }
 }
 
-/** The record of the folder's owner; undefined for a new folder. */
+/** Reads the record of the member that owns the data directory. Returns undefined for a new directory. */
 export async function readMemberRecord(world: World, directory: string): Promise<MemberRecord | undefined> {
   const path = `${directory}/${recordFileName}`;
   try {
@@ -81,6 +81,7 @@ export async function readMemberRecord(world: World, directory: string): Promise
 }
 
 function parseMemberRecord(path: string, bytes: Uint8Array): MemberRecord {
+  // The member's name is unreadable, so the recovery instructions use the placeholder NAME.
   const damagedError = (reason: string) =>
     new UnusableDataError(`${path} is damaged (${reason}). ${lostDataRemedy('NAME')}`);
   try {

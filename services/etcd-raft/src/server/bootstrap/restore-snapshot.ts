@@ -7,12 +7,12 @@ import { SnapshotStore } from '../../wal/snapshot-file.js';
 import { claimDataDirectory, readMemberRecord } from './data-directory.js';
 import { bootstrapOf, createMemberRecord, type NewClusterOptions } from './new-cluster.js';
 
-/** Start of a new cluster's log; see recovery.ts. */
+/** A new cluster's Raft log starts at this index and term; see recovery.ts. */
 const firstIndex = 1;
 const firstTerm = 0;
 
 export interface RestoreOptions extends NewClusterOptions {
-  /** A file from `etcdctl snapshot save`, of kubelab's store or of etcd; see src/bolt. */
+  /** A file that `etcdctl snapshot save` wrote, from kubelab's store or from upstream etcd; see src/bolt. */
   readonly snapshotPath: string;
   /** Set this for a copy of an etcd member's database, which has no hash at its end. */
   readonly skipHashCheck?: boolean;
@@ -72,6 +72,7 @@ export async function restoreSnapshot(
   return { revision, foreignPasswords: usersNeedingPassword };
 }
 
+/** Puts every key again with its current value, which gives it a new revision, and compacts the history. */
 function rewriteAllKeys(store: MvccStore): void {
   const allKeys = store.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
   if (allKeys instanceof StoreError) throw allKeys;

@@ -30,7 +30,7 @@ import type { Member } from '../../etcd-server.js';
 import { revealCommand } from './raft-contents.js';
 import { membersGroup, type Peer } from './raft-transport.js';
 
-/** Result of an applied entry, as its proposer needs it. */
+/** The result of an applied log entry, which the leader returns to the member that proposed it. */
 export interface AppliedEntry {
   readonly index: number;
   readonly revision: number;
@@ -50,6 +50,7 @@ export interface ClusterView {
 
 /** Requests that members send to the leader on behalf of their clients. All reject with StoreError. */
 export interface LeaderRpcs {
+  /** Proposes a log entry, and resolves when the leader has applied it. */
   enqueue(entry: Uint8Array): Promise<AppliedEntry>;
   leaseKeepAlive(id: LeaseId): Promise<LeaseTtl>;
   leaseTimeToLive(id: LeaseId): Promise<LeaseTtl>;
@@ -199,6 +200,7 @@ export class PeerClients {
     const existingConnection = this.#connections.get(to);
     if (peer === undefined || existingConnection !== undefined) return existingConnection;
     const { address, name } = peer;
+    // The `reveal` option decodes a request for users who inspect cluster traffic.
     const client = dialWire(this.#context, {
       addresses: [address],
       tls: this.#tls,

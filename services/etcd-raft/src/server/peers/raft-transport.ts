@@ -17,7 +17,7 @@ import type { RaftMessage } from '../../raft/types.js';
 import type { SnapshotOffer } from '../../wal/snapshot-file.js';
 import { revealRaftMessage } from './raft-contents.js';
 
-/** Group (certificate O) of the members. Only they may send Raft messages. */
+/** The group (the certificate's Organization) of the etcd members. Only they may send Raft messages. */
 export const membersGroup = 'kubelab:etcd-members';
 /** Timeout of one snapshot transfer; a retry resumes from the last received byte. */
 const snapshotDeadlineMs = 120_000;
@@ -114,8 +114,8 @@ export function createRaftTransport(
             isExitReported = false;
           },
           onRefused: (_machine, hasTimedOut) => {
-            // Do not report the exit again after a timeout: the member may have restarted behind a partition,
-            // and may even be the leader.
+            // A refused connection means that the member's process has exited. Do not report that again after
+            // a timeout: the member may have restarted behind a partition, and may even be the leader.
             if (hasTimedOut && isExitReported) return;
             isExitReported = true;
             for (const listener of refusalListeners) listener(peer);

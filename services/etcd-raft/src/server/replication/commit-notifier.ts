@@ -8,14 +8,14 @@ import type { RaftTransport } from '../peers/raft-transport.js';
  * soon.
  */
 const burstWindowMs = 5;
-/** How long a `commit` message is held back during a burst. */
+/** How long a `commit` message is delayed during a burst. */
 const holdMs = 2;
 
 /**
- * Sends a Raft leader's messages, but briefly holds back `commit` messages, which only announce a new commit
- * index. During a burst of writes, the next AppendEntries carries that index, so the held message is dropped
- * and followers wake up less often. After an isolated write, the message is sent in the next turn of the
- * event loop. A held message is always sent before a ReadIndex reply.
+ * Sends a Raft leader's messages, but briefly delays `commit` messages, which only announce a new commit
+ * index. During a burst of writes, the next AppendEntries carries that index, so the delayed message is
+ * dropped and followers wake up less often. After an isolated write, the message is sent in the next turn of
+ * the event loop. A delayed message is always sent before a ReadIndex reply.
  */
 export class CommitNotifier {
   readonly #world: Pick<World, 'clock' | 'timers'>;
@@ -45,8 +45,8 @@ export class CommitNotifier {
   }
 
   /**
-   * Drops the held commit message if `message` carries the commit index anyway. Sends it ahead of a ReadIndex
-   * reply.
+   * Drops the delayed commit message if `message` carries the commit index anyway. Sends it ahead of a
+   * ReadIndex reply.
    */
   #dropOrSendHeld(message: RaftMessage): void {
     const heldMessage = this.#heldMessages.get(message.to);

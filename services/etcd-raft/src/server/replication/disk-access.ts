@@ -7,8 +7,8 @@ export interface DiskAccessDependencies {
   readonly raft: Pick<Raft, 'setDiskStalled'>;
   readonly log: Logger;
   /**
-   * Time without a response from the disk after which another member should lead. Shorter delays are normal
-   * if members share a disk.
+   * Returns how long a write may take before the disk counts as stalled and this member gives up leadership.
+   * Shorter delays are normal if members share a disk.
    */
   readonly stalledAfterMs: () => number;
 }

@@ -12,8 +12,8 @@ import type { Raft } from '../../raft/raft.js';
 import type { RaftMessage, Ready, Role } from '../../raft/types.js';
 
 /**
- * If a member learns of a leader later than this, it was offline, and the election is not recorded as the
- * cause.
+ * If a member learns of a leader more than this long after the election, the member was offline, and the
+ * election is not recorded as the cause.
  */
 const electionAgeMaxMs = 5_000;
 /** For this long after a member starts, the start may be recorded as the cause of its election steps. */
@@ -29,7 +29,9 @@ export interface ElectionStepsDependencies {
 
 /**
  * Records this member's part in leader elections as steps: timeline events that link to their causes, from
- * which incident reports are built. It never changes Raft's state.
+ * which incident reports are built. A step's `subject` is the id by which later steps refer to it. Its `wait`
+ * names the setting that delayed it, with upstream's behaviour for comparison. This class never changes
+ * Raft's state.
  */
 export class ElectionSteps {
   readonly #dependencies: ElectionStepsDependencies;
@@ -116,7 +118,8 @@ export class ElectionSteps {
     const { raft, nameOf, disk } = this.#dependencies;
     const suspectMembers =
       hasNewerTerm || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
-    // A candidate that was paused during its campaign can depose a healthy leader much later.
+    // A candidate that was paused during its campaign can depose a healthy leader much later. These causes
+    // are fallbacks, for when no failure is found.
     const campaignCauses = (hasNewerTerm ? membersOf(raft.configuration) : []).map(
       (id): StepCause => ({
         kind: 'raft.campaign',

@@ -21,8 +21,8 @@ export class PendingReads {
   #queuedReads: Read[] = [];
   #context: number;
   /**
-   * Requested barriers, by context. `#confirmedBarriers` has those whose index is known but not yet applied
-   * here.
+   * Requested barriers, by request id. `#confirmedBarriers` has those whose index is known but not yet
+   * applied here.
    */
   readonly #requestedBarriers = new Map<number, { readonly reads: Read[]; readonly requestedAtMs: number }>();
   #confirmedBarriers: { readonly index: number; readonly reads: Read[] }[] = [];
@@ -31,8 +31,8 @@ export class PendingReads {
   constructor(world: World, raft: Raft) {
     this.#world = world;
     this.#raft = raft;
-    // The context is the id of a ReadIndex request. It starts at a random number, so that responses to
-    // requests from before a restart do not match.
+    // The ids of ReadIndex requests start at a random number, so that responses to requests from before a
+    // restart do not match.
     this.#context = world.random.int(2 ** 40);
   }
 

@@ -25,10 +25,14 @@ interface Proposal extends Waiter {
  */
 export class Proposals {
   readonly #raft: Raft;
+  /** Measures the time from appending an entry to applying it. */
   readonly #commitTimer: CommitTimer;
   #queuedProposals: Proposal[] = [];
   #queuedBytes = 0;
-  /** Appended but not applied, by index. `term` shows whether the applied entry is the proposed one. */
+  /**
+   * The proposals that are in the log but not yet applied, by log index. `term` shows whether the applied
+   * entry is the proposed one.
+   */
   readonly #appendedProposals = new Map<
     number,
     Waiter & { readonly term: number; readonly appendedAtMs: number }
@@ -149,7 +153,7 @@ export class Proposals {
     this.#pendingJointChange = undefined;
   }
 
-  /** This member lost leadership. Its proposals may or may not be committed. */
+  /** Called when this member loses leadership. Its proposals may or may not be committed. */
   lost(leader: MemberId | undefined): void {
     this.rejectAll(
       new RaftUnavailableError('leadershipLost', 'leadership was lost', { leader, mayHaveCommitted: true }),

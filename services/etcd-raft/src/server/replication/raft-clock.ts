@@ -6,7 +6,9 @@ import type { Raft } from '../../raft/raft.js';
 const lateThresholdMs = 50;
 /** After a late wake-up, a follower extends its election timeout by the delay multiplied by this factor. */
 const timeoutFactor = 2;
-/** Limit of the additional wait each time the leader stops responding, in election timeouts. */
+/**
+ * A follower waits at most this many additional election timeouts for a leader that has stopped responding.
+ */
 const extraTimeoutsMax = 2;
 /** Tolerance for rounding errors, in ticks. */
 const epsilonTicks = 1e-6;
@@ -17,8 +19,8 @@ export interface RaftClockOptions {
 }
 
 /**
- * Drives the ticks of a Raft core without a timer for each tick: the member sleeps until the next tick that
- * has an effect.
+ * Delivers ticks to the core (the `Raft` state machine) without a timer for each tick: the member sleeps
+ * until the next tick that has an effect.
  *
  * Ticks follow an adjusted time, which pauses while a wake-up is overdue. So a process that was stopped, or
  * got no CPU time, handles the messages that have arrived before it considers its leader unresponsive. The
@@ -31,8 +33,9 @@ export class RaftClock {
   readonly #onWake: () => void;
   #options: RaftClockOptions;
   #timer: Timer | undefined;
-  /** In adjusted time, which is the monotonic clock minus `#overdueMs`. */
+  /** The time of the next wake-up, in adjusted time, which is the monotonic clock minus `#overdueMs`. */
   #wakeAtMs = Number.POSITIVE_INFINITY;
+  /** The total time by which all wake-ups so far were overdue. */
   #overdueMs = 0;
   /** The core has received all ticks up to this time. */
   #tickedUntilMs: number;

@@ -5,7 +5,7 @@ import type { RaftNode, RaftStatus } from '../../contract.js';
 const fsyncBuckets = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048];
 
 /**
- * Metrics of a member under etcd's names (https://etcd.io/docs/v3.5/metrics/). Those that
+ * Registers a member's metrics under etcd's names (https://etcd.io/docs/v3.5/metrics/). Those that
  * etcd lacks start with kubelab_.
  */
 export function registerRaftMetrics(
@@ -33,6 +33,7 @@ export function registerRaftMetrics(
     ['follower'],
   );
   let lastLeader: RaftStatus['leader'];
+  // Adding 0 exports the counter before the first change.
   leaderChanges.add({}, 0);
   node.onStatusChange((status) => {
     if (status.leader !== undefined && status.leader !== lastLeader) leaderChanges.add({});

@@ -31,7 +31,7 @@ import { type CompactionOptions, Snapshots } from './snapshots.js';
 import { SpareFollowers } from './spare-followers.js';
 import { toTicks } from './ticks.js';
 
-/** Election timeouts without a response from the disk before this member gives up leadership. */
+/** This member gives up leadership if its disk has not responded for this many election timeouts. */
 const diskStallTimeouts = 4;
 const stopPollMs = 1;
 /**
@@ -51,7 +51,10 @@ export interface RaftNodeOptions extends CompactionOptions {
   readonly stateMachine: StateMachine;
   readonly transport: RaftTransport;
   readonly telemetry: Telemetry;
-  /** Returns a member's name, for the steps that ElectionSteps records. Default: the id. */
+  /**
+   * Returns a member's name, for the election events that `ElectionSteps` records on the timeline. Default:
+   * the id.
+   */
   readonly nameOf?: ((member: MemberId) => string) | undefined;
   /** A follower waits for a leader between one and two times this long. */
   readonly electionTimeoutMs: number;
@@ -196,6 +199,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       if (this.#stopReason !== undefined) return;
       this.#clock.catchUp();
       this.#raft.reportUnreachable(member);
+      // The argument records a refused connection as the cause.
       this.#electionSteps.recordChanges(true);
       this.#scheduleRun();
     });
@@ -289,7 +293,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     };
   }
 
-  /** For inspection between two steps of the loop. */
+  /** Exposes the clock to the debug RPC, which reads it between iterations of the loop. */
   get clock(): RaftClock {
     return this.#clock;
   }
@@ -348,7 +352,10 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#clock.scheduleWake(Math.min(this.#reads.retryAtMs, this.#disk.stallDeadlineMs));
   }
 
-  /** Carries out one Ready of the core: sends, writes to disk, applies. */
+  /**
+   * Handles one Ready, a batch of work from the core: sends its messages, persists its entries and applies
+   * the committed ones.
+   */
   #handleReady(ready: Ready): void {
     this.#electionSteps.passed(ready);
     for (const message of ready.messages) this.#commitNotifier.send(message);

@@ -15,7 +15,7 @@ export interface Bootstrap {
 
 /**
  * The log of a new cluster starts after this index, which stands for the initial configuration. New members
- * receive it as part of a snapshot.
+ * receive that configuration as part of a snapshot.
  */
 const bootstrapIndex = 1;
 const bootstrapTerm = 0;
@@ -48,6 +48,7 @@ export async function recover(dependencies: {
   // in a restored cluster, data would be lost.
   const isBootstrap = isWalEmpty && bootstrap !== undefined && (await snapshots.isEmpty());
   const baseState = state ?? (isBootstrap ? applyBootstrap(stateMachine, bootstrap) : undefined);
+  // The recovery instructions use NAME as a placeholder for the member's name.
   const missingSnapshotError = new UnusableDataError(
     `${dependencies.directory}: the log begins after entry ${logBaseIndex(contents)} and no intact snapshot covers the entries before. ${lostDataRemedy('NAME')}`,
   );

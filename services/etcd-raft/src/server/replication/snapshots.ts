@@ -28,9 +28,9 @@ interface Dependencies {
   readonly transport: RaftTransport;
   readonly log: Logger;
   readonly options: CompactionOptions;
-  /** Runs `work` while the log writes nothing else to disk. */
+  /** Runs `work` with the disk lock, so that the Raft loop does not write to the WAL meanwhile. */
   readonly withDisk: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Advances the core's clock. Must be called before the core handles a leader's message. */
+  /** Delivers the elapsed ticks to Raft. Must be called before Raft handles a leader's message. */
   readonly catchUpClock: () => void;
   /** Wakes the Raft loop, because Raft may have new work. */
   readonly changed: () => void;
@@ -51,6 +51,7 @@ const growthRatio = 0.25;
  * this limit frees about `growthRatio` of that size.
  */
 const logSizeRatio = growthRatio / (1 - retainedRatio);
+/** A snapshot below this size is so cheap that `growthRatio` does not apply. */
 const smallSnapshotBytes = 4 << 20;
 
 /**
@@ -194,6 +195,7 @@ export class Snapshots {
       changed();
     };
     recordLeaderContact();
+    // This member already has the snapshot's entries, so it reports all bytes as received.
     if (index <= raft.log.commit) {
       const finish = async () => this.#acknowledge();
       return { offset: bytes, write: async () => undefined, finish, abort: async () => undefined };
@@ -232,8 +234,8 @@ export class Snapshots {
   }
 
   /**
-   * The snapshot file is already on disk. Now the log records it, then the state is replaced. After a crash
-   * in between, a restart finds either the old or the new state.
+   * Installs a received snapshot file: records it in the WAL, then replaces the state. After a crash in
+   * between, a restart finds either the old or the new state.
    */
   async #install(file: SnapshotFile): Promise<void> {
     const { raft, wal, store, stateMachine, log, withDisk } = this.#dependencies;

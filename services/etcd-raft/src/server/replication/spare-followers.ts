@@ -7,7 +7,7 @@ import type { RaftTransport } from '../peers/raft-transport.js';
 /** Messages that follow each other within this time count as a burst. */
 const burstGapMs = 5;
 /**
- * How long messages are held for a spare follower, which is a follower that the leader does not need for a
+ * How long messages are delayed for a spare follower, which is a follower that the leader does not need for a
  * quorum.
  */
 const holdMs = 2;

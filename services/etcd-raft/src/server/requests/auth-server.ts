@@ -99,7 +99,9 @@ function createReadHandlers(
   };
 }
 
-/** Neither the error nor the time taken reveals whether the user exists. */
+/**
+ * Checks a password and issues a token. Neither the error nor the time taken reveals whether the user exists.
+ */
 async function authenticate(
   dependencies: ServerDependencies,
   hasher: PasswordHasher,

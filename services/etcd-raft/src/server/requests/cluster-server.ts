@@ -12,6 +12,7 @@ import {
 
 /** Same limit as in etcd. Each learner costs the leader a snapshot and a copy of the log. */
 const learnersMax = 1;
+/** The length of the random string that gives a re-added member a new id. */
 const nonceLength = 21;
 
 type ClusterApi = Pick<

@@ -38,7 +38,7 @@ import { LeaderMonitor } from './leader-monitor.js';
 import { LeaseManager } from './lease-manager.js';
 import { createMaintenanceApi, Quota } from './maintenance.js';
 
-/** Size of a lease in the quota, as in etcd. */
+/** Each lease counts as this many bytes against the storage quota, as in etcd. */
 const leaseBytes = 64;
 const publishRetryMs = 500;
 const compressEveryMs = 1_000;
@@ -57,7 +57,7 @@ export interface EtcdServerOptions extends ClusterIdentity {
   readonly header: ServerDependencies['header'];
   readonly hasher: PasswordHasher;
   readonly electionTimeoutMs: number;
-  /** 0: 2 GiB; negative: no quota. */
+  /** The storage quota. 0 selects the default of 2 GiB, and a negative value disables the quota. */
   readonly quotaBackendBytes: number;
   readonly maxRequestBytes: number;
   readonly autoCompaction: AutoCompaction;
@@ -69,7 +69,7 @@ export interface RunningEtcdServer {
   readonly quota: Quota;
   /** Handles the requests that followers forward while this member is the leader. */
   readonly leaderHandlers: LeaderRpcs;
-  /** Ends all watches and stops proposing. The caller stops the node and the store. */
+  /** Ends all watches and stops proposing. The caller stops the Raft node and the store. */
   close(): void;
 }
 

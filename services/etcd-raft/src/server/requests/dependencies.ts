@@ -24,7 +24,10 @@ export interface ServerDependencies extends ClusterIdentity {
   readonly header: (revision?: number) => ResponseHeader;
 }
 
-/** Origin of entries that the cluster itself proposes. */
+/**
+ * An `Origin` records on whose behalf a log entry is proposed. This value marks entries that etcd itself
+ * proposes.
+ */
 const internalOrigin: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: true };
 
 /**
@@ -43,7 +46,10 @@ export function authenticateCaller({ state, tokens, world }: ServerDependencies,
   return { trace, user, authRevision, internal: false };
 }
 
-/** Resolves when everything that was committed before the call has been applied here. */
+/**
+ * Resolves when everything that was committed before the call has been applied on this member, so that the
+ * next read is linearizable.
+ */
 export function readBarrier({ forwarder }: ServerDependencies): Promise<void> {
   return forwarder.readBarrier();
 }

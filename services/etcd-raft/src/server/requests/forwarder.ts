@@ -6,8 +6,8 @@ import type { AppliedEntry, LeaderRpcs, LeaseTtl, PeerClients } from '../peers/p
 import { fromRaftError, isNotLeaderError, toStoreError } from './raft-errors.js';
 
 /**
- * The size limit of both wait queues. At the limit, a request that needs to wait for a leader is rejected,
- * and a committed request returns without waiting to be applied locally.
+ * The size limit of `#leaderWaiters` and of `#applyWaiters`. At the limit, a request that needs to wait for a
+ * leader is rejected, and a committed request returns without waiting to be applied locally.
  */
 const waitersMax = 20_000;
 /** Delay before a retry if the leader refused although it still leads. */
@@ -27,13 +27,13 @@ export interface ForwarderOptions {
 }
 
 /**
- * Passes entries to the leader, which may be this member. A proposal that was certainly not appended is
- * retried until a leader accepts it or `leaderWaitMs` has passed; one that may have been appended is not.
- * When a proposal resolves, its effect is visible on this member too.
+ * Forwards proposed Raft log entries to the leader, which may be this member. A proposal that was certainly
+ * not appended is retried until a leader accepts it or `leaderWaitMs` has passed; one that may have been
+ * appended is not. When a proposal resolves, its effect is visible on this member too.
  */
 export class Forwarder {
   readonly #options: ForwarderOptions;
-  /** Requests to this member as the leader: they go to `node` and `leases`. */
+  /** Handles requests while this member is the leader, by calling `node` and `leases`. */
   readonly #localHandlers: LeaderRpcs;
   #applyWaiters: { readonly index: number; readonly resolve: () => void }[] = [];
   /** The leader, if it is another member. */
@@ -152,8 +152,8 @@ export class Forwarder {
   }
 
   /**
-   * Limits the time of a proposal. A leader whose followers respond but have stalled disks
-   * stays leader and commits nothing.
+   * Rejects a proposal after `requestTimeoutMs`, because a leader whose followers respond but have stalled
+   * disks stays leader and commits nothing.
    */
   #withTimeout<T>(work: Promise<T>): Promise<T> {
     const { world, requestTimeoutMs } = this.#options;

@@ -13,11 +13,13 @@ import { isNotLeaderError } from './raft-errors.js';
 const expiryCheckMs = 500;
 const readyRetryMs = 50;
 
+/** Marks a log entry as proposed by etcd itself, so that it needs no user. */
 const internalOrigin: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: true };
 
 export interface LeaseManagerOptions {
   readonly world: World;
   readonly node: RaftNode;
+  /** The replicated table of leases. */
   readonly lessor: Lessor;
   readonly log: Logger;
   readonly electionTimeoutMs: number;
@@ -32,7 +34,10 @@ export class LeaseManager {
   readonly #options: LeaseManagerOptions;
   readonly #unsubscribe: () => void;
   #expiryTimer: Timer | undefined;
-  /** Set while this member leads, with the term. */
+  /**
+   * Set while this member is the leader. `promotion` resolves to true once it has caught up and tracks lease
+   * deadlines, or to false if it loses leadership first.
+   */
   #leadership: { readonly term: number; readonly promotion: Promise<boolean> } | undefined;
   #isClosed = false;
 

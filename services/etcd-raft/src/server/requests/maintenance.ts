@@ -136,7 +136,7 @@ export class Quota {
   #bytesMax: number;
   #pendingAlarm: Promise<void> | undefined;
 
-  /** 0: etcd's default of 2 GiB; negative: no quota. */
+  /** A `bytesMax` of 0 selects etcd's default of 2 GiB, and a negative value disables the quota. */
   constructor(dependencies: ServerDependencies, bytesMax: number) {
     this.#dependencies = dependencies;
     this.#configuredBytes = bytesMax < 0 ? Number.POSITIVE_INFINITY : bytesMax || quotaBytesDefault;

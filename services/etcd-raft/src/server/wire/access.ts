@@ -4,13 +4,13 @@ import { coversRange, mergePermissions } from '../../state/permissions.js';
 
 /**
  * Groups that may use the store, on both kubelab's RPC port (packages/wire) and the gRPC port. The group
- * comes from the organizations (O) of the client certificate. Any other certificate of the cluster is not
- * enough: nodes, kube-proxies, schedulers and members have one too, and the store contains every Secret.
- * etcd's users and roles (src/state/auth.ts) can only restrict access further.
+ * comes from the organizations (O) of the client certificate. A certificate from the cluster's CA is not
+ * enough: nodes, kube-proxies, schedulers and etcd members have such certificates too, and the store contains
+ * every Secret. etcd's users and roles (src/state/auth.ts) can only restrict access further.
  */
 const allowedGroups = ['kubelab:apiservers', 'kubelab:operators'];
 
-/** Operators with read access only. The dashboard reads the history of objects. */
+/** Users in the operators group that may only read. The dashboard reads the history of objects. */
 const readOnlyUsers = ['dashboard-0'];
 
 /**
@@ -19,7 +19,10 @@ const readOnlyUsers = ['dashboard-0'];
  */
 const deniedUser = 'kubelab:history';
 
-/** Methods that change nothing: first those of the wire port, then gRPC paths. All others count as writes. */
+/**
+ * Methods that change nothing: first those of kubelab's RPC port, then gRPC paths. All others count as
+ * writes.
+ */
 const readMethods = new Set([
   'store.range',
   'store.watch',

@@ -12,6 +12,8 @@ import { runMaintenanceAction } from './maintain.js';
  */
 export function memberService(etcd: RunningEtcdServer): WireService {
   const { server } = etcd;
+  // An RPC message carries structured data in `head`, and raw bytes in `payload`, which these methods do not
+  // use.
   const wrapHandler =
     (respond: (head: unknown, caller: Caller) => Promise<object>) =>
     async ({ head }: Message, { peer, trace, signal }: RequestContext): Promise<Message> => {

@@ -34,7 +34,8 @@ type Handler = (request: Message, caller: Caller) => Promise<Message>;
 /**
  * Serves etcd's key, lease and watch API over kubelab's RPC protocol (packages/wire), for apiservers and
  * operators. Errors are StoreErrors, mapped as in packages/store. A follower forwards writes and names the
- * leader in the head of its response, so that the client sends its next write directly to the leader.
+ * leader in its response's `head` (the structured part of an RPC message), so that the client sends its next
+ * write directly to the leader.
  */
 export function storeService({ server, remoteLeaderName }: StoreServiceOptions): WireService {
   const wrapHandler =
@@ -51,6 +52,7 @@ export function storeService({ server, remoteLeaderName }: StoreServiceOptions):
     const leader = remoteLeaderName();
     return { head: leader === undefined ? null : { leader }, payload: bytes };
   };
+  // `describe` labels a message in traces, and `reveal` decodes it for users who inspect cluster traffic.
   return {
     authorize: (peer, method) => {
       const accessError = checkMethodAccess(peer, method);

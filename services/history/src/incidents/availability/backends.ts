@@ -14,11 +14,14 @@ import {
 } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 
-/** A period in which a fault or failure acts on pods. */
+/**
+ * A period in which an injected fault, a kubelab command or a node failure affects pods. Its `onset` is the
+ * event that began it.
+ */
 export interface PodDisturbance extends Disturbance {
   /** The names of the affected nodes, and the affected pods as `NAMESPACE/NAME`. */
   readonly places: readonly string[];
-  /** The pods are dead or frozen. Otherwise some clients may still reach them. */
+  /** True if the pods are dead or frozen. Otherwise some clients may still reach them. */
   readonly stopsPods: boolean;
 }
 

@@ -6,7 +6,9 @@ import { isNodeContainerFailure } from './backends.js';
 
 /** A period in which failures could go unnoticed, so that successes do not prove that a target was up. */
 export interface BlindSpot extends Span {
+  /** The targets whose failures could go unnoticed. */
   readonly hides: 'api' | 'services' | 'everything';
+  /** The component that should have recorded the failures. history-0 is the history service. */
   readonly observer: string;
   readonly reason: 'down' | 'unresponsive' | 'diskFull' | 'droppedRecords' | 'dataLost';
 }
@@ -38,6 +40,7 @@ function findObserverOutages(model: ClusterModel): BlindSpot[] {
   const nodeLosses = events.filter((event) => is(event, 'node.lost'));
   return failures.flatMap((failure): BlindSpot[] => {
     const { component: observer, mode: reason, onset, fromMs, toMs } = failure;
+    // `onset` is the event that began the failure. A brief pause of the process does not count as an outage.
     if (briefPauses.has(onset)) return [];
     if (isComponentKind(observer, 'history')) {
       return [{ fromMs, toMs: failure.restart?.timeMs ?? toMs, hides: 'everything', observer, reason }];

@@ -25,6 +25,7 @@ export function unprobedPeriodsOf(
   { backends = [] }: ServiceAvailability,
   failingSpansByPod: Multimap<string, Span>,
 ): Span[] {
+  // Each item of `backends` lists the Service's ready pods from its time until the next item.
   const periods = backends.slice(1).flatMap(({ timeMs: toMs }, index) => {
     const { timeMs: fromMs = toMs, pods = [] } = backends[index] ?? {};
     // The endpoint is removed shortly after the pod is reported as not ready.

@@ -93,7 +93,7 @@ function totalOutagesOf({ totalFailures, briefPauses }: ClusterModel, kind: stri
 
 /**
  * Derives API availability from etcd requests. A running apiserver sends a request to etcd at least every 2
- * s, and reports each one that stalls.
+ * s, and reports each one that stalls. `api.writes` holds the periods in which writes were unavailable.
  */
 function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]): StateObservation[] {
   const { api, events, shutdowns, actions, evidence } = model;
@@ -104,13 +104,14 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
     fromMs: timeMs,
     toMs: events.find((event) => is(event, 'api.served') && event.timeMs > timeMs)?.timeMs ?? forever,
   }));
-  // A fault without components or pods may reject requests before they reach etcd.
+  // An injected fault that targets no component or pod may reject requests before they reach etcd.
   const requestFaults = actions.filter(({ targets, onset }) => targets.length === 0 && !onset.pods?.length);
   const unobservedSpans = [
     ...blindSpots.filter(({ hides }) => hides !== 'services'),
     ...shutdownPeriods,
     ...requestFaults,
   ];
+  // `endpoint` is the component in front of the apiservers, through which clients reach the API.
   const noServerSpans = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
   const connectionOutages = [...api.refusedSpans, ...intersectSpans([api.writes, api.backlogs])];
   return [

@@ -8,7 +8,7 @@ import type { PodDisturbance } from './backends.js';
 
 /**
  * A period in which a node's pods were running without its kube-proxy, so they could not reach cluster IPs,
- * including the DNS Service.
+ * including the DNS Service. Its `onset` is the event that began the outage.
  */
 export interface ProxyOutage extends Disturbance {
   readonly node: string;
@@ -46,6 +46,7 @@ function stopsForwarding(
   { actions, briefPauses }: ClusterModel,
 ): boolean {
   if (mode === 'down') return true;
+  // An injected fault that sends no signal to the process leaves it running.
   const isPartitioned = actions.some(
     (action) =>
       is(action.onset, 'fault.injected') &&

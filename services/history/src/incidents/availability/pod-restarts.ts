@@ -14,6 +14,7 @@ import { pointsIn } from './readiness.js';
 
 interface NodeRestart {
   readonly node: string;
+  /** The period in which a fault or failure had stopped the node's pods. */
   readonly cause: PodDisturbance;
   /** When the kubelet was ready again. */
   readonly readyAtMs: number;
@@ -43,6 +44,7 @@ export function podRestartsOf(
 ): PodDisturbance[] {
   return restarts.flatMap(({ node, cause, readyAtMs, podReadyEvents }) => {
     const fromMs = cause.toMs;
+    // Each snapshot lists the Service's ready pods and their nodes at one time.
     const backendSnapshots = pointsIn(backends, { fromMs, toMs: forever });
     if (!backendSnapshots[0]?.nodes.includes(node)) return [];
     const recoveryTimesMs = [

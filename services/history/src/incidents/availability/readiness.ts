@@ -7,7 +7,10 @@ export interface Readiness {
   readonly lowest: number;
 }
 
-/** Returns the points of a series that were in effect at some time in the period. */
+/**
+ * Returns the points of a time series that were in effect at some time in the period. Each point is in effect
+ * until the next.
+ */
 export function pointsIn<Point extends { readonly timeMs: number }>(
   points: readonly Point[],
   { fromMs, toMs }: Span,

@@ -53,7 +53,8 @@ function verdictOf(observations: readonly StateObservation[]): Omit<StateSpan, k
   const down = methodsFor('down');
   const up = methodsFor('up');
   if (down.length === 0) return up.length === 0 ? notObserved : { state: 'up', evidence: up };
-  // A working TCP connection is not a success if the client's operations on it fail.
+  // An outage is partial if successes were observed too. A working TCP connection is not a success if the
+  // client's operations on it fail.
   const isPartial = down.includes('client') ? up.includes('client') : up.length > 0;
   return { state: 'down', evidence: down, ...(isPartial && { isPartial }) };
 }

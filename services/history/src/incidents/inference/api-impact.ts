@@ -1,3 +1,7 @@
+// Decides which incident caused each API outage. A disturbance is a period in which a fault or failure is
+// active, and its `onset` is the event that began it. `ownerOf` returns the incident that an event belongs
+// to.
+
 import type { ApiOutages, Outage } from '../model/api-outages.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
@@ -148,8 +152,8 @@ export function attributeApiOutages(
       const { writes, byServer } = impactOf(
         findCausingIncident(outage, serverSuspects) ?? findCausingIncident(outage, etcdSuspects),
       );
-      // Date this apiserver's outage from the start of the API-wide outage, even if it had no request in
-      // flight at that time.
+      // This apiserver's outage starts with the API-wide outage, even if it had no request in flight at that
+      // time.
       const apiWideOutage = writes.find((span) => overlap(span, outage)) ?? outage;
       const fromMs = Math.max(outage.earliestMs, Math.min(outage.fromMs, apiWideOutage.fromMs));
       byServer.push({ server, fromMs, toMs: outage.toMs });

@@ -87,6 +87,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
   });
   const clusterCrashes = model.events.filter((event) => is(event, 'cluster.ended'));
   return [...progressByGraph].map(([graph, progress]) => {
+    // A condition is a problem that one event opens and a later event closes.
     const symptoms = graph.conditions
       .filter(({ type }) => type === 'appFailing')
       .map(({ openedBy, closedBy }) => ({
@@ -113,6 +114,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
     }
     const endMs = outageEndMs(impact, model);
     const isStale = model.evidence.notStoringSinceMs !== undefined && progress.open.length > 0;
+    // Without new events, neither a recovery nor the end of an outage can be confirmed.
     const isUndecided = isStale && progress.recovery === undefined && endMs === undefined;
     const state = isUndecided ? 'ongoing' : stateOf(impact, endMs, nowMs);
     // While pods are still missing, more connections may fail.
@@ -161,7 +163,7 @@ function outageEndMs(
 function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, nowMs: number): IncidentState {
   const { blocker, recovery, repair, open } = progress;
   if (blocker !== undefined || endMs === forever || api.writes.at(-1)?.toMs === forever) return 'ongoing';
-  // The incident stays ongoing for as long as reactions, or its true cause, may still be reported.
+  // The incident stays ongoing for as long as components may still report their reactions or the true cause.
   const deadlines = [(recovery?.timeMs ?? 0) + simultaneousMs];
   if (isAbout(graph.root, 'raft')) deadlines.push(graph.startMs + detectionMs);
   if (open.length === 0 && repair === undefined)
@@ -188,6 +190,9 @@ function detectionDeadlineMs(graph: IncidentGraph): number {
   return lastFailure.timeMs + (isDetectedByTimeout(lastFailure) ? longestTimeoutMs : reactionMs);
 }
 
+/**
+ * Chooses the events that end the main cause-and-effect chain. The first non-empty list of candidates wins.
+ */
 function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever): Event[] {
   const events = [...graph.links.keys()];
   const findLastEvent = (kind: Event['kind']) =>

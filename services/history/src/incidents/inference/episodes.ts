@@ -16,12 +16,16 @@ import type { IncidentGraph } from './graph.js';
  */
 const immediateCommands: readonly string[] = ['kill', 'pause', 'stop', 'restart'];
 
-/** Returns the event of a CPU shortage or limit that began the incident. */
+/** Returns the incident's first overload event, which reports a CPU shortage or throttling by a CPU limit. */
 export const overloadOf = (graph: IncidentGraph): Event | undefined => graph.events('machine.overloaded')[0];
 
 /** If this many components hit the same CPU limit together, the limit applies to the whole cluster. */
 const sharedLimitCount = 4;
 
+/**
+ * Classifies the cause of an incident. Throttling of only a few components counts as a failure, not as an
+ * overload.
+ */
 export function originOf(graph: IncidentGraph, { cpuShortages }: ClusterModel): IncidentSummary['origin'] {
   const overload = overloadOf(graph);
   if (overload === undefined) return roleOf(graph.root) === 'symptom' ? 'unknown' : 'failure';
@@ -36,7 +40,10 @@ export function originOf(graph: IncidentGraph, { cpuShortages }: ClusterModel): 
     : 'failure';
 }
 
-/** Returns the time after which no event joins the incident. Infinite while a condition is open. */
+/**
+ * Returns the time after which no event joins the incident. Infinite while any of the incident's problems
+ * (`conditions`) is unresolved.
+ */
 export function closingTimeMs(graph: IncidentGraph): number {
   const { root, conditions, lastMs } = graph;
   if (conditions.some(({ closedBy }) => closedBy === undefined)) return forever;
@@ -72,6 +79,7 @@ export function continuesEpisode(graph: IncidentGraph, overload: Event, { timeMs
 export function canFollowFromOverload(event: Event, cause: Event, hasOwnCause: boolean): boolean {
   if (roleOf(event) === 'action') return false;
   if (is(event, 'app.failing')) return !hasOwnCause;
+  // An unresponsive component has `untilMs` only if it reported afterwards that it had been paused.
   if (is(event, 'component.silent')) return event.untilMs === undefined;
   if (is(event, 'container.crashed')) return is(cause, 'container.unhealthy');
   if (isExit(event) || is(event, 'component.stopping')) return isExit(cause) || is(cause, 'component.failed');

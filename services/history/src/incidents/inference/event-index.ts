@@ -6,7 +6,8 @@ import { clockErrorMs } from '../model/tolerances.js';
 
 /**
  * Maps a kind of cause to the kind of event that makes it obsolete. For example, a command given to a
- * component explains nothing after that component has started again.
+ * component explains nothing after that component has started again. 'command.given' is a disruptive kubelab
+ * command such as `pause`, and 'command.mended' is one that undoes it, such as `resume`.
  */
 const supersededBy: Readonly<Partial<Record<StepKind, StepKind>>> = {
   'command.given': 'component.started',
@@ -33,6 +34,7 @@ export class EventIndex {
     const isSuperseded = (laterKind: StepKind | undefined, aheadMs = 0) =>
       laterKind !== undefined &&
       (this.latest(laterKind, subject, effect, aheadMs)?.timeMs ?? 0) > cause.timeMs;
+    // A pause command explains neither an exit nor anything that happens after the component was resumed.
     if (
       isPauseCommand(cause) &&
       (is(effect, 'component.ended') || isSuperseded('command.mended', -clockErrorMs))

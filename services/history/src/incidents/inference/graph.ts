@@ -27,8 +27,9 @@ export class IncidentGraph {
    * conditions.
    */
   readonly links = new Map<Event, readonly Link[]>();
-  /** The failures that have no cause. */
+  /** All events that have no cause in this graph. Unlike `root`, this includes simultaneous failures. */
   readonly roots: Event[] = [];
+  /** The problems, such as "etcd has no leader", that the incident's events have opened. */
   readonly conditions: Condition[] = [];
   readonly #eventsByKind = new Multimap<StepKind, Event>();
   readonly #eventsByService = new Multimap<string, Event>();
@@ -85,5 +86,6 @@ export class IncidentGraph {
 export interface Incidents {
   /** Sorted by start time. */
   readonly graphs: readonly IncidentGraph[];
+  /** Returns the incident to which the event belongs. */
   ownerOf(event: Event): IncidentGraph | undefined;
 }

@@ -25,7 +25,9 @@ import { Suspects } from './suspects.js';
 
 /**
  * Groups events into incidents. An incident consists of a root failure and all events that follow from it
- * through recorded or inferred causal links.
+ * through recorded or inferred causal links. A condition is a problem, such as "etcd has no leader", that one
+ * event opens and another closes. A context event, such as an object change or a brief pause, can explain a
+ * failure but opens no incident itself.
  */
 export function groupIntoIncidents(model: ClusterModel): Incidents {
   const grouping = new Grouping(model);

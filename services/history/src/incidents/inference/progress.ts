@@ -20,7 +20,7 @@ export interface Progress {
   readonly recovery: Event | undefined;
   /** The event that closed the last condition. */
   readonly repair: Event | undefined;
-  /** Infinite while a condition is open. */
+  /** The time at which the last condition was closed. Infinite while a condition is open. */
   readonly repairedMs: number;
   /**
    * The period in which clients may suffer from the incident. For an injected fault, the period lasts until
@@ -43,7 +43,7 @@ export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGra
   return { open, blocker, recovery, repair, repairedMs, exposure: { fromMs: graph.startMs, toMs } };
 }
 
-/** A later condition replaces an earlier one with the same key. */
+/** Returns the open conditions. If several have the same type and name, only the latest is returned. */
 function filterOpen(conditions: readonly Condition[]): Condition[] {
   const open = conditions.filter(({ closedBy }) => closedBy === undefined);
   return [...new Map(open.map((condition) => [`${condition.type} ${condition.name}`, condition])).values()];
@@ -61,6 +61,7 @@ function findLastClosingEvent(graph: IncidentGraph, conditions: readonly Conditi
  * begun, later conditions are ignored, unless the failure is recurring.
  */
 function findBlockingConditions(graph: IncidentGraph, allGraphs: readonly IncidentGraph[]): Condition[] {
+  // An event has a `group` if its repetitions belong to one incident, as in a crash loop.
   const isRecurring = graph.root.group !== undefined || graph.has('machine.overloaded');
   // After a fault, the events of pods and proxies show when the application is back.
   const isAppIncident = is(graph.root, 'app.failing') || graph.has('app.changed');

@@ -6,11 +6,13 @@ import type { Suspect, Suspects } from './suspects.js';
 
 /**
  * A component records the causes of an event as references by kind and subject. This resolves those
- * references to the actual events.
+ * references to the actual events. `suspects` looks up the candidate causes: failures, commands and injected
+ * faults.
  */
 export function recordedCausesOf(effect: Event, suspects: Suspects): Link[] {
   const links: Suspect[] = [];
   for (const reference of effect.causes) {
+    // `otherwise` marks a fallback reference, which applies only if no earlier reference was resolved.
     if (reference.otherwise && links.length > 0) continue;
     const link = resolveReference(reference, effect, suspects);
     if (link !== undefined && !links.some(({ cause }) => cause === link.cause)) links.push(link);

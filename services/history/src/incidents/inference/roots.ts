@@ -20,7 +20,8 @@ import { threatensApi } from './rules.js';
 const clusterStartCount = 4;
 
 /**
- * Elections and expired Leases are normal after a start. `startTimesMs` has each component's latest start.
+ * Whether the event is a symptom that is normal just after a start, such as an election or an expired Lease.
+ * `startTimesMs` has each component's latest start.
  */
 export function isPartOfStartup(event: Event, startTimesMs: ReadonlyMap<string, number>): boolean {
   if (roleOf(event) !== 'symptom') return false;
@@ -30,7 +31,10 @@ export function isPartOfStartup(event: Event, startTimesMs: ReadonlyMap<string, 
   );
 }
 
-/** In a shutdown, a component may exit before it has reported the request to stop. */
+/**
+ * Whether the event coincides with a cluster shutdown. Exits count too, because a component may exit before
+ * it has reported the request to stop.
+ */
 export function isPartOfShutdown(event: Event, { shutdowns }: ClusterModel): boolean {
   const isStop = is(event, 'component.stopping', 'machine.ended');
   if (!isStop && !isExit(event) && roleOf(event) !== 'symptom') return false;
@@ -65,7 +69,10 @@ export function findSimultaneousIncident(
   );
 }
 
-/** The CLI sends a separate request for each target of a command. */
+/**
+ * Whether two events come from one kubelab command. The CLI sends a separate request for each target of a
+ * command.
+ */
 function isSameCommand(earlierEvent: Event, laterEvent: Event): boolean {
   return (
     earlierEvent.subject === laterEvent.subject &&

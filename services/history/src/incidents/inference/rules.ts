@@ -1,4 +1,6 @@
-// The heuristics that link an event to its probable cause when incidents are assembled.
+// The heuristics that link an event to its probable cause when incidents are assembled. The reporter is the
+// component that recorded an event. A condition is a problem, such as "etcd has no leader", that one event
+// opens and another closes.
 
 import type { InferenceRule } from '@kubelab/history/incidents';
 import type { StepCause } from '@kubelab/telemetry';

@@ -62,7 +62,8 @@ export function attributeServiceOutages(
     const samplesByIncident = Multimap.of(failures, (sample) => {
       const period = failedPeriod(sample);
       const run = failurePeriods.find((span) => overlapsOrAdjoins(span, period)) ?? period;
-      // Proxies follow a new endpoint with a delay, and a pod without a probe is ready before it listens.
+      // Failures can outlast a pod outage: proxies learn of a new endpoint with a delay, and a pod without a
+      // probe is ready before it listens.
       const attributedSpan =
         podOutages.find((span) => overlapsOrAdjoins(span, period)) ??
         riskPeriods.findLast((span) => overlapsOrAdjoins(span, period)) ??
@@ -103,7 +104,8 @@ function attributeSpan(span: Span, measured: MeasuredService, { graphs, ownerOf 
   const graph = cause && ownerOf(cause);
   if (graph === undefined) return { ...span, graph };
   const events = graph.eventsAbout(measured.service);
-  // A Service that is scaled to zero gets no endpoint again.
+  // A reported recovery also ends the outage, because a Service that is scaled to zero never regains an
+  // endpoint.
   const end =
     events.find(
       (event) => is(event, 'app.recovered') && covers(widenSpan(span, -1, -sampleGapMs), event.timeMs),

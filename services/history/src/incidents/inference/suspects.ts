@@ -7,7 +7,7 @@ import { clockErrorMs, detectionMs, inFlightMs, lateReportMs } from '../model/to
 import { EventIndex } from './event-index.js';
 import type { Link } from './graph.js';
 
-/** A link to a disturbance that lasts until `toMs`. */
+/** A candidate cause of an event: a failure, command or injected fault whose effect lasts until `toMs`. */
 export type Suspect = Link & { readonly toMs: number };
 
 /** Finds the failures, commands and faults that affected a component at the time of an event. */
@@ -23,6 +23,10 @@ export class Suspects {
     this.#actions = Multimap.of(actions, ({ targets }) => targets);
   }
 
+  /**
+   * Returns the latest matching kubelab command or injected fault that targeted the component and can explain
+   * `effect`.
+   */
   findActionOn(component: string, effect: Event, matches: (onset: Event) => boolean): Suspect | undefined {
     const action = this.#actions
       .list(component)
@@ -61,7 +65,10 @@ export class Suspects {
     return suspects.findLast(({ toMs }) => toMs > effect.timeMs) ?? suspects.at(-1);
   }
 
-  /** A failure from before the member's current Raft term does not explain why that term ends. */
+  /**
+   * Whether the cause is too old to explain a loss of Raft leadership. A failure from before the member's
+   * current Raft term does not explain why that term ends.
+   */
   isOutdated({ cause, toMs }: Suspect, effect: Event): boolean {
     if (!is(effect, 'raft.leaderLost', 'raft.steppedDown') || is(cause, 'fault.injected')) return false;
     if (is(effect, 'raft.leaderLost')) {

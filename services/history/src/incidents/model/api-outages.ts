@@ -35,13 +35,14 @@ const toOutage = ({ fromMs, toMs }: Span): Outage => ({ earliestMs: fromMs, from
 
 /**
  * Derives the API outages from events and failures. A request needs the API endpoint, a ready apiserver and
- * etcd. The API is down while any of them is.
+ * etcd. The API is down while any of the three is down.
  */
 export function apiOutagesIn(
   events: readonly Event[],
   failures: readonly Failure[],
   { components, apiConnections = [] }: Evidence,
 ): ApiOutages {
+  // A membership lists the instances of a component kind that existed during one period.
   const memberships = membershipsOf('apiserver', events, components);
   const servers = [...new Set(memberships.flatMap(({ names }) => names))];
   // Ignore periods in which an apiserver only appeared unresponsive. Once it responds again, it reports real
@@ -65,10 +66,12 @@ export function apiOutagesIn(
       sampleGapMs,
     ),
   );
+  // A meter names an apiserver and the operation that it times, such as "apiserver-0/writes".
   const slowOperations = events
     .filter((event) => is(event, 'api.hung'))
     .map(({ name, timeMs, untilMs = timeMs }) => ({ meter: name, fromMs: timeMs, toMs: untilMs }));
-  // A handshake can also hang because of its client, so a wait only prolongs a known failure.
+  // A handshake can also hang because of its client, so a slow handshake counts only if it extends a known
+  // failure.
   const backlogsOf = (name: string): Outage[] =>
     downtimesOf(name, 'unresponsive').flatMap(({ toMs: resumedAtMs }) =>
       slowOperations
@@ -124,7 +127,10 @@ function stallsOf(events: readonly Event[], server: string, requestKind: string)
   return openStall === undefined ? stalls : [...stalls, openStall];
 }
 
-/** Returns the periods in which no server had a success, from the moment at which a request waited. */
+/**
+ * Returns the periods in which no apiserver completed a request. Each period starts with the first stalled
+ * request.
+ */
 function intersectOutages(outagesByServer: readonly (readonly Outage[])[]): Outage[] {
   // A stall begins after the last success, so that a single success keeps two stalls apart.
   const possibleSpans = outagesByServer.map((list) =>

@@ -30,11 +30,13 @@ export interface TotalFailure extends Disturbance {
  * group them into incidents.
  */
 export interface ClusterModel {
+  /** The recorded data from which the model was built. */
   readonly evidence: Evidence;
   /** Sorted by time. */
   readonly events: readonly Event[];
   readonly failures: readonly Failure[];
   readonly totalFailures: readonly TotalFailure[];
+  /** The kubelab commands and injected faults, with the periods in which they were in effect. */
   readonly actions: readonly Action[];
   readonly cpuShortages: readonly Disturbance[];
   /** The onsets of pauses that are too short to be incidents, unless something reacts to them. */

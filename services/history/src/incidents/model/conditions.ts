@@ -142,7 +142,10 @@ function componentKeys(name: string): ConditionKey[] {
 /** Tracks which conditions are open. Events must be passed in chronological order. */
 export class ConditionLedger {
   readonly #openConditions = new Multimap<string, Condition>();
-  /** The keys of removed components. They are never opened, because nothing could close them. */
+  /**
+   * The keys of removed components. No conditions are opened for these keys, because nothing could close
+   * them.
+   */
   readonly #removedKeys = new Set<string>();
 
   /** Returns the open conditions with these keys. Several incidents can wait for the same key. */
@@ -195,6 +198,7 @@ export class ConditionLedger {
 }
 
 export function keysOpenedBy(event: Event): ConditionKey[] {
+  // `endsHere` means that no follow-up event is expected, so nothing would close the conditions.
   return event.endsHere === true
     ? []
     : (conditionsByEvent[event.kind]?.opens ?? []).flatMap((keysOf) => keysOf(event));

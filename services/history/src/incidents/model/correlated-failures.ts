@@ -20,8 +20,8 @@ export function linkClusterCrashes(events: readonly Event[]): readonly Event[] {
 
 function linkClusterCrash(events: readonly Event[], crash: Event): Event[] {
   const period = { fromMs: crash.earliestMs, toMs: crash.untilMs ?? crash.timeMs };
-  // If a component does not come back after the crash, history-0 reports it as unresponsive as of history-0's
-  // start time.
+  // If a component does not come back after the crash, the history service (history-0) reports it as
+  // unresponsive from the moment at which history-0 restarted.
   const isMissing = (event: Event) => is(event, 'component.silent') && event.timeMs === crash.untilMs;
   const isPartOfCrash = (event: Event) =>
     (isExit(event) || is(event, 'component.stopping') || isMissing(event)) &&

@@ -65,6 +65,7 @@ const roles: Readonly<Partial<Record<StepKind, Role>>> = {
 export function roleOf({ kind, endsHere, isJobAttempt }: EventFields): Role {
   if (isJobAttempt) return 'context';
   const role = roles[kind] ?? 'reaction';
+  // `endsHere` means that the recovery needs no further event, so such a symptom opens no incident.
   return role === 'symptom' && endsHere === true ? 'reaction' : role;
 }
 
@@ -75,6 +76,7 @@ export const is = (event: EventFields, ...kinds: readonly StepKind[]): boolean =
 
 type KindPrefix<Kind = StepKind> = Kind extends `${infer Prefix}.${string}` ? Prefix : never;
 
+/** Whether the event's kind starts with one of the prefixes, as 'raft.vote' starts with 'raft'. */
 export const isAbout = (event: EventFields, ...prefixes: readonly KindPrefix[]): boolean =>
   prefixes.some((prefix) => event.kind.startsWith(prefix));
 
@@ -85,7 +87,7 @@ export const isPauseCommand = ({ subject }: EventFields): boolean => subject ===
 export const sortByTime = (events: readonly Event[]): Event[] =>
   events.toSorted((a, b) => a.timeMs - b.timeMs);
 
-/** Returns the components that leave the cluster with an event. */
+/** Returns the components that this event removes from the cluster. */
 export function componentsRemovedBy({ kind, subject, name, targets }: Event): readonly string[] {
   if (kind === 'component.removed') return [name];
   return kind === 'command.given' && subject === 'command/remove' ? targets : [];

@@ -11,13 +11,13 @@ export interface Omission {
   readonly root: Pick<StepRecord, 'subject' | 'timeMs'>;
   readonly untilMs: number;
   readonly stepCount: number;
-  /** The removed evidence had contributed to the incident's outages. */
+  /** True if the dropped records showed outages, so that the report understates the impact. */
   readonly hidesImpact: boolean;
 }
 
 /** The whole input of the incident model. It is plain JSON, so that tests can replay a recording. */
 export interface Evidence {
-  /** The trace steps that components reported, in order of arrival. */
+  /** The steps (events such as an exit or an election) that components reported, in order of arrival. */
   readonly records: readonly StepRecord[];
   readonly services: readonly ServiceAvailability[];
   /** The connections that clients opened to the API endpoint. */
@@ -33,10 +33,11 @@ export interface Evidence {
   readonly components: readonly string[];
   readonly isCompose: boolean;
   /**
-   * Whether nodes have separate networks outside Docker Compose. If so, pods depend on their own node's
-   * kube-proxy.
+   * Whether each node has its own network although the cluster does not run in Docker Compose. If so, pods
+   * depend on their own node's kube-proxy.
    */
   readonly hasNodeNetworks?: boolean;
+  /** Whether nftables rules forward Service traffic, instead of the kube-proxy process. */
   readonly isProxyInKernel?: boolean;
   readonly nowMs: number;
 }

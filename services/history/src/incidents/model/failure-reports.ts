@@ -52,6 +52,7 @@ function mergeComponentEvents(componentEvents: readonly Event[], witnesses: read
   for (const event of applySelfReportedPauses(componentEvents)) {
     const lastAccepted = acceptedEvents.at(-1);
     if (is(event, 'component.silent')) {
+      // 'component.silent' means unresponsive. It has `untilMs` if the component itself reported a pause.
       const isRepeat =
         lastAccepted !== undefined && (is(lastAccepted, 'component.silent') || isExit(lastAccepted));
       if (!isRepeat || event.untilMs !== undefined)

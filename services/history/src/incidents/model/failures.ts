@@ -16,7 +16,7 @@ export interface Failure extends Disturbance {
    * ready.
    */
   readonly sightings: readonly Event[];
-  /** The start of the process that ended the failure, or may still end it. */
+  /** The event at which a new process started. The failure ends when that process becomes ready. */
   readonly restart?: Event | undefined;
   readonly end?: Event | undefined;
 }
@@ -31,7 +31,9 @@ const exitTransitions = {
 } as const;
 const recoveryTransitions = { 'component.ready': 'serving', 'component.removed': 'serving' } as const;
 
-/** An event that is not listed leaves the state as it is. */
+/**
+ * Maps a component's state and an event kind to its next state. Unlisted events leave the state unchanged.
+ */
 const transitions: Readonly<Record<State, Partial<Record<Event['kind'], State>>>> = {
   serving: { ...exitTransitions, 'component.silent': 'unresponsive' },
   unresponsive: {
@@ -79,7 +81,10 @@ export interface Action extends Disturbance {
   readonly targets: readonly string[];
 }
 
-/** A fault lasts until its ID is healed, and a command until its target is resumed, ready or removed. */
+/**
+ * Returns the periods of all faults and commands. A fault lasts until it is healed, and a command until its
+ * target is resumed, ready or removed.
+ */
 export function actionsIn(events: readonly Event[]): Action[] {
   const finishedActions: Action[] = [];
   const openActions = new Multimap<string, Action>();
@@ -99,6 +104,7 @@ export function actionsIn(events: readonly Event[]): Action[] {
     if (is(event, 'component.ready', 'component.removed')) close(name, timeMs);
     for (const target of targets) {
       if (is(event, 'command.given')) openActions.add(target, { ...newPeriod, targets: [target] });
+      // 'command.mended' is a command that repairs a component, such as `kubelab resume`.
       if (is(event, 'command.mended')) close(target, timeMs, ({ onset }) => isPauseCommand(onset));
     }
   }

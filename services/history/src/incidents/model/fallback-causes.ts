@@ -2,8 +2,8 @@ import type { StepCause, Subject } from '@kubelab/telemetry';
 import { timingErrorMs } from './tolerances.js';
 
 /**
- * Creates an inferred cause for a trace step. Incident analysis uses it only if none of the step's preceding
- * causes matches an event.
+ * Creates an inferred cause for a step (a recorded event). The `otherwise` flag makes incident analysis use
+ * this cause only if none of the step's preceding causes matches an event.
  */
 export function fallbackCause(kind: StepCause['kind'], subject: Subject, withinMs?: number): StepCause {
   return { kind, subject, withinMs, inferred: true, otherwise: true };

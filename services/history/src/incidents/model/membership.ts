@@ -57,7 +57,7 @@ function effectiveTimeOf(change: Event, events: readonly Event[]): number {
   return Math.max(timeMs, readyOrRemoval?.timeMs ?? Number.POSITIVE_INFINITY);
 }
 
-/** Returns the spans that `find` gives for the instances of each period, clipped to that period. */
+/** Returns the spans that `findSpans` returns for the instances of each period, clipped to that period. */
 export function collectPerMembership<FoundSpan extends Span>(
   periods: readonly Membership[],
   findSpans: (names: readonly string[]) => readonly FoundSpan[],

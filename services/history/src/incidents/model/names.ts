@@ -8,6 +8,7 @@ export const nameOf = (subject: string): string => subject.slice(subject.indexOf
 export const componentKindOf = (name: string): string | undefined =>
   parseInstanceName(name)?.description.kind;
 
+/** Whether the component only monitors the cluster, as the history service does. */
 export const isObserver = (name: string): boolean => parseInstanceName(name)?.description.observer === true;
 
 export function isComponentKind(name: string, ...kinds: readonly string[]): boolean {

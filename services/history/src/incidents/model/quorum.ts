@@ -24,6 +24,7 @@ export function deriveQuorumEvents({ events, failures, memberships, writeOutages
   const noQuorumSpans = collectPerMembership(memberships, (members) =>
     intersectSpans(members.map(nonVotingPeriodsOf), Math.ceil(members.length / 2)),
   );
+  // The events concern etcd as a whole, which they call "the store".
   const quorumFields = { instance: 'the store', subject: 'store/majority', inferred: true } as const;
   const toReference = ({ kind, subject }: Event) => ({ kind, subject });
   return mergeSpans(noQuorumSpans).flatMap((span) => {

@@ -22,6 +22,7 @@ export function mergeSpans(spans: readonly Span[], gapMs = 0): Span[] {
 
 /** Returns the periods that at least `count` of the lists cover. */
 export function intersectSpans(lists: readonly (readonly Span[])[], count = lists.length): Span[] {
+  // Each boundary is a time and a change in the number of covering lists: 1 at a start, -1 at an end.
   const boundaries = lists
     .flatMap((list) => mergeSpans(list))
     .flatMap(({ fromMs, toMs }) => [[fromMs, 1] as const, [toMs, -1] as const])

@@ -46,7 +46,7 @@ const conditionTexts: Readonly<Record<ConditionType, (name: string, openedBy: Ev
 export const conditionText = ({ type, name, openedBy }: Condition): string =>
   conditionTexts[type](name, openedBy);
 
-/** Returns the next steps for the conditions that are open. */
+/** Returns advice for fixing the incident's unresolved problems (open conditions). */
 export function remediesOf(
   { graph, isStale, progress: { open } }: Assessment,
   { evidence }: ClusterModel,
@@ -121,7 +121,10 @@ function suggestStartCommands(
   return mayFail ? [advice, 'If that does not help, run: kubelab status'] : [advice];
 }
 
-/** Explains what decided the time to recovery, other than timers. */
+/**
+ * Returns notes about factors that affected the recovery time, such as a lost quorum, a split vote or a CPU
+ * shortage.
+ */
 export function notesOf(
   assessment: Assessment,
   { cpuShortages }: ClusterModel,

@@ -67,8 +67,8 @@ export function headlineOf({ graph, totalFailures }: Assessment): Headline {
 }
 
 /**
- * Adds the reasons for failed restarts, such as lost data, to the headline. They matter more than the
- * original failure.
+ * Adds the reasons for failed restarts, such as lost data, to the headline. These reasons matter more than
+ * the original failure.
  */
 function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline): Headline {
   const failedRestarts = graph
@@ -136,7 +136,7 @@ function wasReportedLost(graph: IncidentGraph, kind: StepKind, name: string): bo
   return graph.events(kind).some(({ causes }) => causes[0]?.subject === `component/${name}`);
 }
 
-/** Simultaneous failures may be of different kinds: `a went down, and b stopped responding`. */
+/** Lists the incident's simultaneous failures, grouped by verb: `a went down, and b stopped responding`. */
 function describeFailures(graph: IncidentGraph): string {
   const { root, roots } = graph;
   const labelOf = (name: string) => {

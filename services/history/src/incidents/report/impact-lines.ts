@@ -1,7 +1,10 @@
 import { Multimap } from '../model/multimap.js';
 import { listText } from './phrases.js';
 
-/** Worst first. Lines beyond `linesMax` are replaced by one line that begins with `overflowPrefix`. */
+/**
+ * The severities of impact lines, worst first. Lines beyond `linesMax` are replaced by one line that begins
+ * with `overflowPrefix`.
+ */
 const severities = [
   { name: 'down', linesMax: 10, overflowPrefix: 'Also down' },
   { name: 'degraded', linesMax: 10, overflowPrefix: 'Also affected' },
@@ -16,7 +19,7 @@ const severities = [
  * function.
  */
 export interface ImpactLine {
-  /** `Service web`, `the API` */
+  /** The affected part of the cluster, such as "Service web" or "the API". */
   readonly subject: string;
   readonly severity: (typeof severities)[number]['name'];
   /** Within a severity, the longest outage comes first. */

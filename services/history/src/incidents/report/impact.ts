@@ -10,6 +10,7 @@ import { formatBySeverity, type ImpactLine } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
 import { serviceCaveats, serviceLines } from './service-lines.js';
 
+/** The reasons for a blind spot, which is a period in which a component could not report measurements. */
 const blindSpotTexts: Readonly<Record<BlindSpot['reason'], string>> = {
   down: 'was down',
   unresponsive: 'was not responding',
@@ -18,6 +19,7 @@ const blindSpotTexts: Readonly<Record<BlindSpot['reason'], string>> = {
   dataLost: 'lacks its records of this time',
 };
 
+/** The impact of losing every instance of a component kind. */
 const totalFailureLines: Readonly<Record<string, ImpactLine>> = {
   'load-balancer': {
     subject: 'published ports',
@@ -62,6 +64,7 @@ export function describeImpact(
     ...apiCaveats(assessment, model),
     ...serviceCaveats(assessment, nowMs),
   ].map(toSentence);
+  // `noticed` has the same sentences as a single paragraph.
   return { impact, caveats, noticed: [...impact, ...caveats].join(' ') };
 }
 

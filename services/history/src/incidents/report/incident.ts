@@ -63,6 +63,7 @@ function subjectsOf({ root, roots, links }: IncidentGraph): string[] {
 
 function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'failure'> {
   const { api, services, observed, servedMs } = assessment;
+  // A truncated list retains its last interval, which shows whether the outage has ended.
   const limitIntervals = (spans: readonly Span[]) =>
     [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
   const affectedServices = new Set(services.map(({ measured }) => `service/${measured.service}`));

@@ -13,6 +13,7 @@ import { sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText, servicesText } from './phrases.js';
 
+/** The maximum number of "may have been down for up to" caveats in a report. */
 const upperBoundsMax = 3;
 
 /**

@@ -16,7 +16,7 @@ const stepsMax = 500;
 
 const causeNames = ({ causes }: Event) => causes.map(({ subject }) => nameOf(subject));
 
-/** The texts of the events that the model derives. */
+/** Texts for events that the analysis inferred, and that therefore have no recorded text. */
 const derivedTexts: Readonly<Partial<Record<StepKind, (event: Event) => string>>> = {
   'component.ended': () => 'goes down',
   'component.answering': () => 'resumes',

@@ -18,6 +18,7 @@ export async function applyUpdate(
   { incidents, originMs, atMs }: Update,
 ): Promise<boolean> {
   const archivedEntries = archive.allEntries();
+  // The update covers the incidents that began since `originMs` and could still change at `atMs`.
   const candidates = archivedEntries.filter(
     ({ summary, finalMs = forever }) => summary.startMs >= originMs && finalMs >= atMs,
   );
@@ -25,6 +26,8 @@ export async function applyUpdate(
   const matches = matchToEntries(recentIncidents, candidates);
   const ids = new Map<ExplainedIncident, number>();
   for (const explainedIncident of recentIncidents) {
+    // `marks` are keys of the incident's events, by which a later update recognizes the incident. After
+    // `finalMs`, the incident no longer changes.
     const { incident, marks, finalMs } = explainedIncident;
     const entry = matches.get(explainedIncident);
     // Do not recreate an expired incident. Its steps may still exist, because they are deleted one log
@@ -76,6 +79,7 @@ function matchToEntries(
   ]) {
     const unmatchedEntries = new Set(entries);
     const matchBy = (findEntries: (explainedIncident: ExplainedIncident) => readonly ArchiveEntry[]) => {
+      // Each archive entry is matched to at most one incident.
       for (const explainedIncident of incidents.filter((other) => !matches.has(other))) {
         const entry = findEntries(explainedIncident).find((candidate) => unmatchedEntries.delete(candidate));
         if (entry !== undefined) matches.set(explainedIncident, entry);
@@ -99,6 +103,7 @@ function beginsWith({ startMs, subjects }: IncidentSummary, subject: string, tim
   return Math.abs(startMs - timeMs) < timingErrorMs && subjects.includes(subject);
 }
 
+/** Returns the incident into which an archived incident was merged, if any. */
 function successorOf(
   entry: ArchiveEntry,
   incidents: readonly ExplainedIncident[],
@@ -122,7 +127,7 @@ function successorOf(
   );
 }
 
-/** An incident that an earlier version has resolved stays as it was stored. */
+/** Whether an earlier kubelab version stored the incident as resolved. Such an entry is never rewritten. */
 function isLegacy({ summary }: ArchiveEntry): boolean {
   return summary.effect?.timelines === undefined && summary.state === 'resolved';
 }

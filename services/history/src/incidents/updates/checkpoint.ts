@@ -17,9 +17,10 @@ import {
 } from './retention.js';
 
 /**
- * An immutable summary of the evidence before `evidenceFromMs`, so that updates need not analyze the whole
- * history. For incidents that could still change at `atMs`, the checkpoint plus the later evidence gives the
- * same reports as the full evidence. The exception is long crash loops, which are shortened.
+ * An immutable summary of the evidence (recorded events and traffic samples) before `evidenceFromMs`, so that
+ * updates need not analyze the whole history. For incidents that could still change at `atMs`, the checkpoint
+ * plus the later evidence gives the same reports as the full evidence. The exception is long crash loops,
+ * which are shortened.
  */
 export interface Checkpoint {
   /** The checkpoint does not cover incidents that began before this time. */
@@ -44,8 +45,8 @@ export function emptyCheckpoint(atMs: number): Checkpoint {
 }
 
 /**
- * `recentEvidence` is the evidence since `evidenceFromMs`. The result omits the incidents that could no
- * longer change at the time of the checkpoint.
+ * Runs the incident analysis from a checkpoint. `recentEvidence` is the evidence since `evidenceFromMs`. The
+ * result omits the incidents that could no longer change at the time of the checkpoint.
  */
 export function analyzeFrom(
   { retainedEvidence, pastStates, atMs }: Checkpoint,
@@ -66,7 +67,7 @@ function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undef
  *
  * A report can depend on another incident: a lost quorum needs two failures, one of which may have been
  * repaired long ago. Instead of listing such dependencies, this function tentatively removes old evidence,
- * and pins it if a conclusion changes. Each call also retries one pinned batch.
+ * and pins it if a conclusion changes. Each call also tries again to remove one pinned batch.
  */
 export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs: number): Checkpoint {
   const evidenceFromMs = atMs - longestTimeoutMs;
@@ -128,7 +129,7 @@ function serializeConclusions(
   const laterPeriod = { fromMs: atMs, toMs: forever };
   return JSON.stringify(
     [trackedIncidents.map(({ incident }) => incident), periods.map((spans) => clipSpans(spans, laterPeriod))],
-    // The position of a record changes when earlier records are removed.
+    // Ignore `arrival`, the index of a record, because it changes when earlier records are removed.
     (key, value) => (key === 'arrival' ? undefined : value),
   );
 }

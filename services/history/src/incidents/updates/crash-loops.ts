@@ -15,7 +15,7 @@ interface Context {
   readonly trackedIncidents: readonly TrackedIncident[];
   /** The records from which `trackedIncidents` was assembled. */
   readonly records: Evidence['records'];
-  /** Later evidence is never removed. */
+  /** Only evidence (recorded events and traffic samples) from before this time may be removed. */
   readonly beforeMs: number;
   analyze(evidence: Evidence): Analysis;
 }
@@ -59,6 +59,9 @@ export function shortenCrashLoops(evidence: Evidence, context: Context): Evidenc
   return { ...reducedEvidence, omissions };
 }
 
+/**
+ * Serializes the fields that shortening must not change. `marks[0]` identifies the incident's first failure.
+ */
 function statusOf({ marks, incident: { title, state, startMs, lastMs, open } }: TrackedIncident): string {
   return JSON.stringify([marks[0], title, state, startMs, lastMs, open.toSorted()]);
 }

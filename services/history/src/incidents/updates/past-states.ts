@@ -4,7 +4,10 @@ import { type StateSpan, type TargetStates, toTimeline } from '../availability/s
 import { Multimap } from '../model/multimap.js';
 import { clipSpans, forever, overlap, type Span } from '../model/spans.js';
 
-/** The maximum number of blind spots, and of intervals per target, that a checkpoint stores. */
+/**
+ * A checkpoint of the incident analysis stores at most this many blind spots (unobserved periods), and this
+ * many intervals per measured target, such as a Service port.
+ */
 const spansMax = 2_000;
 
 /**

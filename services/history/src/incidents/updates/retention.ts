@@ -154,7 +154,7 @@ function findNeededRecords(
   const jobAttempts = eventsOutsideIncidents.filter(
     ({ isJobAttempt, timeMs }) => isJobAttempt && timeMs > beforeMs - recurrenceMs,
   );
-  // The model merges several records of one failure into one event.
+  // Retain all records of a tracked failure, because the model merges them into one event.
   const failures = Multimap.of(model.failures, ({ onset }) =>
     trackedEvents.has(onset) ? [onset.subject] : [],
   );

@@ -4,7 +4,10 @@ import { type Cursor, parseLines } from '../../storage/block.js';
 import type { DataFolder } from '../../storage/data-folder.js';
 import type { SegmentLog } from '../../storage/segment-log.js';
 
-/** The maximum number of locally observed steps that are buffered in memory while the disk is full. */
+/**
+ * The maximum number of locally observed steps (events such as a component's exit) that are buffered in
+ * memory while the disk is full.
+ */
 const unsavedStepsMax = 1_000;
 
 /**
@@ -27,7 +30,10 @@ export class StepStore {
     this.#folder = folder;
   }
 
-  /** Rejects with DiskError. */
+  /**
+   * Appends steps that a component sent. `body` holds the same records in encoded form. Rejects with
+   * DiskError if the write fails.
+   */
   append(cursor: Cursor, records: readonly StepRecord[], body: Uint8Array): Promise<void> {
     return this.#serialize(() => this.#write(cursor, records, body));
   }

@@ -5,16 +5,22 @@ import { forever } from '../model/spans.js';
 import { detectionMs } from '../model/tolerances.js';
 import { advanceCheckpoint, analyzeFrom, type Checkpoint, emptyCheckpoint } from './checkpoint.js';
 
-/** A checkpoint stays this far behind the present, so that most delayed records do not invalidate it. */
+/**
+ * A checkpoint summarizes old evidence, so that incident analysis can resume from it. It stays this far
+ * behind the present, so that most delayed records do not invalidate it.
+ */
 const checkpointLagMs = 30_000;
 const checkpointEveryMs = 15_000;
-/** A backlog is processed in slices of about this many records, within these durations. */
+/**
+ * A backlog is processed in slices of about `records` records. Each slice covers a period between `minMs` and
+ * `maxMs`.
+ */
 const sliceLimits = { records: 500, minMs: 60_000, maxMs: 1_800_000 };
 
 export interface EvidenceSource {
   /** Returns the records since a time, in the order of their arrival. */
   readRecords(sinceMs: number): Promise<readonly StepRecord[]>;
-  /** Returns the evidence other than steps: Service traffic, components and gaps. */
+  /** Returns the evidence other than those records: Service traffic, components and gaps. */
   loadClusterEvidence(period: {
     readonly sinceMs: number;
     readonly untilMs: number;
@@ -45,7 +51,10 @@ export function isLate(timeMs: number, nowMs: number): boolean {
   return timeMs < nowMs - checkpointLagMs + detectionMs;
 }
 
-/** The earliest time that a record may describe. An unobserved exit can be anywhere in its range. */
+/**
+ * The earliest time that a record may describe. An unobserved exit may have happened as early as
+ * `earliestMs`.
+ */
 export function effectiveFromMs({ kind, timeMs, earliestMs = timeMs }: StepRecord): number {
   return kind === 'component.ended' ? Math.min(earliestMs, timeMs) : timeMs;
 }

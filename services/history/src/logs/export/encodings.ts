@@ -44,8 +44,9 @@ function parseRejectedCount(decode: () => unknown): number {
 }
 
 /*
- * The message() schemas support neither fixed64 nor oneof, so the request is written by hand. A
- * ProtobufWriter writes backwards: the last field first, and each value before its tag.
+ * The message() schemas support neither fixed64 nor oneof, so the request is written by hand. The numeric
+ * arguments are the field numbers in OpenTelemetry's .proto files. A ProtobufWriter writes backwards: the
+ * last field first, and each value before its tag.
  */
 
 function writeResourceLogs(writer: ProtobufWriter, { resource, scopeLogs }: ResourceLogs): void {

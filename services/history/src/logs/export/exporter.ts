@@ -22,6 +22,7 @@ const retryAfterMaxMs = 300_000;
  * How often the export position is saved. After a crash, the lines since the last save are exported again.
  */
 const saveEveryMs = 5_000;
+/** The minimum interval between warnings that the store deleted lines before they were exported. */
 const overrunWarningEveryMs = 60_000;
 
 type Context = Pick<RecorderContext, 'world' | 'telemetry' | 'folder' | 'otel' | 'stopping'>;

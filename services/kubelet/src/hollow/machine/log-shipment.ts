@@ -27,8 +27,8 @@ interface FollowedLog {
   readonly log: SimulatedLog;
   readonly origin: ContainerOrigin;
   /**
-   * The cursor's position is the number of lines sent. Undefined until history-0 has reported where to
-   * resume.
+   * The cursor's `position` counts the lines that were sent or dropped, and its `number` counts the batches.
+   * Undefined until history-0 has reported where to resume.
    */
   cursor?: LogCursor;
 }
@@ -84,6 +84,7 @@ async function sendNewLines(
   for (const [id, followedLog] of followedLogs) {
     const { log, origin, cursor } = followedLog;
     if (cursor === undefined) continue;
+    // The index is negative if the log has discarded old lines that were not sent yet.
     const startIndex = Number(cursor.position) - log.dropped;
     const lines = log.lines.slice(Math.max(0, startIndex));
     if (lines.length > 0) {

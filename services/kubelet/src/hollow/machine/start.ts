@@ -90,6 +90,10 @@ export async function startSimulatedKubelet(
   };
 }
 
+/**
+ * Creates the RPCs that the apiserver calls. `kubelet.page` serves the kubelet's HTTP endpoints, such as
+ * /healthz and /pods.
+ */
 function createKubeletService(
   world: World,
   { nodeName, runtime }: SimulatedMachine,

@@ -6,7 +6,7 @@ import type { SimulatedMachine } from './contract.js';
 
 const decoder = new TextDecoder();
 
-/** The folder of the volumes that are deleted with their pod. The runtime removes it with the sandbox. */
+/** Returns the folder for a pod's non-persistent volumes. The runtime removes the folder with the sandbox. */
 export const podFolder = (uid: string): string => `/var/lib/kubelet/pods/${uid}`;
 
 /**

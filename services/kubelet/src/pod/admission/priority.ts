@@ -1,10 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { isStaticPod } from '../spec.js';
 
-/**
- * The priority of system-cluster-critical. Pods with at least this priority are never evicted, nor are static
- * pods.
- */
+/** The priority of system-cluster-critical. Pods with at least this priority are critical. */
 export const criticalPriority = 2_000_000_000;
 
 /** Critical pods, which include static pods, are never evicted. */

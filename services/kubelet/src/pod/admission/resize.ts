@@ -96,7 +96,10 @@ export class Allocations {
     return pod;
   }
 
-  /** Allocates the amounts that a pod has according to its status, or else its spec. Idempotent. */
+  /**
+   * Records a pod's initial allocation without checking that it fits. The amounts come from the pod's status,
+   * or else from its spec. Idempotent.
+   */
   adopt(pod: Pod): void {
     const { uid = '', namespace = 'default', name } = pod.metadata;
     if (!this.#allocationsByUid.has(uid))
@@ -249,8 +252,8 @@ function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Resources>): Pod {
 }
 
 /**
- * Returns the resources that a running container has according to its status. For a container that another
- * kubelet started, this is the only source.
+ * Returns the resources that a running container has according to its status. For a container that started
+ * before the kubelet restarted, this is the only source.
  */
 export function actuatedFromStatus(pod: Pod, container: Container): Resources {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};

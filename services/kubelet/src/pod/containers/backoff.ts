@@ -1,5 +1,5 @@
 const backoffMaxMs = 300_000;
-/** After this long without a failure, the back-off starts again at the base. */
+/** After this long without a failure, the back-off returns to its initial delay. */
 const resetAfterMs = 600_000;
 
 interface Entry {
@@ -8,8 +8,8 @@ interface Entry {
 }
 
 /**
- * Kubernetes' back-off for restarts and image pulls: it starts at the base and doubles up to 300 s. Entries
- * are removed together with their pod.
+ * Kubernetes' back-off for restarts and image pulls: the delay starts at `baseMs` and doubles up to 300 s.
+ * Entries are removed together with their pod.
  */
 export class Backoff {
   readonly #baseMs: number;

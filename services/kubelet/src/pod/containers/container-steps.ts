@@ -45,6 +45,7 @@ export class ContainerSteps {
     containerState.unhealthyRun = run.id;
     const subject = podSubject(pod);
     const isCrashLoop = containerState.hasCrashLoop === true;
+    // A step's `wait` names the setting that caused a delay, its value here, and its default in Kubernetes.
     const wait = {
       setting: `failureThreshold times periodSeconds of the ${kind}Probe`,
       value: `${failureThreshold} times ${periodSeconds} s`,
@@ -97,7 +98,7 @@ export class ContainerSteps {
     });
   }
 
-  /** Records a container start. `previousRun` is the container's previous run. */
+  /** Records a container start. `previousRun` is undefined for the first start. */
   recordStart(
     context: ContainerContext,
     previousRun: ContainerStatus | undefined,
@@ -127,7 +128,7 @@ export class ContainerSteps {
   }
 }
 
-/** Records a change of the condition Ready that the kubelet has written at `timeMs`. */
+/** Records a step if the status that the kubelet wrote at `timeMs` changed the pod's Ready condition. */
 export function recordReadiness(
   { tracer, clock }: { readonly tracer: Tracer | undefined; readonly clock: Clock },
   { pod, podState }: Pick<ContainerContext, 'pod' | 'podState'>,

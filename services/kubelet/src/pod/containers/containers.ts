@@ -75,7 +75,10 @@ interface ContainerContext extends PreparedPod {
 
 type ContainerAction = Exclude<PodAction, { readonly do: 'complete' }>;
 
-/** Starts, resizes, probes and restarts the containers of prepared pods. */
+/**
+ * Starts, resizes, probes and restarts the containers of prepared pods. A "run" is one execution of a
+ * container; each restart creates a new run.
+ */
 export class ContainerManager {
   readonly #dependencies: ContainerManagerDependencies;
   readonly #steps: ContainerSteps;
@@ -85,7 +88,7 @@ export class ContainerManager {
     this.#steps = new ContainerSteps(dependencies.tracer, dependencies.world.clock);
   }
 
-  /** Performs an action of the pod's plan. Returns the delay until the next check. */
+  /** Performs one of the actions that planPod() has chosen. Returns the delay until the next check. */
   async perform(preparedPod: PreparedPod, action: ContainerAction): Promise<number> {
     const { container } = action;
     const { podState } = preparedPod;
@@ -132,7 +135,8 @@ export class ContainerManager {
     const key = `${sandbox.uid}/${container.name}`;
     const savedBackoffMs = run.annotations?.[backoffAnnotation];
     backoff.restore(key, savedBackoffMs === undefined ? undefined : Number(savedBackoffMs), run.createdAtMs);
-    // Kubernetes kills and restarts an unhealthy container in one sync, which knows only the previous exit.
+    // Kubernetes kills and restarts an unhealthy container in a single sync, so it measures the back-off from
+    // the previous exit. Strict mode does the same.
     const exitedAtMs =
       world.isStrict && containerState.unhealthyRun === run.id ? containerState.lastExitMs : run.finishedAtMs;
     containerState.lastExitMs = run.finishedAtMs;
@@ -244,6 +248,7 @@ export class ContainerManager {
         reason === 'RunContainerError' && !shouldRestart(pod, container, { exitCode: startErrorExitCode });
       containerState.waiting = isFinalFailure ? undefined : { reason, message: error.message };
       recordEvent('Warning', 'Failed', `Error: ${error.message}`);
+      // After a final failure, sync again immediately (in 1 ms).
       return isFinalFailure ? 1 : failureRetryMs;
     }
   }

@@ -65,6 +65,7 @@ export async function ensureImage(
   const reference = parseImageName(dependencies, image, containerState);
   if (reference === undefined) return neverPullRetryMs;
   const presence = await checkImagePresence(dependencies, image, containerState, policy);
+  // The check has already waited for `unpackWaitMs`, so retry immediately (in 1 ms).
   if (presence === 'unpacking') return 1;
   if (presence === 'damaged') return dependencyRetryMs * 5;
   if (presence === 'present' && policy !== 'Always') {
@@ -302,7 +303,10 @@ async function pullWithSecrets(
   throw new RuntimeError(`[${messages.join(', ')}]`);
 }
 
-/** Waits for a pull for at most `pullWaitMs`. */
+/**
+ * Waits for a pull for at most `pullWaitMs`. Returns undefined on success, and otherwise the retry delay,
+ * which is 1 ms while the pull is still running.
+ */
 async function waitForPull(
   dependencies: ImagePullerDependencies,
   pull: RunningPull,
@@ -341,6 +345,8 @@ function reportPull(
   image: Image,
   durationMs: number,
 ): void {
+  // `unreachable` is the error message if the registry could not be reached and a local image was used
+  // instead.
   const { sizeBytes, unreachable, isStandIn } = image;
   if (unreachable === undefined) {
     const durationText = formatDuration(durationMs);

@@ -7,8 +7,8 @@ export function isSidecar(container: Container): boolean {
 }
 
 /**
- * Returns whether the container is started again after this run: by its restartPolicyRules, or else by its
- * own restartPolicy or that of the pod (KEP-5307).
+ * Returns whether the container is restarted after exiting with this code. Its restartPolicyRules apply
+ * first, then its own restartPolicy, then the pod's (KEP-5307).
  */
 export function shouldRestart(
   { spec }: Pod,

@@ -58,7 +58,10 @@ export function unenforcedSettings(
   return [...settings, ...podLimitNames.map((name) => `the shared ${name} limit of spec.resources`)];
 }
 
-/** Completes "Container NAME runs without ...", with the remedy. Empty if no capability is missing. */
+/**
+ * Returns the end of the warning "Container NAME runs without ...": the missing capabilities and how to add
+ * them. The list is empty if no capability is missing.
+ */
 export function describeMissingCapabilities(capabilityNames: readonly string[]): string[] {
   if (capabilityNames.length === 0) return [];
   const capabilityList = capabilityNames.join(', ');

@@ -15,7 +15,7 @@ export interface ClusterDns {
 
 export interface PodDns {
   readonly dnsConfig: DnsConfig;
-  /** The zone of the cluster's names. */
+  /** The cluster domain, such as `cluster.local`. */
   readonly domain: string;
   /** Event messages about nameservers or search domains that were omitted. */
   readonly warnings: readonly string[];

@@ -2,8 +2,8 @@
 const assignmentPattern = /^([^=\n]*[^=\s])=(?:'([^']*)'|(?=[ \t]))(?:[ \t]+(?:#[^\n]*)?)?(?:\n|$)/;
 
 /**
- * Returns the first value of a key in a file for `fileKeyRef` (KEP-3721), or the number of an invalid line
- * before it. Values are in single quotes, have no escapes, and may span lines.
+ * Returns the first value of a key in a file for `fileKeyRef` (KEP-3721), or a line number if an invalid line
+ * comes before the key. Values are in single quotes, have no escapes, and may span lines.
  */
 export function findInEnvFile(
   fileContent: string,

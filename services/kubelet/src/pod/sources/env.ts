@@ -33,8 +33,9 @@ export interface Credential {
 
 export interface CertificateSource {
   /**
-   * Returns the credential, or why there is none yet. It never waits for the signer: each call takes the next
-   * step of a request or renewal. `slot` identifies the source within its pod.
+   * Returns the credential, or a message that explains why it is not issued yet. The call never waits for the
+   * signer: each call takes the next step of a request or renewal. `slot` identifies the source within its
+   * pod.
    */
   get(pod: Pod, slot: string, source: PodCertificateProjection): Promise<Credential | string>;
   forget(uid: string): void;

@@ -34,6 +34,8 @@ export class LastKnownSources {
         if (!(error instanceof ApiError)) throw error;
       })
       .finally(() => this.#refreshingKeys.delete(key));
+    // Wait briefly for the refresh. After a timeout it continues in the background, and the caller gets the
+    // old value.
     await completesInTime(this.#timers, isApiSlow ? Promise.race([attempt, undefined]) : attempt);
   }
 }

@@ -13,6 +13,7 @@ import type { CertificateSource, Credential } from './env.js';
 import { generatePodKey, type PodKey } from './pod-key.adapter.js';
 
 const requestKind = knownKind('certificates.k8s.io', 'v1', 'PodCertificateRequest');
+/** The pod gets a warning Event when a renewal is this late. */
 const overdueAfterMs = 600_000;
 
 interface Dependencies {
@@ -48,6 +49,10 @@ export class PodCertificates implements CertificateSource {
     this.#requestClient = dependencies.client.for(requestKind);
   }
 
+  /**
+   * Returns the credential, or a message that explains why none is issued yet. `name` identifies the
+   * projected source within the pod.
+   */
   async get(pod: Pod, name: string, source: PodCertificateProjection): Promise<Credential | string> {
     const { uid = '' } = pod.metadata;
     const certificateStates = this.#statesByPodUid.get(uid) ?? new Map<string, CertificateState>();

@@ -4,7 +4,8 @@ import type { ObjectCache } from './object-cache.js';
 
 /**
  * Returns the handler of the pod's RuntimeClass (KEP-585), or '' for the node's default runtime. A sandbox
- * keeps its handler, even if the class was deleted. Rejects with RuntimeError if there is no such class.
+ * keeps its handler, even if the class was deleted. `knownSinceMs` is when the kubelet first saw the pod;
+ * older cache entries are ignored. Rejects with RuntimeError if there is no such class.
  */
 export async function resolveRuntimeHandler(
   pod: Pod,

@@ -146,8 +146,8 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
   }
   applyDefaults(podKind, decodedPod);
   const pod = bindToNode(decodedPod as Pod, context);
-  // For compatibility with earlier releases, pods without image volumes keep the fields that the API would
-  // drop.
+  // Apply the API's version-dependent rules, which can drop fields, only to pods with image volumes. Other
+  // static pods keep all their fields, as in earlier kubelab releases.
   if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
   const [firstError] = validate(podKind, pod, undefined, '', warn, world);
   if (firstError !== undefined)

@@ -65,7 +65,7 @@ export class StaticPods {
     return status === undefined ? staticPod : { ...staticPod, status };
   }
 
-  /** Returns the uid of a mirror's static pod. Other uids stay as they are. */
+  /** Maps a mirror Pod's UID to the UID of its static pod. Any other UID is returned unchanged. */
   runtimeUid(uid: string): string {
     for (const [key, { metadata }] of this.#staticPods)
       if (this.#options.pods.get(key)?.metadata.uid === uid) return metadata.uid ?? uid;

@@ -150,7 +150,10 @@ export class StatusReporter {
   }
 }
 
-/** Combines the runs of a pod's containers with the results of their probes and resizes. */
+/**
+ * Combines each container's runs (one runtime status per start) with the results of its probes and resizes. A
+ * run is outdated if it precedes the latest RestartAllContainers action.
+ */
 export function buildContainerViews(
   pod: Pod,
   podState: PodSyncState,

@@ -33,6 +33,7 @@ export interface ContainerView {
   readonly resizeError?: string | undefined;
 }
 
+/** The kubelet's current knowledge about a pod, from which the pod's status is computed. */
 export interface PodView {
   readonly containers: ReadonlyMap<string, ContainerView>;
   readonly podIp: string | undefined;
@@ -227,6 +228,10 @@ function findReadinessGateProblem(pod: Pod): { reason: string; message: string }
     : { reason: 'ReadinessGatesNotReady', message: unmetGates.join(', ') };
 }
 
+/**
+ * The condition is True if `problem` is undefined. Otherwise it is False, unless `problem` sets its own
+ * status.
+ */
 function buildCondition(
   type: string,
   problem: { status?: string; reason?: string; message?: string } | undefined,

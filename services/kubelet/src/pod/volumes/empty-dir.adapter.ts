@@ -7,8 +7,8 @@ import { removeWithMounts, runMountTool } from '../../runtime/mounts.adapter.js'
 import type { Allocatable } from '../sources/env.js';
 
 /**
- * A tmpfs that every user may write to. Linux always has it; on other systems
- * emptyDirChecks of medium Memory are on disk.
+ * A tmpfs that every user may write to. Linux always has it; on other systems emptyDir volumes with medium
+ * Memory are on disk.
  */
 const sharedMemoryPath = '/dev/shm';
 const memoryDirectoryOf = (uid: string) => `${sharedMemoryPath}/kubelab-${uid}`;
@@ -67,7 +67,7 @@ export function hasMemoryVolumes({ disk }: Pick<World, 'disk'>, uid: string): Pr
 }
 
 /**
- * Unmounts and removes the pod's emptyDirChecks in memory. The other volumes are removed with the pod's
+ * Unmounts and removes the pod's memory-backed emptyDir volumes. The other volumes are removed with the pod's
  * folder. Idempotent.
  */
 export function removeMemoryVolumes(world: World, uid: string): Promise<void> {

@@ -113,7 +113,8 @@ export async function findNewestLogFiles(
 }
 
 function linkPathsOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt }: LoggedRun): string[] {
-  // Collectors expect an id of 64 hexadecimal digits. Kubernetes shortens long names in the same way.
+  // Collectors expect an id of 64 hexadecimal digits. File names are truncated to 255 characters, as in
+  // Kubernetes.
   const hexId = createHash('sha256').update(id).digest('hex');
   return [
     `pods/${`${namespace}_${pod}`.slice(0, 254 - uid.length)}_${uid}/${name}/${attempt}.log`,

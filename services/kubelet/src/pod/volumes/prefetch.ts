@@ -12,6 +12,7 @@ export function prefetchVolumeSources(
   dependencies: {
     readonly objects: ObjectCache;
     readonly tokens: ServiceAccountTokens;
+    /** The time when the kubelet first saw the pod. Older cache entries are not used. */
     readonly knownSinceMs: number;
   },
 ): void {

@@ -139,8 +139,8 @@ async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<st
 }
 
 /**
- * Containers cannot write to the volume, so the mount points of other volumes inside it
- * must exist before it is mounted.
+ * Volumes that the kubelet writes are mounted read-only, so the mount points of other volumes inside them
+ * must be created beforehand.
  */
 async function makeNestedMountPoints(
   { disk }: World,
@@ -175,7 +175,8 @@ const hasSubPath = ({ subPath = '', subPathExpr = '' }: VolumeMount) => subPath 
 
 async function setUpHostPath(requestedPath: string, type: string, context: VolumeContext): Promise<string> {
   const { world, sandbox, fail } = context;
-  // A sandbox's directory is `pods/UID` in the node's data directory.
+  // In strict mode, each node gets a private folder for a hostPath that does not exist. The node's data
+  // directory is two levels above the sandbox's (`pods/UID`).
   const path = world.isStrict
     ? await redirectHostPath(requestedPath, type, `${sandbox.directory}/../..`)
     : requestedPath;

@@ -28,6 +28,7 @@ export interface HollowLifecycle {
   readonly log: string;
   /** The delay until the container is ready, or Infinity if it never becomes ready. */
   readonly readyMs: number;
+  /** The delay between SIGTERM and the exit of the container. */
   readonly stopMs: number;
   readonly cpuNanoCores: number;
   readonly memoryBytes: number;

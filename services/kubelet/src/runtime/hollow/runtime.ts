@@ -122,8 +122,8 @@ export class HollowRuntime implements SimulatedRuntime {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const createdAtMs = this.#options.world.clock.nowMs();
     const { name, attempt, image, annotations = {} } = config;
-    // To save memory, annotations are stored only if they include the restart round, which
-    // RestartAllContainers needs.
+    // To save memory, annotations are stored only if they include the pod's count of RestartAllContainers
+    // actions, which the kubelet reads back.
     const annotationsField = roundAnnotation in annotations ? { annotations } : {};
     this.#addContainer({
       id,

@@ -73,7 +73,8 @@ export async function observeExit(
   const isShimAlive = shim !== undefined && (await world.processes.isAlive(shim));
   const exitText = await readText(world, `${directory}/exit`);
   if (exitText === undefined && isShimAlive) return file;
-  // The container's first process still runs if only its monitor was killed.
+  // Kill the container's first process, which survives if only its parent (the monitor) was killed. Without
+  // an exit file, also kill the shim's process group.
   await killRecordedProcesses(world, directory, exitText === undefined ? undefined : [monitorFiles.record]);
   // When PID 1 exits, the kernel kills all processes in its PID namespace. A container that shares a PID
   // namespace can leave processes behind.
@@ -85,6 +86,7 @@ export async function observeExit(
   await waitForLogDrain(world, directory);
   const interrupted = await world.disk.exists(`${directory}/${interruptedFile}`);
   const oomKills = (await cgroups?.countOomKills(podSandboxId, cgroupNameOf(config))) ?? 0;
+  // If the shim recorded no exit code, report 137 (SIGKILL).
   const exitCode = exitText === undefined || exitText === '' ? 137 : Number(exitText);
   const failedOnUnmappedId =
     exitCode !== 0 &&

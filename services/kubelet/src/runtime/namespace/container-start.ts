@@ -46,8 +46,8 @@ export async function waitUntilStarted(
 }
 
 /**
- * Kills the processes that are recorded in the container's folder. The shim is killed first, so it writes no
- * exit code.
+ * Kills the processes whose pids are recorded in the container's folder: by default, the shim and the
+ * container's first process. The shim is killed first, so it writes no exit code.
  */
 export async function killRecordedProcesses(
   world: World,

@@ -51,7 +51,7 @@ interface ContainerTarget {
   readonly directory: string;
   readonly sandbox: SandboxFile;
   readonly pause: ProcessReference;
-  /** The first process of the container that `pidTarget` names. */
+  /** The pid of another container's first process, if this container joins that container's PID namespace. */
   readonly targetPid: number | undefined;
 }
 
@@ -100,6 +100,7 @@ export async function prepareContainer(
   });
   const { spec, runtime, cgroups } = bundle;
   const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
+  // The stage describes the mounts that are made before the OCI runtime starts the container.
   const stage = {
     steps: [...rootfs.steps, ...cacheProtection.steps, ...volumes.steps],
     users: usesUserNamespace ? { namespace: userNamespacePath(pause.pid), firstId } : undefined,
@@ -163,8 +164,8 @@ async function prepareVolumes(
     ...Object.keys(podFileNames),
     ...volumes,
   ];
-  // Without an image, resolve only paths in /etc. The container has the host's symlinks there, and they may
-  // dangle.
+  // If the image has no root filesystem of its own, resolve only paths in /etc. The container has the host's
+  // symlinks there, and they may dangle.
   const pathsToResolve = paths
     .map((path) => posix.resolve('/', path))
     .filter((path) => rootfs !== '' || isWithin(path, '/etc'));

@@ -14,8 +14,8 @@ const startTimeoutMs = 30_000;
 const drainTimeoutMs = 500;
 
 /**
- * Starts a command in the running container of this folder, with the user, environment and confinement of
- * the container's own process. Rejects with RuntimeError if it does not start.
+ * Starts a command in the running container whose state is in `containerDirectory`, with the user,
+ * environment and confinement of the container's own process. Rejects with RuntimeError if it does not start.
  */
 export async function execInContainer(
   dependencies: MonitorDependencies,

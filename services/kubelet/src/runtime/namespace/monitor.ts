@@ -20,7 +20,8 @@ import { systemPath } from './shell.js';
 
 /**
  * Builds the command lines of monitor processes (packages/launcher). A monitor calls an OCI runtime to start
- * a container, or to run a command in a container.
+ * a container, or to run a command in a container. Monitors and the built-in runtime are run by the launcher,
+ * a small executable that reads its system calls from a file called a plan.
  */
 
 /** A container's bundle, and how it is run. */
@@ -218,7 +219,10 @@ export async function hasStarted(world: World, directory: string): Promise<boole
   return (await readText(world, `${directory}/${monitorFiles.state}`)) === 'ok\n';
 }
 
-/** Returns why the process of the monitor in this folder did not start, or '' if no reason was recorded. */
+/**
+ * Returns why the container or exec command whose monitor uses `directory` did not start, or '' if no reason
+ * was recorded.
+ */
 export async function readStartError(world: World, directory: string): Promise<string> {
   return parseRuntimeLogError((await readText(world, `${directory}/${monitorFiles.error}`)) ?? '');
 }

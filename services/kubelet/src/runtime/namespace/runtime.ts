@@ -82,7 +82,7 @@ export interface NamespaceRuntimeOptions {
    * (network loopback), or '' otherwise.
    */
   readonly serviceCidr: string;
-  /** See PodNetwork. */
+  /** The pod CIDR of the whole cluster. Traffic to other destinations is masqueraded. */
   readonly clusterCidr?: string | undefined;
   readonly nodePath: string;
   readonly architecture: string;
@@ -90,7 +90,9 @@ export interface NamespaceRuntimeOptions {
   readonly imageStore: string;
   /** If undefined, image pulls are disabled. */
   readonly registries: RegistrySettings | undefined;
-  /** See UnpackedImages. */
+  /**
+   * This node's name, set only if the other nodes that share the image store cannot see its data directory.
+   */
   readonly separateNode?: string | undefined;
   readonly cgroupRoot?: string | undefined;
   /** The program that runs containers. Default: the first of findOciRuntimes(). */

@@ -7,7 +7,7 @@ export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sb
 const toolTimeoutMs = 60_000;
 const outputBytesMax = 64 * 1024;
 
-/** Returns the path of a script in the kubelet's assets. `name` is the file's name, as `link-layers.sh`. */
+/** Returns the path of a script in the kubelet's assets. `name` is a file name such as `network-up.sh`. */
 export function scriptPath(name: string): string {
   return fileURLToPath(new URL(`../../../../assets/${name}`, import.meta.url));
 }

@@ -34,6 +34,7 @@ const maskedPaths = `/proc/asound /proc/acpi /proc/interrupts /proc/kcore /proc/
 const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
 const cgroupMountPoint = '/sys/fs/cgroup';
 const restrictedOptions = ['nosuid', 'noexec', 'nodev'];
+/** The conventional GID of the `tty` group. */
 const terminalGroup = 5;
 /** Older kernels, such as 6.12, read the option `gid` of devpts as a signed number of 32 bits. */
 const devptsGroupMax = 2 ** 31 - 1;
@@ -49,7 +50,7 @@ export interface SpecInput {
   /** The result of capabilitiesOf(). */
   readonly capabilities: readonly string[];
   readonly seccomp: SeccompProfile | undefined;
-  /** The result of volumeMounts(). */
+  /** The bind mounts from planVolumeMounts(). */
   readonly volumes: readonly Mount[];
   /** Folders with a writable layer of their own, besides the root directory. */
   readonly overlayFolders: readonly string[];

@@ -29,6 +29,7 @@ export async function tearDownNamespaceNode(
     parent: nodeFile.cgroupRoot,
     sleep: (ms) => world.timers.sleep(ms),
   });
+  // A string is the reason why this machine's cgroups cannot be used.
   if (typeof cgroups !== 'string') await cgroups.removeAll();
   if (keepsNetwork) return;
   await removePodNetwork(world, nodeFile.bridge);

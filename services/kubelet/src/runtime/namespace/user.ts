@@ -14,7 +14,9 @@ export interface Identity {
   readonly home: string;
 }
 
-/** Parses passwd(5) or group(5), with lines of the form `NAME:x:ID:...`. */
+/**
+ * Parses passwd(5) or group(5), whose lines are `NAME:x:UID:GID:COMMENT:HOME:SHELL` and `NAME:x:GID:MEMBERS`.
+ */
 function parseEntries(text: string): string[][] {
   return text
     .split('\n')

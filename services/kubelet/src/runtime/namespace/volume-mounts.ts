@@ -95,6 +95,7 @@ export function planVolumeMounts(options: VolumeMountsOptions): {
     );
   for (const [path, name] of Object.entries(podFileNames))
     addMount(path, () => prepareSource({ hostPath: `${sandboxDirectory}/${name}` }));
+  // A `borrow` step takes a mount from another mount namespace, here that of the pause process.
   if (!mounts.has('/dev'))
     addMount('/dev/shm', () =>
       shm === undefined ? '/dev/shm' : addStagingStep((at) => ({ type: 'borrow', at, ...shm })),

@@ -27,8 +27,8 @@ export function exitCodeOf({ exitCode, signal }: ExitStatus): number {
 
 /**
  * Rewrites volume mount paths in a command to their host paths, because the process runtime does not mount
- * volumes. `kubectl cp` runs `tar c` and rejects unexpected names, so an option tells tar to use the names
- * that the files have in the container.
+ * volumes. `kubectl cp` runs `tar c` and rejects unexpected names, so an option tells tar to archive the
+ * files under their container paths.
  */
 export function toHostArgv(command: readonly string[], mounts: ContainerConfig['mounts']): string[] {
   const [program = '', ...args] = command.map((word) => hostPathOf(word, mounts));

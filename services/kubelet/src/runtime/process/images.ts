@@ -17,11 +17,9 @@ export interface Image {
    * argument starts with `-`.
    */
   readonly optionsTo?: readonly string[];
-  /**
-   * Only for OCI images, like `rootfs`: the user as `USER[:GROUP]`, and the path
-   * of the unpacked root filesystem.
-   */
+  /** Only for OCI images: the user as `USER[:GROUP]`. */
   readonly user?: string;
+  /** Only for OCI images: the path of the unpacked root filesystem. */
   readonly rootfs?: string;
   /** Only for images of the catalogue that are not stand-ins: the folder with their files. */
   readonly folder?: string;

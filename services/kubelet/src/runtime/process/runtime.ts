@@ -57,6 +57,7 @@ export interface ProcessRuntimeOptions {
   /** The default value of PATH in containers. */
   readonly path: string;
   readonly nodePath: string;
+  /** A script that every Node.js process in a pod loads with `--require`. */
   readonly preloadPath: string;
   /** If undefined, pods use the machine's resolver configuration. */
   readonly dns?: DnsServers | undefined;
@@ -287,6 +288,7 @@ export class ProcessRuntime implements ContainerRuntime {
     await this.#killTerminalSession(containerId, shim);
     await world.processes.signal(shim, 'SIGKILL', { group: true });
     while (await world.processes.isAlive(shim)) await world.timers.sleep(stopPollMs);
+    // Reading the status records the container's exit.
     await this.ContainerStatus(containerId);
   }
 

@@ -45,8 +45,9 @@ const maskedPaths = [
 const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
 
 /**
- * `node` is the data directory, which identifies this kubelet among others that use the same runtime. Pure,
- * like all functions of this file.
+ * Builds the CRI sandbox config. Throughout this file, `node` is the path of the kubelet's data directory,
+ * which identifies this kubelet among others that use the same runtime. Pure, like all functions of this
+ * file.
  */
 export function toSandboxConfig(
   config: PodSandboxConfig,

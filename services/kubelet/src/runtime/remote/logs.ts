@@ -8,7 +8,9 @@ import { runScriptFile } from '../namespace/shell.js';
 const fileBytesMax = 10 * 1024 * 1024;
 const filesMax = 5;
 
-/** The path that the runtime opens: a link to the newest of the files `log/0`, `log/1`, ... */
+/**
+ * The path that the runtime opens: a link to the newest of the numbered files (parts) `log/0`, `log/1`, ...
+ */
 export const logLinkName = 'log-file';
 
 /** Prepares the log of a new container. */

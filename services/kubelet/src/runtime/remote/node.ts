@@ -51,6 +51,7 @@ export async function openRemoteNode(
   // Remove the pods that the runtime still has from an earlier cluster, whose data directory was deleted.
   for (const { id, directory } of await runtime.ListPodSandbox())
     if (!(await world.disk.exists(directory))) await runtime.RemovePodSandbox(id);
+  // Listing fills the client's cache of container ids.
   await runtime.ListContainers();
   return { runtime, version, handlers };
 }

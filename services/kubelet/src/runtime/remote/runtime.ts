@@ -95,9 +95,12 @@ export class RemoteRuntime implements ContainerRuntime {
   readonly #channel: GrpcChannel;
   #cgroupParent = '';
   #pods = new Map<string, CachedPod>();
-  /** The runtime's containers by our ids. */
+  /** The runtime's containers, keyed by the kubelet's container id. */
   #containers = new Map<string, CachedContainer>();
-  /** The status of each container since its state last changed. */
+  /**
+   * Container statuses, keyed by the runtime's container id. A status is fetched again when the container's
+   * state changes.
+   */
   readonly #statuses = new Map<string, RemoteStatus>();
 
   constructor(options: RemoteRuntimeOptions) {
@@ -153,6 +156,7 @@ export class RemoteRuntime implements ContainerRuntime {
       runtimeHandler: config.runtimeHandler ?? '',
     };
     await this.#call(criMethods.runPodSandbox, request, sandboxTimeoutMs);
+    // Listing adds the new sandbox to `#pods`.
     await this.ListPodSandbox();
     const createdPod = this.#pods.get(config.uid);
     if (createdPod === undefined)
@@ -454,7 +458,10 @@ export class RemoteRuntime implements ContainerRuntime {
     if (errors.length > 0) throw errors[0];
   }
 
-  /** Rotates the log files that are full. To be called every second. */
+  /**
+   * The CRI runtime writes the logs itself, so this only rotates the log files that are full. To be called
+   * every second.
+   */
   async ensureLogWriter(): Promise<void> {
     for (const [id, { remoteId: containerId }] of this.#containers) {
       if (this.#statuses.get(containerId)?.state !== 'CONTAINER_RUNNING') continue;

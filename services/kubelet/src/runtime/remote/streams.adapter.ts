@@ -113,8 +113,8 @@ function transportOf(socket: Socket): ByteTransport {
 }
 
 /**
- * At the end of a command, the error stream has a Status, or nothing if the connection broke. Rejects with
- * RuntimeError if the command could not be started.
+ * At the end of a command, the error stream has a Status, or nothing if the connection broke, which is
+ * reported as exit code 137 (killed). Rejects with RuntimeError if the command could not be started.
  */
 async function readExitCode(data: AsyncIterable<Uint8Array>): Promise<number> {
   const text = await readAllText(data);

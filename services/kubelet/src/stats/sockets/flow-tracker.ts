@@ -3,6 +3,7 @@ import type { KernelSocket } from '@kubelab/launcher/sockets';
 
 /** The maximum number of flows, and of listeners, reported per pod. Stalled flows take priority. */
 const entriesMax = 64;
+/** A connection counts as stalled if it is retransmitting and has had no acknowledgement for this long. */
 const stallMsMin = 1_000;
 
 export interface SocketLists {
@@ -66,6 +67,7 @@ export class FlowTracker {
   }
 }
 
+/** Excludes listeners, the pod's connections to itself, and sockets that no process has open (inode 0). */
 function isExternalConnection(
   { state, inode, local, remote }: KernelSocket,
   serverPorts: ReadonlySet<number>,

@@ -50,6 +50,7 @@ export class NetworkReader {
 
   async #scan(): Promise<KernelSocket[]> {
     const sockets = await this.#socketTable.list(allTcpRequest, this.#namespacePath);
+    // A socket with inode 0 is not open in any process.
     this.#connections = sockets.filter(({ state, inode }) => state !== 'listening' && inode !== 0);
     this.#lookupRequests = undefined;
     return sockets;

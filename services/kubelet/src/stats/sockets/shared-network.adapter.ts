@@ -52,6 +52,7 @@ export class SharedNetwork {
     this.#sandboxByInode = new Map();
     this.#unreadablePodIds = new Set();
     for (const { sandbox, leaders } of pods) {
+      // A pod's leaders are the root processes from which all its other processes descend.
       const processes = processTreeOf(allProcesses, await leaders());
       try {
         // Skip zombie processes, recognized by an RSS of 0, because only root may list their files.

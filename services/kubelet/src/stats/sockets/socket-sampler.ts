@@ -30,7 +30,10 @@ export class SocketSampler {
   readonly #socketTable = new SocketTable();
   readonly #sharedNetwork = new SharedNetwork();
   readonly #nodeReader = new NetworkReader(this.#socketTable, '');
-  /** By the path of the network namespace. */
+  /**
+   * One reader per pod network namespace, keyed by the namespace's path. `#nodeReader` reads the kubelet's
+   * own namespace.
+   */
   #readers = new Map<string, NetworkReader>();
   #trackers = new Map<string, FlowTracker>();
   #previousSampleAtMs: number | undefined;
@@ -108,6 +111,8 @@ export class SocketSampler {
   /** Returns the sockets by sandbox ID. It omits unreadable pods, and rejects if all are unreadable. */
   async #readPods(sources: readonly SocketSource[]): Promise<Map<string, SocketLists>> {
     if (sources.length === 0) this.#socketTable.close();
+    // Pods on the node's network are identified by their root processes (`leaders`) instead of a namespace
+    // path.
     const sharedNetworkPods = sources.filter((source) => 'leaders' in source);
     const socketsByPod =
       sharedNetworkPods.length === 0

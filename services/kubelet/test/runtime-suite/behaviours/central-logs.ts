@@ -24,6 +24,8 @@ export const centralLogs: readonly Behaviour[] = [
         terminationGracePeriodSeconds: 60,
       };
       const collector = new LogCollector();
+      // `catalogue` lists the kubelet's container logs. Connecting starts to ship them, and returns a
+      // function that disconnects.
       const connect = () => collector.connect({ world, log, catalogue: node.kubelet.logs, watchOnce });
       const pod = TestPod.create(node, 'central-logs', spec, { labels: { app: 'cafe' } });
       const waitForLine = (line: string) => pod.until(line, () => collector.lines(pod.name).includes(line));

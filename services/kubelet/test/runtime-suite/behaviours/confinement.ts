@@ -9,7 +9,10 @@ const strictProfile = {
   securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'strict.json' } },
 };
 
-/** Tests of how each container runtime protects the host: user namespaces and seccomp filters. */
+/**
+ * Tests of how each container runtime protects the host: user namespaces and seccomp filters. A runtime in
+ * `unsupportedBy` skips a test. A runtime in `rejectedBy` must reject the pod with a matching event.
+ */
 export const confinement: readonly Behaviour[] = [
   {
     name: 'hostUsers: false: root in the pod is an unprivileged host user, and owns its volumes',
@@ -69,6 +72,7 @@ export const confinement: readonly Behaviour[] = [
         runCheckScript('admin', 'RuntimeDefault', ['SYS_ADMIN']),
         runCheckScript('free', 'Unconfined', ['SYS_ADMIN']),
       ]);
+      // In /proc/self/status, seccomp mode 2 means filtered, and 0 means disabled.
       assert.match(filteredOutput, /Seccomp:\s+2/);
       assert.doesNotMatch(filteredOutput, /unshared/);
       assert.match(adminOutput, /Seccomp:\s+2[\s\S]*unshared/);

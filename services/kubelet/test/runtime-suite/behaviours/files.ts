@@ -26,11 +26,16 @@ function putConfig(
   node.api.put(kind, object);
 }
 
-/** Tests of volumes, environment, logs, and commands in running containers. */
+/**
+ * Tests of volumes, environment, logs, and commands in running containers. Each test runs on every container
+ * runtime, except those that `unsupportedBy` lists with a reason.
+ */
 export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'command and args replace those of the image, whose environment stays',
     run: async (node) => {
+      // The test image `greeting` sets GREETING=hello. Its entrypoint prints `image:`, that variable and the
+      // args.
       const createGreetingPod = (name: string, overrides: object) =>
         createPod(node, name, {
           ...neverRestart,
@@ -116,7 +121,7 @@ export const fileBehaviours: readonly Behaviour[] = [
         attempt += 1
       )
         await world.timers.sleep(50);
-      assert.ok(!(await world.disk.exists(sandbox?.directory ?? '/')), 'nothing of it is on disk');
+      assert.ok(!(await world.disk.exists(sandbox?.directory ?? '/')), "the pod directory is deleted");
     },
   },
   {
@@ -290,6 +295,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       assert.equal(await linesOfStream('out'), 'out 1,out 2,out 3');
       assert.equal(await linesOfStream('err'), 'err 1,err 2,err 3');
       assert.match(await pod.output(), /last/);
+      // A container that reopens /dev/stdout must not truncate its log.
       const reopeningPod = createPod(node, 'logs-again', {
         ...neverRestart,
         containers: [

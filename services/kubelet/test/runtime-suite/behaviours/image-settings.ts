@@ -36,6 +36,8 @@ export const imageSettings: readonly Behaviour[] = [
           { name: 'image', mountPath, subPath },
         ],
       });
+      // In the image, /data/seed contains "of the image", /opt/data links to /data, and /var/run is a
+      // dangling symlink.
       const scriptText = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
       const pod = createImageVolumePod(
         node,
@@ -78,6 +80,8 @@ export const imageSettings: readonly Behaviour[] = [
     unsupportedBy,
     run: async (node) => {
       const printIdsScript = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
+      // Returns `<uid> <gid> <home>; <supplementary groups>`. The image has USER 1000:2000, and its user 1000
+      // is in groups 1001 and 50.
       const identityOf = async (name: string, securityContext: object) => {
         const output = await createAppPod(node, name, scriptContainer(printIdsScript), {
           securityContext,
@@ -159,6 +163,7 @@ export const imageSettings: readonly Behaviour[] = [
         });
         return /^CapEff:\s*(\w+)$/m.exec(await pod.output())?.[1];
       };
+      // `able-cat` is a copy of cat with the file capability NET_BIND_SERVICE, which is bit 0x400.
       assert.deepEqual(await Promise.all(['able-cat', 'cat'].map(readCapabilities)), [
         '0000000000000400',
         '0000000000000000',
@@ -183,7 +188,7 @@ export const imageSettings: readonly Behaviour[] = [
       assert.match(await noShebangPod.output(), /exec format error/i);
       assert.ok(
         [1, 255].includes((await noShebangPod.untilTerminated()).exitCode),
-        'runc has 255 from version 1.2 on',
+        "the exit code is 1, or 255 with runc 1.2 and later",
       );
       assert.match(
         (await directoryPod.untilTerminated()).message ?? '',

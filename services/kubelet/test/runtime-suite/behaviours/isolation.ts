@@ -38,7 +38,8 @@ async function httpGetWithRetry(host: string): Promise<string> {
 
 /**
  * Tests of how each container runtime isolates the network, processes, file system and users of a pod, and of
- * the settings that it rejects.
+ * the settings that it rejects. A runtime in `unsupportedBy` skips a test. A runtime in `rejectedBy` must
+ * reject the pod with a matching event.
  */
 export const isolationBehaviours: readonly Behaviour[] = [
   {
@@ -112,6 +113,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
       });
       await pod.untilLogged('up');
       assert.match(await getViaPortForward(node, 'uid-forward-inside'), /from within$/);
+      // Nothing listens on port 9.
       const closedPortForward = node.kubelet.runtime
         .PortForward('uid-forward-inside', 9)
         .then(({ data }) => readText(data));
@@ -127,6 +129,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
       });
       await pod.untilReady();
       assert.equal(pod.pod?.status?.podIP, node.nodeIp);
+      // The namespace runtime names the host interface of a node `kl-<hash>`.
       if (node.runtimeName === 'namespace') assert.match(await pod.untilLogged('.'), /kl-[0-9a-f]{8}/);
     },
   },
@@ -173,6 +176,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
     name: 'a pid namespace for each container',
     unsupportedBy: { process: sharedNamespacesReason },
     run: async (node) => {
+      // Kubernetes unescapes `$$$$` to `$$`, which is the shell's PID.
       const pod = createPod(node, 'pids', {
         ...neverRestart,
         containers: [scriptContainer('echo $$$$; ls /proc | grep -c "^[0-9]"')],

@@ -14,7 +14,10 @@ const execAction = (text: string) => ({ exec: { command: ['sh', '-c', text] } })
 const serverScript = (response: string, port = 8080) =>
   `require('node:http').createServer((q, r) => r.end(${JSON.stringify(response)})).listen(${port})`;
 
-/** Tests of lifecycle, restarts, probes, hooks and signals. */
+/**
+ * Tests of the pod lifecycle, restarts, probes, hooks and signals. Each test runs on every container runtime,
+ * except those in `unsupportedBy`.
+ */
 export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a pod runs, is ready, and has an address of its node’s range',
@@ -40,8 +43,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'exit codes determine the status and the phase',
     run: async (node) => {
       const exitCodes = [0, 3, 255];
-      // containerd records the start time late, so without the sleep a container could finish before its
-      // start.
+      // containerd records the start time late, so without the sleep `finishedAt` could be earlier than
+      // `startedAt`.
       const pods = exitCodes.map((code) =>
         createTestPod(node, `exits-${code}`, {
           ...neverRestart,
@@ -63,6 +66,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'the exit code after a signal is 128 plus the signal’s number',
     run: async (node) => {
+      // The script exits with 7 if its subshells exit with 137 (SIGKILL) and 139 (SIGSEGV). Kubernetes
+      // unescapes `$$$$` to `$$`.
       const pod = createTestPod(node, 'signalled', {
         ...neverRestart,
         containers: [
@@ -252,6 +257,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       await pod.untilLogged('up');
       await pod.untilReady();
       const deletedAtMs = world.clock.monotonicMs();
+      // The pod is deleted with a grace period of 1 s.
       const [finalStatus] = await pod.delete(1);
       assert.equal(finalStatus?.state?.terminated?.exitCode, 137);
       assert.ok(world.clock.monotonicMs() - deletedAtMs >= 950, 'the grace period has passed');

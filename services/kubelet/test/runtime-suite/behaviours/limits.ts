@@ -8,7 +8,10 @@ const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
 const noCgroupsReason = 'the process runtime has no cgroups';
 
-/** Tests of limits that cgroups enforce. They run only where cgroups can be written. */
+/**
+ * Tests of limits that cgroups enforce. They run only where cgroups can be written. `unsupportedBy` lists the
+ * container runtimes that skip a test, with the reason.
+ */
 export const limitBehaviours: readonly Behaviour[] = [
   {
     name: 'memory limits: OOMKilled, exit code 137',
@@ -106,6 +109,7 @@ export const limitBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'pid-limit', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
+      // 4096 is the default PID limit of a pod.
       assert.equal(await readPodPidsMax(`${node.directory}/node`, 'uid-pid-limit'), '4096');
     },
   },

@@ -7,7 +7,10 @@ const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
 const hostProcessReason = 'a container is an ordinary host process';
 
-/** Tests of the state in which a container's processes start, and of how they exit. */
+/**
+ * Tests of the state in which a container's processes start, and of how they exit. `unsupportedBy` lists the
+ * container runtimes that skip a test, with the reason.
+ */
 export const processBehaviours: readonly Behaviour[] = [
   {
     name: 'a workingDir is created, and no shell interprets its name',
@@ -27,6 +30,7 @@ export const processBehaviours: readonly Behaviour[] = [
       assert.equal(await unusualPathPod.output(), `${unusualPath}\n`);
       const { reason, message = '' } = await invalidPathPod.untilTerminated();
       assert.equal(reason, 'StartError');
+      // A root shell would have expanded `no$(id -u)` to `no0`.
       assert.doesNotMatch(message, /no0/);
     },
   },
@@ -69,6 +73,7 @@ export const processBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'background', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
+      // The durations 771 and 772 only identify the two processes in the output of ps.
       const session = await pod.startExec(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
       assert.equal(await session.exited, 0);
       session.close();

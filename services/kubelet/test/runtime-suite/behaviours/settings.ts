@@ -7,6 +7,10 @@ import { createBoundPvc } from './volume-ownership.js';
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
 
+/**
+ * Creates a pod that mounts the host's /dev read-only, and prints the mount options of the nested /dev/shm
+ * mount.
+ */
 const createReadOnlyPod = (node: TestNode, name: string, recursiveReadOnly: string) =>
   createPod(node, name, {
     ...neverRestart,
@@ -24,7 +28,10 @@ const createAppArmorPod = (node: TestNode, name: string) =>
     containers: [scriptContainer('true')],
   });
 
-/** Tests of less common pod spec fields, run against each container runtime. */
+/**
+ * Tests of less common pod spec fields, run against each container runtime. A runtime in `unsupportedBy`
+ * skips a test. A runtime in `rejectedBy` must reject the pod with a matching event.
+ */
 export const podSettingBehaviours: readonly Behaviour[] = [
   {
     name: 'a container’s own restartPolicy and restartPolicyRules override the pod’s policy',

@@ -38,6 +38,7 @@ export const usageBehaviours: readonly Behaviour[] = [
   {
     name: '/metrics/cadvisor has the CPU time and the memory of a container',
     run: async (node) => {
+      // The script allocates 64 MiB and uses 0.3 s of CPU time.
       const source = `globalThis.kept = Buffer.alloc(64 << 20, 1);
         while (process.cpuUsage().user < 3e5);
         console.log('done'); setInterval(() => {}, 1e3)`;

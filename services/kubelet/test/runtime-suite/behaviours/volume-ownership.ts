@@ -23,7 +23,7 @@ function runWithVolume(
   }).output();
 }
 
-/** Stores a PersistentVolume and a PVC that is bound to it. */
+/** Creates a PersistentVolume and a PVC that is bound to it. Returns the volume source for a pod spec. */
 export function createBoundPvc({ api }: TestNode, name: string, spec: object, annotations = {}) {
   const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name, annotations }, spec };
   const claim = {
@@ -65,6 +65,7 @@ export const volumeOwnership: readonly Behaviour[] = [
           initContainers: [otherUserContainer],
         }),
       ]);
+      // Each pod prints the uid, gid and mode of the token file.
       assert.deepEqual(output, ['0 0 644\n', '1000 0 600\n', '0 2000 640\n', '0 0 644\n']);
     },
   },

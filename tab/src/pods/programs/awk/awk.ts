@@ -16,6 +16,7 @@ const assignmentSyntax = /^([A-Za-z_]\w*)=(.*)$/s;
  * describes.
  */
 export async function awk(task: Task, args: readonly string[]): Promise<number> {
+  // In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a value.
   const options = new Options(args, 'F= v= f=', { endAtWord: true });
   const programTexts = options.all('f').map((name) => readFile(task, name));
   const programText = programTexts.length > 0 ? programTexts.join('\n') : options.positionals.shift();

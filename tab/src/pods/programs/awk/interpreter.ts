@@ -17,6 +17,7 @@ type ExpressionOf<Kind> = Extract<Expression, { kind: Kind }>;
 
 /** Executes the syntax tree of an awk program for the simulated shell. */
 export class AwkInterpreter {
+  /** The program's variables, arrays and current input record. */
   readonly memory = new AwkMemory();
   exitCode = 0;
   readonly #write: (text: string) => void;

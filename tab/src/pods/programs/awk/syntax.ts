@@ -88,6 +88,7 @@ export const argumentCounts = {
 
 export type FunctionName = keyof typeof argumentCounts;
 
+/** The expression `$0`. */
 export const wholeRecord: Target = { kind: 'field', index: { kind: 'constant', value: 0 } };
 
 export function isFunctionName(name: string): name is FunctionName {

@@ -48,6 +48,8 @@ export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: 
   const name = derSequence(...subject.split('/').filter(Boolean).map(encodeAttribute));
   const hostNames = hosts.map((host) => encodeDer('dnsName', hexOf(host))).join('');
   const altNamesExtension = hostNames && encodeExtension(oids.alternativeNames, hostNames);
+  // The TBSCertificate has the version (2 means v3), serial number, signature algorithm, issuer, validity,
+  // subject, public key and extensions.
   const content = derSequence(
     encodeDer('version', derInteger(2n)),
     derInteger(BigInt.asUintN(64, key.modulus)),

@@ -1,5 +1,6 @@
 // The `openssl` command of the simulated shell. It supports what tutorials about Secrets need: random
-// passwords and self-signed certificates.
+// passwords and self-signed certificates. In the spec string of `Options`, `|` separates aliases, and `=`
+// marks an option that takes a value.
 
 import type { Program } from '../../system/contract.js';
 import { ProgramError } from '../../system/errors.js';
@@ -8,6 +9,7 @@ import { printLines, resolvePath } from '../../system/task.js';
 import { createCertificatePem, encodeKeyPem } from './certificate.js';
 import { generateKey } from './rsa.js';
 
+/** The limit for the number of random bytes, and for the days of validity. */
 const countMax = 100_000;
 const usage = `only these forms are simulated:
   openssl rand -hex|-base64 BYTES

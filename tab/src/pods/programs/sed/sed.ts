@@ -14,6 +14,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
   const backupSuffix = args.map((word) => inPlaceWithSuffix.exec(word)?.[2]).findLast(Boolean);
   if (backupSuffix !== undefined && /[*/]/.test(backupSuffix))
     throw new UnsupportedError('* and / in the suffix of -i');
+  // In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a value.
   const options = new Options(
     args.map((word) => word.replace(inPlaceWithSuffix, '$1')),
     'n|quiet|silent E|r|regexp-extended i|in-place e|expression=',

@@ -1,3 +1,6 @@
+// The builtin commands of the simulated shell. `exit`, `return`, `break` and `continue` throw a `Jump`, which
+// the interpreter catches.
+
 import type { Task } from '../../system/contract.js';
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';

@@ -8,6 +8,7 @@ import type { Builtin } from './contract.js';
 
 /** The `read` builtin of the simulated shell: reads a line from stdin and splits it into variables. */
 export const read: Builtin = async (task, args) => {
+  // The builtin accepts -r, and -p with a value.
   const options = new Options(args, 'r p=', { endAtWord: true });
   const variableNames = options.positionals;
   const invalidName = variableNames.find((name) => !/^[A-Za-z_]\w*$/.test(name));
@@ -30,7 +31,10 @@ export const read: Builtin = async (task, args) => {
   return isComplete ? 0 : 1;
 };
 
-/** Without `-r` (`isRaw`), a backslash escapes the next character or continues the line. */
+/**
+ * Without `-r` (`isRaw`), a backslash escapes the next character or continues the line. Escaped characters
+ * become 'quoted' pieces, which field splitting leaves intact.
+ */
 async function readLine(task: Task, isRaw: boolean): Promise<{ pieces: Piece[]; isComplete: boolean }> {
   let line = '';
   let isComplete = false;

@@ -51,6 +51,7 @@ const unset: Builtin = ({ env }, args, { state }) => {
 const set: Builtin = (_task, args, { state }) => {
   if (args.length === 0) throw new UnsupportedError('set without arguments; use env');
   const words = [...args];
+  // `takeOptions` removes the leading options from `words`, and returns '-' if they ended with `--`.
   const hasDoubleDash = takeOptions(words, state.options) === '-';
   if (hasDoubleDash || words.length > 0) state.args = [...state.args.slice(0, 1), ...words];
   return 0;

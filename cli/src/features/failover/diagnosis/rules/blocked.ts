@@ -17,11 +17,14 @@ import {
 } from '../timeline.js';
 import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../workload-settings.js';
 
+/** A pod must stay unschedulable for this long to be reported. */
 const pendingMsMin = 10_000;
 
 export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
   const fault = row.result.faults.at(-1);
+  // A test case violates 'completes' if its drain or rollout did not finish.
   if (row.result.name !== 'drain' || !violates(row.result, 'completes')) return [];
+  // `changes` lists a pod's recorded states, oldest first.
   const pod = podsOf(row, workload).find(
     (item) => isTargeted(fault, item) && !item.changes.at(-1)?.isTerminating,
   );

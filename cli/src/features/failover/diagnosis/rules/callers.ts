@@ -1,6 +1,7 @@
 /**
  * Diagnosis rules for failover tests: they detect errors caused by application logic, such as a missing
- * timeout or reconnect, that persist although ready pods are available. `row` is the failed test case.
+ * timeout or reconnect, that persist although ready pods are available. `row` is the failed test case, and
+ * its symptoms are the client errors and stalls that are still unexplained.
  */
 import { humanDuration } from '@kubelab/chaos';
 import type { WorkloadRecord } from '../../evidence/contract.js';
@@ -18,6 +19,7 @@ import {
 import { statefulReason } from '../workload-settings.js';
 
 const hangMsMin = 20_000;
+/** Errors count as persistent if they last this long, while at most 85% of the operations succeed. */
 const persistentMsMin = 8_000;
 
 export function detectHungClient(row: Row): Finding[] {

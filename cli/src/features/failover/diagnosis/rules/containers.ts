@@ -1,6 +1,7 @@
 /**
  * Diagnosis rules for failover tests: they detect containers that exit, are killed by a probe, or hang after
- * a restart. `row` is the failed test case. A "bystander" is a pod that the fault did not target.
+ * a restart. `row` is the failed test case. A pod's `changes` are its recorded states, oldest first. A
+ * "bystander" is a pod that the fault did not target.
  */
 import type { Container } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
@@ -156,6 +157,7 @@ function reportStartupKill(
 ): Finding {
   const { startupProbe, livenessProbe } = container;
   const { httpGet, tcpSocket, grpc, exec } = startupProbe ? {} : (livenessProbe ?? {});
+  // The suggested startup probe allows five minutes.
   const probe = { httpGet, tcpSocket, grpc, exec, periodSeconds: 2, failureThreshold: 150 };
   return {
     id: 'probe-kills-startup',
@@ -202,6 +204,7 @@ function reportBystanderKill(
     event.timeMs,
     ...killedPods.flatMap((item) => eventsOf(row, item, probeKillPattern)[0]?.timeMs ?? []),
   );
+  // Checks whether at least 90% of the requests succeeded shortly before the first kill.
   const wasServing =
     (successRate(row, { fromMs: firstKillAtMs - 3_000, toMs: firstKillAtMs - 500 }) ?? 0) >= 0.9;
   const probe = replaceHandler(livenessProbe, { tcpSocket: { port } });

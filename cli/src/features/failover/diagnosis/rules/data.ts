@@ -39,6 +39,8 @@ export function detectLostWrites(row: Row): Finding[] {
   if (fault === undefined) return [];
   const writesBeforeFault = writes.filter(({ timeMs }) => timeMs < fault.fromMs);
   const isTotalLoss = writesBeforeFault.every(({ isLost }) => isLost);
+  // An age is how long before the fault a lost write was acknowledged. It is negative for a write during the
+  // fault.
   const agesMs = missingWrites
     .map((write) => ((isTotalLoss ? fault : faultAfter(write))?.fromMs ?? 0) - write.timeMs)
     .sort((a, b) => b - a);
@@ -98,6 +100,7 @@ function explainLostData(
 }
 
 export function detectAppliedFailedWrites({ result }: Row): Finding[] {
+  // `refusedValues` counts the values that were read back although their writes had failed.
   const count = result.figures?.refusedValues;
   if (!count || !violates(result, 'keeps-data')) return [];
   return [

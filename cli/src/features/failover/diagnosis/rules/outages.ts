@@ -1,5 +1,6 @@
 /**
  * Diagnosis rules for a failed failover test case (`row`). They explain why a workload had no available pod.
+ * A symptom is a client error or stall, and a pod's `changes` are its recorded states.
  */
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod, Period } from '../../contract.js';

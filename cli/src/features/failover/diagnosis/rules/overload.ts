@@ -6,8 +6,8 @@ import { healthyMs } from '../../client/metrics.js';
 import { type Attempt, type Finding, overlaps, type Row, successRate } from '../row.js';
 
 /**
- * Returns whether most symptoms are timeouts or stalls. Some error responses are allowed, because under
- * overload a backend's timeout can reach the client as an error.
+ * Returns whether over 60% of the client's failed operations (symptoms) are timeouts or stalls. Some error
+ * responses are allowed, because under overload a backend's timeout can reach the client as an error.
  */
 function areMostlyTimeouts(symptoms: readonly Attempt[]): boolean {
   return (

@@ -1,6 +1,6 @@
 /**
  * Diagnosis rules for a failed failover test case (`row`). They detect pods that received requests while they
- * could not handle them.
+ * could not handle them. A symptom is a client error or stall, and a pod's `changes` are its recorded states.
  */
 import { humanDuration } from '@kubelab/chaos';
 import { socketSampleMs } from '@kubelab/history/sockets';
@@ -33,6 +33,7 @@ import { describeProbe, findServingContainer } from '../workload-settings.js';
 const fastProbeSeconds = 10;
 
 export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
+  // `isEntry` marks a Service that the test's client calls, or that an Ingress routes to.
   const services = servicesOf(row, workload).filter(
     ({ publishesNotReady, isHeadless, isEntry, callers }) =>
       publishesNotReady && (isEntry || (!isHeadless && callers.length > 0)),
@@ -190,6 +191,7 @@ function firstReadyTimes({ startMs }: Row, { changes }: PodRecord): number[] {
 /** Returns the uninterrupted series of errors that follows `startMs`. */
 function findErrorBurst({ symptoms }: Row, startMs: number): Attempt[] {
   const errorBurst: Attempt[] = [];
+  // Allows 200 ms, because the test observes a pod's readiness slightly late.
   for (const symptom of symptoms.filter(({ fromMs }) => fromMs >= startMs - 200)) {
     if (symptom.fromMs > (errorBurst.at(-1)?.toMs ?? startMs) + propagationMs) break;
     errorBurst.push(symptom);

@@ -17,6 +17,7 @@ interface Shutdown {
   readonly pod: PodRecord;
   readonly deletedAtMs: number;
   readonly exitedAtMs: number;
+  /** Whether the container got SIGKILL at the end of its grace period. */
   readonly wasKilled: boolean;
   readonly hasHookFailed: boolean;
   /** The time from the deletion to SIGTERM, or 0 if it is unknown. */
@@ -27,6 +28,7 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
   const { container } = findServingContainer(row, workload);
   if (servicesOf(row, workload).length === 0 && !isInUse(row, workload)) return [];
   return podsOf(row, workload).flatMap((pod) => {
+    // `changes` lists the pod's recorded states, and `removedMs` is the time at which it left the API.
     const deletedAtMs = pod.changes.find(({ isTerminating }) => isTerminating)?.timeMs ?? pod.removedMs ?? 0;
     if (deletedAtMs < row.startMs || !canServe(row, pod, deletedAtMs - 1)) return [];
     const exit = pod.changes

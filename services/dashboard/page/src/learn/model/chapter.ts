@@ -13,7 +13,7 @@ export interface Chapter {
 interface Section {
   readonly title: string;
   readonly blocks: readonly Token[];
-  /** What the topology diagram shows and highlights for this section. */
+  /** The parts that the topology diagram shows and highlights for this section. */
   readonly stage: Illustration;
 }
 

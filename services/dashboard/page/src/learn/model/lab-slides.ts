@@ -11,7 +11,10 @@ export interface LabRun {
     number,
     { readonly state: 'running' | 'passed' | 'failed'; readonly text: string }
   >;
-  /** The lessons so far. The lab waits at a lesson until the learner has entered a prediction. */
+  /**
+   * The lessons so far. A lesson is an explanation with a question, at which the lab waits until the learner
+   * has entered a prediction.
+   */
   readonly lessons: readonly ReachedLesson[];
   readonly result?: 'passed' | 'failed';
   readonly error?: string;

@@ -26,7 +26,10 @@ const partNamePattern = new RegExp(
   `\\b(${instancePattern.source}|(?:${[...partsByWord.keys()].join('|')})s?)\\b`,
 );
 
-/** Returns the part of the diagram that a word names, if that part is currently shown. */
+/**
+ * Returns the part of the diagram that a word names, if that part is currently shown. A `Scene` lists the
+ * diagram's shown and highlighted parts.
+ */
 export function findDiagramPart(word: string, { show, highlight = [] }: Scene): string | undefined {
   const objectPart = [...highlight, ...(show ?? [])].find((part) => part.endsWith(`/${word}`));
   if (objectPart !== undefined || partNamePattern.exec(word)?.[0] !== word) return objectPart;

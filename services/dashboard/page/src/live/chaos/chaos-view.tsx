@@ -7,6 +7,10 @@ import { FaultForm } from './fault-form.js';
 import { FaultLists } from './fault-lists.js';
 import { VerdictPanel } from './verdict-panel.js';
 
+/**
+ * The view for injecting and healing faults through the chaos service (chaos-0). It also shows the verdict:
+ * the results of correctness checks that run during the faults.
+ */
 export default function ChaosView() {
   useEffect(() => subscribeToChaos(), []);
   return (

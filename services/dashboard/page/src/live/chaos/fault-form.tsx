@@ -107,6 +107,7 @@ function KindSelector(props: {
   );
 }
 
+/** These targets name a role instead of an instance. `leader` is the Raft leader of etcd. */
 const roleTargets = ['leader', 'active scheduler', 'active controller-manager'];
 
 function Field(props: {

@@ -3,6 +3,7 @@ import { useSignal } from '@preact/signals';
 import { clockText, durationText } from '../../model/format.js';
 import { activeFaults, faults, heal } from './chaos.js';
 
+/** Lists the injected faults that are still active, and below them the past faults. */
 export function FaultLists() {
   const pastFaults = faults.value.filter(({ state }) => state === 'healed' || state === 'failed');
   return (
@@ -121,6 +122,7 @@ function ReportBadge({ report }: { readonly report: FailoverReport }) {
   return <span class="badge badge-good">no etcd test writes lost</span>;
 }
 
+/** Shows a fault's report, which exists only if the verdict (the live correctness check) was running. */
 function FaultDetails({ record }: { readonly record: FaultRecord }) {
   const { report, error } = record;
   if (report === undefined)

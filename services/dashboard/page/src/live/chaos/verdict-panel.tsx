@@ -3,6 +3,7 @@ import { useSignal } from '@preact/signals';
 import { clockText, countText, durationText, pluralize } from '../../model/format.js';
 import { setVerdictEnabled, verdict } from './chaos.js';
 
+/** The badge's label and colour for each state. */
 const stateBadges: Readonly<Record<VerdictReport['state'], readonly [string, string]>> = {
   off: ['Off', 'plain'],
   watching: ['Watching', 'accent'],
@@ -95,7 +96,7 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
   );
 }
 
-/** Shows the result of one check. `good` is null while the check has no result. */
+/** Shows the result of one check. `passed` is null while the check has no result. */
 function CheckResult({
   passed,
   title,
@@ -121,6 +122,7 @@ function CheckResult({
   );
 }
 
+/** Shows a violation that a check has found. Its `story` lists the operations that led to the violation. */
 function CounterexampleView({ counterexample }: { readonly counterexample: Counterexample }) {
   const saveDiagram = () => {
     const url = URL.createObjectURL(new Blob([counterexample.html ?? ''], { type: 'text/html' }));

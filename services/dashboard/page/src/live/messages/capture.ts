@@ -5,8 +5,8 @@ import { storedList } from '../../ui/stored-list.js';
 import { setContentCapture } from '../live.js';
 
 /**
- * How long message contents are still captured after the view closes, so that the user can trigger messages
- * in another view and come back to inspect them.
+ * How long the contents of messages between cluster components are still captured after the view closes, so
+ * that the user can trigger messages in another view and come back to inspect them.
  */
 const lingerMs = 300_000;
 

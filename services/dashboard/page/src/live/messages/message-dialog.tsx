@@ -47,7 +47,10 @@ function useMessageDetails(messageRef: MessageRef) {
   return { details: details.value, error: error.value };
 }
 
-/** Shows a message with its purpose, its content, its response and a diff of each object that it changed. */
+/**
+ * Shows an RPC message between two components, with its purpose, its content, its response and a diff of each
+ * object that it changed.
+ */
 export function MessageDialog({
   messageRef,
   close,

@@ -13,7 +13,9 @@ import { Votes } from './votes.js';
 /** An etcd member in the election diagram, with its term, timer, role, votes and latest log entries. */
 export function ElectionMember(props: {
   readonly snapshot: RaftMemberSnapshot;
+  /** The point in the Raft history to show. */
   readonly momentMs: number;
+  /** The member's process state and status text, as the topology diagram shows them. */
   readonly card: Card;
   readonly box: Box;
   /** The log indexes that all members show. */

@@ -75,8 +75,8 @@ export function RaftArrows({
 }
 
 /**
- * Returns one flow for each sender, receiver and kind. Does not trigger a render, because the members' status
- * reports already do so.
+ * Returns the recent Raft messages, as one entry (a flow) for each sender, receiver and message kind. Does
+ * not trigger a render, because the members' status reports already do so.
  */
 function useRecentMessages(): Flow[] {
   const latestFlows = useMemo(() => new Map<string, Flow & { readonly atMs: number }>(), []);

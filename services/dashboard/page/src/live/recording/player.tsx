@@ -18,7 +18,7 @@ const tabs = ['Topology', 'Raft', 'Messages', 'Faults'] as const;
 const noHiddenGroups: ReadonlySet<MessageGroup> = new Set();
 
 /**
- * Drives the playback. `t` is the position in milliseconds from the start of the recording. `onFlow`
+ * Drives the playback. `positionMs` is the position in milliseconds from the start of the recording. `onFlow`
  * subscribes to the messages being played.
  */
 function usePlaybackState(playback: Playback) {
@@ -174,6 +174,7 @@ function Controls(props: {
     if (positionMs.value >= playback.lengthMs) positionMs.value = 0;
     isPlaying.value = !isPlaying.value;
   };
+  // Faults and the recording's notes are marked on the slider. Their `t` is the position in milliseconds.
   const marks = [...playback.faultMarks(), ...playback.notes];
   const note = playback.notes.findLast((candidate) => candidate.t <= positionMs.value);
   return (

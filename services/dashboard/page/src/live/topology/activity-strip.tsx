@@ -121,6 +121,7 @@ function ActivityLine(props: {
   );
 }
 
+/** Links to the latest incidents, preferring those that still have `open` (unresolved) problems. */
 function IncidentLinks({ incidents, receivedMs, error }: RecentIncidents) {
   if (error !== '' && receivedMs.value === undefined)
     return (

@@ -21,7 +21,8 @@ const processFaults: readonly {
 ];
 
 /**
- * The side panel for the component selected in the topology diagram: its state, fault buttons, log and links.
+ * The side panel for the component selected in the topology diagram: its state, fault buttons, log, and
+ * network links to other components.
  */
 export function ComponentPanel(props: {
   readonly name: string;

@@ -3,8 +3,9 @@ import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import type { ConnectionRoute } from '../../model/connection-routes.js';
 import { buildTrack, moveAlong, type Track } from '../../model/track.js';
 
-/** Limits the number of moving dots, and how many connections of one report are animated. */
+/** The maximum number of dots that move at the same time. */
 const dotsMax = 120;
+/** The server reports connections in batches. At most this many of each batch are animated. */
 const connectionsPerReportMax = 7;
 /** The start times of dots that are added together are staggered over this period. */
 const staggerMs = 100;
@@ -20,8 +21,8 @@ interface Dot {
 }
 
 /**
- * Moves a dot along the route of each new connection, at the speed of the cluster's clock. Clicking a dot
- * opens its connection.
+ * In the topology diagram, moves a dot along the route of each new connection to a Service, at the speed of
+ * the cluster's clock. Clicking a dot opens its connection.
  */
 export class ConnectionDots {
   readonly #parent: HTMLElement;

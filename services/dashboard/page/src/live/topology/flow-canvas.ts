@@ -1,4 +1,4 @@
-// Draws the links of the topology diagram on a canvas, and animates messages as "sparks": short lines that
+// Draws the links of the topology diagram on a canvas, and animates messages as particles: short lines that
 // travel along a link.
 
 import { bottomOf } from '../../model/boxes.js';
@@ -9,19 +9,21 @@ import { linkKey } from '../../model/rates.js';
 import { routeOf } from '../../model/routes.js';
 import { buildTrack, moveAlong, type Track } from '../../model/track.js';
 
-/** Limit of visible sparks. Additional messages make sparks wider instead. */
+/** The maximum number of visible particles. Additional messages make particles wider instead. */
 const sparksMax = 1_200;
+/** A flow is the reported count of one kind of message between two components. */
 const sparksPerFlow = 3;
 /**
- * The server reports message counts at this interval. The start times of a report's sparks are staggered over
- * the interval.
+ * The server reports message counts at this interval. The start times of a report's particles are staggered
+ * over the interval.
  */
 const staggerMs = 100;
 const pixelsPerMs = 0.42;
 const flightMsMin = 260;
 const sparkLength = 6;
-/** The widths of sparks that stand for one message, up to four messages, and more. */
+/** The widths of particles that stand for one message, up to four messages, and more. */
 const sparkWidths = [4, 5, 6.4] as const;
+/** How far a particle is shifted to the right of its link, in pixels. */
 const laneOffset = 0.8;
 const lineWidth = 1.3;
 /** If frames are further apart than this, the machine is busy, and only every second one is drawn. */
@@ -70,7 +72,7 @@ export class FlowCanvas {
   readonly #canvas: HTMLCanvasElement;
   readonly #context: CanvasRenderingContext2D;
   readonly #clock: SparkClock;
-  /** If the user prefers reduced motion, there are no sparks. */
+  /** If the user prefers reduced motion, there are no particles. */
   readonly #reducedMotion: boolean;
   #layout: Layout | undefined;
   /** A fingerprint of the scale and the card positions. The canvas is reset only when this value changes. */
@@ -78,7 +80,7 @@ export class FlowCanvas {
   /** The geometry of each link, by link key. Computed when the link is first drawn. */
   #lines = new Map<string, Line>();
   #links: readonly DrawnLink[] = [];
-  /** The keys of `#links`. Messages on other links get no sparks. */
+  /** The keys of `#links`. Messages on other links get no particles. */
   #linkKeys: ReadonlySet<string> = new Set();
   #selectedKey = '';
   #hoveredKey = '';
@@ -151,7 +153,7 @@ export class FlowCanvas {
   }
 
   addFlows(flows: readonly Flow[]): void {
-    // Messages arrive during a pause only when the user steps. Clear the frozen sparks, because their
+    // Messages arrive during a pause only when the user steps. Clear the frozen particles, because their
     // messages have been delivered by then.
     if (this.#clock.isPaused()) this.#sparks = [];
     if (this.#reducedMotion || this.#clock.isPaused()) return;
@@ -178,6 +180,7 @@ export class FlowCanvas {
   linkAt(x: number, y: number): string | undefined {
     const [px, py] = [x / this.#scale, y / this.#scale];
     let nearestKey: string | undefined;
+    // A link counts as hit within 9 screen pixels.
     let nearestDistance = 9 / this.#scale;
     for (const { key } of this.#links)
       for (const point of this.#getLine(key)?.track.points ?? []) {
@@ -205,7 +208,7 @@ export class FlowCanvas {
     return line;
   }
 
-  /** Draws the next frame, and further ones while sparks move. */
+  /** Draws the next frame, and further ones while particles move. */
   #animate(): void {
     this.#frameId ??= requestAnimationFrame((nowMs) => {
       this.#frameId = undefined;

@@ -5,7 +5,7 @@ import { flowsError, observedFlows } from './pod-traffic-state.js';
 
 const rowsMax = 100;
 
-/** The connections that pods have open, stalled ones first. */
+/** Lists the open connections (flows) that were observed in the pods' sockets. Stalled flows come first. */
 export function FlowList() {
   const flows = observedFlows.value.toSorted((a, b) => Math.sign(b.stalled) - Math.sign(a.stalled));
   if (flowsError.value !== '')

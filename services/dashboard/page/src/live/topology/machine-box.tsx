@@ -19,6 +19,7 @@ export function MachineBox(props: {
   readonly box: Machine;
   readonly chart: Chart;
   readonly contents: BoxContents | undefined;
+  /** A text that is shown instead of the pods. */
   readonly placeholder: string | undefined;
   readonly kubeletState: Card['variant'];
   /**
@@ -33,6 +34,7 @@ export function MachineBox(props: {
   const isOtherNodesBox = box.name === otherNodes;
   const notReadyNodes = nodes.filter(({ ready }) => !ready).map(({ name }) => name);
   const isNotReady = nodes.length > 0 && notReadyNodes.length === nodes.length;
+  // The kubelet is down or not responding, but the Node has not been marked NotReady yet.
   const isStatusStale =
     !isOtherNodesBox && !isNotReady && (kubeletState === 'down' || kubeletState === 'silent');
   const drawnPods = useMemo(

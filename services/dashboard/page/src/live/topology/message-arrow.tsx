@@ -13,6 +13,7 @@ import { boxStyle } from './box-style.js';
 export function MessageArrow({ layout }: { readonly layout: Layout }) {
   const message = nextMessage.value;
   if (message === undefined) return null;
+  // Each component has a card in the diagram. All other senders and receivers share the client's card.
   const [senderCard, receiverCard] = [message.from, message.to].map((name) =>
     layout.places.get(parseInstanceName(name) === undefined ? clientName : name),
   );

@@ -18,6 +18,8 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
   const sortedNodes = nodes.toSorted(
     (a, b) => Number(a.ready && !isDown(a.name)) - Number(b.ready && !isDown(b.name)),
   );
+  // A pod's `tone` is its status category. Categories that are not listed here get -1, so unhealthy pods sort
+  // first.
   const healthRank = ({ tone }: Placement['pods'][number]) => ['ready', 'done'].indexOf(tone);
   return (
     <ul class="node-summary card" aria-label="Nodes and pods">

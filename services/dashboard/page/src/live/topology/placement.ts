@@ -29,11 +29,13 @@ export interface BoxContents {
 export interface Placement {
   contentsOf(box: string): BoxContents;
   boxOf(node: string): string;
+  /** The diagram parts to draw, such as `pods` or `services`. Undefined means all parts. */
   readonly show: Scene['show'];
   readonly rows: readonly Row[];
   readonly pods: readonly PodCell[];
   /** There are more rows or pods than the diagram can show. */
   readonly isTruncated: boolean;
+  /** Whether the diagram needs the shared box for nodes that have no box of their own. */
   readonly hasOtherNodes: boolean;
   /** Nodes that get a separate box although their kubelet is not run by kubelab. */
   readonly foreignNodes: readonly string[];
@@ -54,8 +56,8 @@ const slicesWithoutSelector = {
 const emptyBox: BoxContents = { nodes: [], pods: [] };
 
 /**
- * Watches nodes, pods, Services and Ingresses while the topology is shown. `componentNames` are the component
- * names.
+ * Watches nodes, pods, Services and Ingresses while the topology is shown. A node gets its own box in the
+ * diagram if its name is in `componentNames`.
  */
 export function usePlacement(
   componentNames: readonly string[],
@@ -86,6 +88,7 @@ export function usePlacement(
   return useMemo(() => {
     const contentsByBox = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
     const foreignNodes = foreignNodesOf(nodes, componentNames);
+    // The empty name collects the unscheduled pods.
     const boxNames = new Set(['', ...componentNames, ...foreignNodes]);
     const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodes);
     const contentsForNode = (node: string) => {

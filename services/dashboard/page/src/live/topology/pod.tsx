@@ -9,7 +9,10 @@ import { boxStyle } from './box-style.js';
 import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 
-/** A link to a pod, with the colour of its state. */
+/**
+ * Draws a pod in the topology diagram as a link. `variant` sets the level of detail, and the pod's `tone`
+ * (its status category) sets the colour.
+ */
 export function Pod(props: {
   readonly pod: PodCell;
   readonly variant: PodVariant;

@@ -2,8 +2,8 @@ import { signal } from '@preact/signals';
 import type { Scene } from '../../model/scene.js';
 
 /**
- * Which parts of the topology diagram are shown and highlighted. An open chapter, lab or exercise sets this
- * signal. `{}` shows everything.
+ * A scene lists the parts of the topology diagram that are shown and highlighted. The open guide (a tutorial
+ * chapter, lab or exercise) sets this signal. `{}` shows everything.
  */
 export const scene = signal<Scene>({});
 

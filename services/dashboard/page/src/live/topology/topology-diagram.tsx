@@ -20,14 +20,21 @@ import type { Placement } from './placement.js';
 import { useChart } from './use-chart.js';
 
 interface TopologyDiagramProps {
-  /** The components. The layout is computed again whenever the identity of this array changes. */
+  /**
+   * The names of the components to draw. The layout is computed again whenever the identity of this array
+   * changes.
+   */
   readonly componentNames: readonly string[];
   readonly states: readonly ComponentReport[];
+  /** The Raft state of each etcd member. */
   readonly members: readonly MemberSnapshot[];
   /** Undefined in a recording, which has no nodes and pods. */
   readonly placement: Placement | undefined;
   readonly faults: Parameters<typeof findBrokenLinks>[0];
-  /** Calls the listener with each flow, until the returned function is called. */
+  /**
+   * Subscribes to flows, which are counts of the messages that one component sent to another. Returns a
+   * function that unsubscribes.
+   */
   readonly onFlow: (listener: (flows: readonly Flow[]) => void) => () => void;
   readonly links: readonly LinkRate[];
   readonly hiddenGroups: ReadonlySet<MessageGroup>;
@@ -38,6 +45,7 @@ interface TopologyDiagramProps {
 /** Below this scale, the smallest labels get a larger font. */
 const smallScale = 0.8;
 
+/** The clock for the dots that move along the links to represent messages. */
 const liveClock: SparkClock = { nowMs: animationNowMs, isPaused: () => clockSpeed.peek() === 0 };
 const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: () => false };
 
@@ -80,6 +88,7 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
   useLayoutEffect(() => {
     if (layout !== undefined) flowCanvas.current?.setLayout(layout, scale);
   }, [layout, scale]);
+  // The names are joined into a string, so that the effect below can compare them by value.
   const downNames = props.states
     .filter(({ state }) => state !== 'running' && state !== 'starting')
     .map(({ name }) => name)

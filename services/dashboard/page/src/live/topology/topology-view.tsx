@@ -57,11 +57,13 @@ export default function TopologyView() {
   const hiddenGroups = useSignal<ReadonlySet<MessageGroup>>(new Set());
   useEffect(subscribeToChaos, []);
   useCapture();
+  // Joining and splitting the names keeps the array's identity stable until a name changes.
   const joinedNames = useComputed(() => components.value.map(({ name }) => name).join()).value;
   const componentNames = useMemo(() => (joinedNames === '' ? [] : joinedNames.split(',')), [joinedNames]);
   const links = useLinks(componentNames);
   const members = useMemo(() => raftHistory.membersAt(Number.POSITIVE_INFINITY), [raftChangeCount.value]);
   const { query } = route.value;
+  // An open guide (a tutorial chapter, lab or exercise) can limit the diagram to certain parts.
   const guideParts = scene.value.show;
   const show = guideParts ?? (query.get('show') === 'application' ? applicationParts : undefined);
   const placement = usePlacement(componentNames, show, guideParts ? '' : (query.get('filter') ?? ''));

@@ -15,7 +15,10 @@ const markVisibleMs = 30_000;
 const linesMax = 300;
 const cachedRoutesMax = 2_000;
 
-/** Draws the recent connections: lines, moving dots, and a mark where a connection has failed. */
+/**
+ * Draws the recent connections to Services on the topology diagram: lines, moving dots, and a mark where a
+ * connection has failed.
+ */
 export function TrafficLayer(props: {
   readonly chart: Chart;
   readonly selected: string;

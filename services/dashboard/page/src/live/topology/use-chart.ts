@@ -23,6 +23,7 @@ export function useChart(
     () => rows?.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false)),
     [placement],
   );
+  // The diagram shows external clients only if some row has a Service or an Ingress.
   const hasVisitors = rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
   const contents = { names: componentNames, show, rows: rowSizes, hasVisitors, hasOtherNodes, foreignNodes };
   const scaledLayout = useMemo(

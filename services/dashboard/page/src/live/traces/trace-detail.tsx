@@ -23,6 +23,7 @@ import { SequenceDiagram } from './sequence-diagram.js';
 interface TraceResponse {
   readonly spans: readonly SpanRecord[];
   readonly roots: readonly TraceNode[];
+  /** The subtrees whose parent span is missing. */
   readonly orphans: readonly TraceNode[];
   /** The components that did not respond, whose spans are missing. */
   readonly silent: readonly string[];
@@ -96,6 +97,8 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const detailLevel = detailLevels.find(({ id }) => id === query.get('show')) ?? detailLevels[0];
   const spans = trace.value?.spans ?? [];
   const startMs = Math.min(...spans.map((span) => span.startMs));
+  // The time axis ends at the first long pause in the trace, so that much later spans do not compress the
+  // earlier spans.
   const endMs = endOfFirstBurst(spans);
   const laterSpanCount = spans.filter((span) => span.startMs > endMs).length;
   const topLevelNodes = [...(trace.value?.roots ?? []), ...(trace.value?.orphans ?? [])];

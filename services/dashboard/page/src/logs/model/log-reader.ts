@@ -35,6 +35,7 @@ export class LogReader {
   async readHistogram(nowMs: number): Promise<void> {
     const { sinceMs, untilMs = nowMs } = this.#filter;
     const countSince = async (fromMs: number) => {
+      // The period is long enough to give each bucket at least 1 ms.
       const period = {
         sinceMs: Math.max(0, Math.floor(Math.min(fromMs, untilMs - targetBucketCount))),
         untilMs,

@@ -5,11 +5,11 @@ const textFields = ['component', ...podFields, 'grep', 'traceId'] as const;
 const timeFields = ['sinceMs', 'untilMs'] as const;
 
 /**
- * The filters of the dashboard's Logs view. The URL's query uses the same names:
- * `#/logs?namespace=default&pod=web-1`.
+ * The filters of the dashboard's Logs view. The `of` filter selects pod logs or component logs. The URL's
+ * query uses the same names: `#/logs?namespace=default&pod=web-1`.
  */
 export interface LogViewState extends LogFilter {
-  /** If absent, the view follows the log unless the period has an end. */
+  /** Stops polling for new lines. Polling also stops if `untilMs` is set. */
   readonly paused?: true | undefined;
 }
 

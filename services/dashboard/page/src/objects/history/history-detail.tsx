@@ -33,6 +33,7 @@ async function loadStateAt(
   { revision, isExact }: { readonly revision: number; readonly isExact: boolean },
   signal: AbortSignal,
 ): Promise<ObjectState | undefined> {
+  // Callers pass revision 0 for the time before the object was created.
   if (revision === 0) return {};
   const body = { group, resource, namespace, name, revision };
   const historyState = await queryHistory<ObjectAtRevision>('object', body, signal);

@@ -102,6 +102,7 @@ function Histogram({
 }) {
   const bars = useMemo(() => buildBars(changes, barCount), [changes]);
   const highestCount = Math.max(...bars.map(({ created, updated, deleted }) => created + updated + deleted));
+  // The slice removes the milliseconds.
   const formatTimeAt = (index: number) =>
     formatDateTime(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
   return (
@@ -215,6 +216,7 @@ export function ChangeTable(props: {
 
 /** Links to the trace of a change. Only sampled traces have spans. */
 export function TraceLink({ change }: { readonly change: Change }) {
+  // `trace` is a W3C traceparent. The lowest bit of its flags means that the trace was sampled.
   const [, traceId, , flags = '00'] = change.trace?.split('-') ?? [];
   if (traceId === undefined) return <span class="o-faint">No trace</span>;
   if (Number.parseInt(flags, 16) % 2 === 0)

@@ -109,6 +109,7 @@ function storedGroup({ group }: { readonly group: string }): string {
 function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   const { page, error } = useChanges(scope);
   const { query } = route.value;
+  // In the URL, `at` is the selected revision and `from` is the revision to compare it with. 0 means unset.
   const requestedRevision = Number(query.get('at') ?? 0);
   const pinnedRevision = Number(query.get('from') ?? 0);
   if (error !== undefined && page === undefined) return <ErrorNotice error={error} subject="The history" />;

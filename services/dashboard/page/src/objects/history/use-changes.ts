@@ -5,7 +5,7 @@ import { poll } from '../clock.js';
 import { mergeChanges } from '../model/history.js';
 
 const refreshMs = 2_000;
-/** Limit of changes that the dashboard stores. */
+/** The dashboard stores at most this many changes. */
 const changesMax = 2_000;
 
 /**
@@ -30,6 +30,7 @@ export function useChanges(query: ChangeQuery) {
           response.changes,
           Number.POSITIVE_INFINITY,
         );
+        // `more` is the number of matching changes that a list leaves out.
         const omittedCount =
           (loadedPage?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
         loadedPage = { ...response, changes: mergedChanges.slice(-changesMax), more: omittedCount };

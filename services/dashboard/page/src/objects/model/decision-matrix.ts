@@ -18,6 +18,7 @@ export interface Decision {
   /** The number of nodes that were evaluated. */
   readonly looked: number;
   readonly feasible: number;
+  /** The nodes that filter plugins rejected, grouped by plugin and reasons. */
   readonly refused: readonly {
     readonly plugin: string;
     readonly reasons: readonly string[];

@@ -7,7 +7,10 @@ import type { Change, ObjectLocation } from '@kubelab/history/changes';
 import { clockText } from '../../model/format.js';
 import { splitWords } from './table.js';
 
-/** Adds the changes of a poll to earlier ones, without duplicates and in order. Keeps the newest `max`. */
+/**
+ * Adds the changes of a poll to earlier ones, without duplicates and in order. Keeps the newest `changesMax`
+ * changes.
+ */
 export function mergeChanges(
   existingChanges: readonly Change[],
   newChanges: readonly Change[],

@@ -1,4 +1,7 @@
-/** A line of a diff: unchanged, removed or added. Line numbers in the old and the new text start at 1. */
+/**
+ * A line of a diff: unchanged, removed or added. `before` and `after` are its line numbers in the old and the
+ * new text, starting at 1.
+ */
 export interface DiffLine {
   readonly kind: 'same' | 'removed' | 'added';
   readonly text: string;

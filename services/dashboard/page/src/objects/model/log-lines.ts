@@ -1,4 +1,4 @@
-/** Limit of stored lines. The oldest are dropped. */
+/** The dashboard stores at most this many log lines, and drops the oldest. */
 export const linesMax = 10_000;
 /** The number of earlier lines that are requested at the beginning. */
 const tailLines = 2_000;
@@ -12,8 +12,8 @@ export interface LogLine {
 }
 
 /**
- * Splits a container's log into lines. Chunks of the stream may end anywhere. Keeps the newest `max` lines
- * and counts the dropped ones.
+ * Splits a container's log into lines. Chunks of the stream may end anywhere. Keeps the newest `capacity`
+ * lines and counts the dropped ones.
  *
  * Every line is requested with its time (`timestamps=true`), whether the time is shown or not. After a stream
  * ends or breaks, the next one starts at the time of the last line, and the repeated lines are skipped. Lines
@@ -38,8 +38,8 @@ export class LogLines {
   get nextQuery(): { readonly sinceTime?: string; readonly tailLines?: number } {
     const { time: sinceTime, lines } = this.#latestTimestamp;
     if (lines === 0) return { tailLines };
-    // All lines were written at the same time, and there may have been more than requested. Limit the next
-    // request too, so that no older ones appear.
+    // If all received lines share one timestamp, `sinceTime` alone could also return older lines with that
+    // timestamp, so `tailLines` is sent again.
     return lines === this.#totalCount && lines >= tailLines ? { sinceTime, tailLines } : { sinceTime };
   }
 

@@ -83,7 +83,7 @@ function parseAmounts(resources: Readonly<Record<string, string>> | undefined): 
   return { cpu: quantityValue(resources?.cpu), memoryBytes: quantityValue(resources?.memory) };
 }
 
-/** A node with its pods. Terminated pods have no requests. */
+/** A node with its pods. The totals exclude completed and evicted pods. */
 export interface NodeLoad {
   readonly node: NodeCard;
   readonly pods: readonly PodCell[];

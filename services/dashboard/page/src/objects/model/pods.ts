@@ -4,9 +4,7 @@ import { quantityValue } from '@kubelab/api/quantity';
 /** A pod's simplified state, which determines its colour in the dashboard. */
 export type PodTone = 'ready' | 'starting' | 'pending' | 'failed' | 'done' | 'deleting';
 
-/**
- * The data that views of workloads and nodes store per pod. The rest of the object is dropped to save memory.
- */
+/** The fields of a pod that the dashboard's views need. The rest of the object is dropped to save memory. */
 export interface PodCell {
   /** `NAMESPACE/NAME` */
   readonly key: string;

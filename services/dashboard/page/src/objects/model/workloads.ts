@@ -4,7 +4,10 @@ import type { PodCell } from './pods.js';
 
 export type WorkloadKind = 'Deployment' | 'StatefulSet' | 'DaemonSet' | 'Job';
 
-/** The data that the view of workloads stores per workload. Numbers that a kind does not have are 0. */
+/**
+ * The fields of a workload that the dashboard's Workloads view needs. Counts that a kind does not have are 0.
+ * For a Job, `updated` and `available` count the succeeded pods.
+ */
 export interface Workload {
   /** `Deployment/NAMESPACE/NAME` */
   readonly key: string;
@@ -225,7 +228,7 @@ function jobProgress(
   );
 }
 
-/** The data that the view of workloads stores per ReplicaSet. */
+/** The fields of a ReplicaSet that the Workloads view needs. */
 export interface ReplicaSetCard {
   readonly key: string;
   readonly namespace: string;

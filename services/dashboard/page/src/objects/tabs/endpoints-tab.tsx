@@ -37,6 +37,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
     rows.filter(({ state }) => state === 'ready'),
     rows.filter(({ state }) => state !== 'ready'),
   ];
+  // For each recent connection to this Service, the list names the endpoint that accepted the connection.
   const connectedEndpoints = connections.value
     .filter((connection) => connection.service === `${namespace}/${name}`)
     .map((connection) => lastHop(connection).attempts.find(({ result }) => result === 'connected')?.name);

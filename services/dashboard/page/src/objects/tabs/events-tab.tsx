@@ -16,7 +16,7 @@ interface EventLine {
   readonly source: string;
   readonly count: number;
   readonly lastMs: number;
-  /** The Event has expired in the API, and comes from history-0. */
+  /** The Event has expired in the API, and comes from kubelab's history service. */
   readonly isExpired?: boolean;
 }
 

@@ -59,6 +59,7 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
 
 function Claim(props: { readonly chain: ClaimChain; readonly namespace: string; readonly node: string }) {
   const { name, volume, attachments } = props.chain;
+  // A claim is shown as a warning while the pod has to wait for it.
   const { text, isAwaited } = claimState(props.chain, props.node);
   return (
     <li class={isAwaited ? 'pod-finding-warn' : 'pod-finding-good'}>

@@ -5,7 +5,7 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import { type MetricName, metricNames, type Unit, type UsageResponse } from '@kubelab/history/usage';
 import type { Period, UsageViewState } from './view-state.js';
 
-/** At most this many incidents and this many rollouts are marked: the latest ones. */
+/** At most this many incidents and this many rollouts are marked, preferring the latest. */
 const marksMax = 50;
 
 export interface Line {

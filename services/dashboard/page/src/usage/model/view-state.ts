@@ -43,6 +43,7 @@ export interface UsageViewState {
   readonly workload: string;
   readonly pod: string;
   readonly component: string;
+  /** Whether each series is a pod, a workload or a namespace. */
   readonly by: PodGrouping;
   /** The metric by which the top ten pods are chosen. */
   readonly top: MetricName;

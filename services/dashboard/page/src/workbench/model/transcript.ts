@@ -16,6 +16,7 @@ export interface CommandRun {
   readonly output: readonly Output[];
   /** Set while a command such as `kubectl edit` waits for the user to edit this text. */
   readonly edit?: { readonly name: string; readonly text: string } | undefined;
+  /** Whether the command is waiting for standard input. */
   readonly isReading?: boolean;
   /** The exit code. Undefined while the command runs. */
   readonly exitCode?: number;

@@ -22,6 +22,7 @@ export function readCgroupDetails(version: 1 | 2, read: ReadCgroupFile): Promise
   return version === 1 ? readV1Details(read) : readV2Details(read);
 }
 
+/** In cgroup v1, `cpuacct.stat` counts ticks of 1/100 s, and `throttled_time` is in nanoseconds. */
 async function readV1Details(read: ReadCgroupFile): Promise<ContainerDetails> {
   const cpuTicksOf = await readKeyValues(read, 'cpuacct.stat');
   const cpuStatOf = await readKeyValues(read, 'cpu.stat');

@@ -108,7 +108,10 @@ export class Cgroups {
     return new Cgroups(roots, options, { version: 2, cpuLimitProblem, controlsDevices: true });
   }
 
-  /** Returns the container's groups. A process joins them by writing its pid into their `cgroup.procs`. */
+  /**
+   * Returns the container's cgroup directories, one per hierarchy. A process joins them by writing its pid
+   * into their `cgroup.procs`.
+   */
   directories(pod: string, container: string): string[] {
     return this.#roots.map((root) => `${root}/${this.#name}/${pod}/${container}`);
   }
@@ -118,7 +121,7 @@ export class Cgroups {
     return `${this.#parent}/${this.#name}/${pod}/${container}`;
   }
 
-  /** Returns the container's groups by the mount points of their hierarchies. */
+  /** Maps each hierarchy's mount point to the container's cgroup directory in that hierarchy. */
   async mounts(pod: string, container: string): Promise<Record<string, string>> {
     const path = this.path(pod, container);
     const containerCgroups = this.directories(pod, container).map((folder) => [

@@ -97,6 +97,10 @@ async function planHostParts(
   });
 }
 
+/**
+ * Tries an overlay mount. Returns the extra mount options that it needs, or undefined if overlayfs does not
+ * work here.
+ */
 async function tryOverlay(world: World, launcher: Launcher, scratch: string): Promise<string | undefined> {
   // In a user namespace, overlayfs needs its attributes in `user.*` to delete a folder of a lower layer.
   const options = isInUserNamespace() ? ',userxattr' : '';
@@ -112,8 +116,8 @@ async function tryOverlay(world: World, launcher: Launcher, scratch: string): Pr
 }
 
 /**
- * Finds what other users may not read: files and folders in `configuration`, such as /etc/shadow and servers'
- * keys, and folders in `programs`. The paths in `neededPaths` stay visible.
+ * Finds the paths that are not world-readable: files and folders in `configuration`, such as /etc/shadow and
+ * servers' keys, and folders in `programs`. The paths in `neededPaths` stay visible.
  */
 export async function findPrivateFiles(
   world: World,

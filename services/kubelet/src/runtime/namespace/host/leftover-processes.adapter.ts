@@ -6,8 +6,8 @@ import { rootfsMark } from '../rootfs.js';
 const scansMax = 20;
 
 /**
- * Kills every process whose root directory is that of the container in this folder. Such processes can
- * outlive the container's first process if the container shares its pid namespace.
+ * Kills every process that runs in the container's root filesystem. `directory` is the container's state
+ * folder. Such processes can outlive the container's first process if the container shares its pid namespace.
  */
 export async function killContainerProcesses(directory: string): Promise<void> {
   // This string identifies the container's root mount in mountinfo. Drop its last path segment, so that

@@ -18,6 +18,7 @@ export async function protectCache(
   const protectedMounts = [...mounts];
   for (const folder of cachedFolders) {
     if (!(await disk.exists(folder))) continue;
+    // With the root '', symlinks are resolved in the host's file system.
     const cachePath = await resolveInRoot('', folder);
     steps.push({ type: 'bind', at: cachePath, source: cachePath }, { type: 'readOnly', at: cachePath });
     for (const [index, mount] of mounts.entries()) {

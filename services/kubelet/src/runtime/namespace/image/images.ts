@@ -50,7 +50,9 @@ export interface NamespaceImagesOptions {
   readonly nodePath: string;
   readonly architecture: string;
   readonly toolsDirectory: string;
-  /** See UnpackedImages. */
+  /**
+   * This node's name, set only if the other nodes that share the image store cannot see its data directory.
+   */
   readonly separateNode?: string | undefined;
 }
 

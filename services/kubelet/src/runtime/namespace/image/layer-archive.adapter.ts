@@ -6,8 +6,8 @@ import { decompress, isCompressed, recordProcessedBytes, TarError } from '@kubel
 export interface Layer {
   readonly blobPath: string;
   /**
-   * The digest of the stored blob. `diffId` is the digest of the archive in it, undefined if the image's
-   * configuration does not contain it.
+   * The digest of the stored blob. `diffId` is the digest of the uncompressed archive, or undefined if the
+   * image's configuration lists none.
    */
   readonly digest: string;
   readonly diffId: string | undefined;

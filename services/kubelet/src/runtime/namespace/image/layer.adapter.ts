@@ -78,6 +78,7 @@ export async function applyLayer(
   }
 }
 
+/** A parsed tar stream: each entry is followed by the chunks of its content. */
 type Entries = AsyncIterable<TarEntry | Buffer>;
 type ExtractTarget = Readonly<Record<'root' | 'digest' | 'toolsDirectory', string>>;
 
@@ -211,6 +212,7 @@ async function* filterArchive(entries: Entries): AsyncGenerator<Buffer> {
     if (isLarge) yield part;
     [batchedChunks, batchedBytes] = [[], 0];
   }
+  // Two zero-filled blocks of 512 bytes end a tar archive.
   yield Buffer.concat([...batchedChunks, Buffer.alloc(1024)]);
 }
 

@@ -102,7 +102,10 @@ export class UnpackedImages {
     return `${await this.#ensureTree(trees.reverse(), 0, options)}/rootfs`;
   }
 
-  /** Returns the folder of `trees[depth]`. Each tree is a list of layers, and builds on the next tree. */
+  /**
+   * Returns the folder of `trees[depth]`. `trees` lists ever shorter prefixes of the image's layers, so each
+   * tree is unpacked on top of the following one.
+   */
   async #ensureTree(
     trees: readonly (readonly Layer[])[],
     depth: number,

@@ -12,7 +12,7 @@ export interface Ipv6Network {
   readonly podCidr: string;
 }
 
-/** Idempotent. The node's interface must exist. */
+/** Adds the IPv6 gateway address to the node's interface, which must already exist. Idempotent. */
 export async function setUpIpv6(world: World, { name, podCidr }: Ipv6Network): Promise<void> {
   await runScriptFile(
     world,

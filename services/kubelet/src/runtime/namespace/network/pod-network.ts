@@ -15,8 +15,8 @@ export interface PodNetwork {
    */
   readonly serviceCidr: string;
   /**
-   * The range of all nodes' pods, if each node has a network of its own. Without it, such a node cannot tell
-   * pods from other networks, and its pods are never masqueraded.
+   * The pod CIDR of the whole cluster, for nodes that have their own network. If it is omitted, such a node
+   * cannot distinguish pod traffic from external traffic, and masquerades nothing.
    */
   readonly clusterCidr?: string | undefined;
   /** The range of the pods' IPv6 addresses, in a cluster with both families. */

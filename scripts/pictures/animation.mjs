@@ -13,7 +13,7 @@ import { root } from '../prepare.mjs';
 const outputPath = join(root, 'docs/images/failover.webp');
 const bytesMax = 1_000_000;
 const frameMsMin = 250;
-const sceneMsMax = 30_000;
+const recordingMsMax = 30_000;
 
 const frameFolder = mkdtempSync(join(tmpdir(), 'kubelab-film-'));
 const site = await serveSite();
@@ -33,14 +33,14 @@ try {
   await clickButton(/^Hide$/);
   await clickButton('Close the guide');
   await page.getByLabel('Speed').selectOption('0.1');
-  await recordScene((ms) => ms > 1_500);
+  await recordUntil((ms) => ms > 1_500);
   await clickButton('Kill the leader');
-  await recordScene((ms) => ms > 3_500);
+  await recordUntil((ms) => ms > 3_500);
   await page.locator('[data-component=node-1]').dispatchEvent('click');
   await clickButton('Kill the whole node');
   await clickButton('Close the details');
-  await recordScene(async () => (await readyPodUids()).some((uid) => !initialPodUids.includes(uid)));
-  await recordScene((ms) => ms > 3_000);
+  await recordUntil(async () => (await readyPodUids()).some((uid) => !initialPodUids.includes(uid)));
+  await recordUntil((ms) => ms > 3_000);
   execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frameArgs.flat(), '-o', outputPath]);
 } finally {
   await browser.close();
@@ -50,10 +50,10 @@ try {
 if (statSync(outputPath).size > bytesMax) throw new Error(`${outputPath} has more than ${bytesMax} bytes`);
 
 /** Adds frames until `isDone`, which receives the milliseconds recorded by this call, returns true. */
-async function recordScene(isDone) {
+async function recordUntil(isDone) {
   const startMs = await readClusterTimeMs();
   for (let nowMs = startMs; !(await isDone(nowMs - startMs)); ) {
-    if (nowMs - startMs > sceneMsMax) throw new Error(`a scene did not end within ${sceneMsMax} ms`);
+    if (nowMs - startMs > recordingMsMax) throw new Error(`a scene did not end within ${recordingMsMax} ms`);
     const path = join(frameFolder, `${frameArgs.length}.png`);
     // Crops out the time bar, because it would show the slow-motion speed.
     await page.screenshot({ path, clip: await page.locator('main').boundingBox() });

@@ -92,36 +92,36 @@ class ClusterFixture {
   }
 }
 
-const scene = await ClusterFixture.start(t);
-t.beforeEach(() => scene.waitUntilStable());
+const sharedFixture = await ClusterFixture.start(t);
+t.beforeEach(() => sharedFixture.waitUntilStable());
 
 t.test('a machine failure is detected within 7 s, and other nodes stay Ready', async (t) => {
-  scene.cluster.crash('node-1');
-  const seconds = await scene.secondsUntil(
+  sharedFixture.cluster.crash('node-1');
+  const seconds = await sharedFixture.secondsUntil(
     'node-1 is lost',
-    async () => (await scene.notReadyNodes()).length > 0,
+    async () => (await sharedFixture.notReadyNodes()).length > 0,
   );
   t.ok(seconds > 4 && seconds <= 7, `after ${seconds} s`);
-  t.strictSame(await scene.notReadyNodes(), ['node-1']);
-  scene.cluster.restart('node-1');
-  const recoverySeconds = await scene.secondsUntil(
+  t.strictSame(await sharedFixture.notReadyNodes(), ['node-1']);
+  sharedFixture.cluster.restart('node-1');
+  const recoverySeconds = await sharedFixture.secondsUntil(
     'node-1 is back',
-    async () => (await scene.notReadyNodes()).length === 0,
+    async () => (await sharedFixture.notReadyNodes()).length === 0,
   );
   t.ok(recoverySeconds < 2, `back after ${recoverySeconds} s`);
 });
 
 t.test('a kubelet that restarts within 3 s does not make its node NotReady', async (t) => {
   for (let round = 0; round < 3; round += 1) {
-    scene.cluster.crash('node-1');
-    await scene.advanceSeconds(3);
-    scene.cluster.restart('node-1');
-    await scene.assertNodesStayReady(t, 10);
+    sharedFixture.cluster.crash('node-1');
+    await sharedFixture.advanceSeconds(3);
+    sharedFixture.cluster.restart('node-1');
+    await sharedFixture.assertNodesStayReady(t, 10);
   }
 });
 
 t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) => {
-  const { simulation, cluster } = scene;
+  const { simulation, cluster } = sharedFixture;
   const setPartitioned = (blocked: boolean) => {
     for (const otherHost of cluster.hosts()) {
       simulation.network.setFaults('node-2', otherHost, { blocked });
@@ -134,50 +134,50 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
   ];
   for (const [description, injectFault, healFault] of faults) {
     injectFault();
-    const seconds = await scene.secondsUntil(
+    const seconds = await sharedFixture.secondsUntil(
       'node-2 is lost',
-      async () => (await scene.notReadyNodes()).length > 0,
+      async () => (await sharedFixture.notReadyNodes()).length > 0,
     );
     t.ok(seconds >= 30 && seconds <= 55, `${description}: after ${seconds} s`);
-    t.strictSame(await scene.notReadyNodes(), ['node-2']);
+    t.strictSame(await sharedFixture.notReadyNodes(), ['node-2']);
     healFault();
-    await scene.waitUntilStable();
+    await sharedFixture.waitUntilStable();
   }
 });
 
 t.test('controller managers that were paused for 100 s mark no node NotReady', async (t) => {
-  for (const name of managers) scene.simulation.pause(name);
-  await scene.advanceSeconds(100);
-  for (const name of managers) scene.simulation.resume(name);
-  await scene.assertNodesStayReady(t, 50);
+  for (const name of managers) sharedFixture.simulation.pause(name);
+  await sharedFixture.advanceSeconds(100);
+  for (const name of managers) sharedFixture.simulation.resume(name);
+  await sharedFixture.assertNodesStayReady(t, 50);
 });
 
 t.test('no node becomes NotReady after an etcd outage', async (t) => {
-  scene.cluster.crash('etcd-raft-0');
-  await scene.advanceSeconds(100);
-  scene.cluster.restart('etcd-raft-0');
-  await scene.secondsUntil('the cluster is ready again', () => scene.cluster.isReady());
-  await scene.assertNodesStayReady(t, 50);
+  sharedFixture.cluster.crash('etcd-raft-0');
+  await sharedFixture.advanceSeconds(100);
+  sharedFixture.cluster.restart('etcd-raft-0');
+  await sharedFixture.secondsUntil('the cluster is ready again', () => sharedFixture.cluster.isReady());
+  await sharedFixture.assertNodesStayReady(t, 50);
 });
 
 t.test('a crashed leader is replaced immediately, a paused leader within 20 s', async (t) => {
-  const firstLeader = scene.activeManager;
-  scene.cluster.crash(firstLeader);
-  const hasNewLeader = () => scene.activeManager !== '' && scene.activeManager !== firstLeader;
-  const failoverSeconds = await scene.secondsUntil('another instance leads', hasNewLeader);
+  const firstLeader = sharedFixture.activeManager;
+  sharedFixture.cluster.crash(firstLeader);
+  const hasNewLeader = () => sharedFixture.activeManager !== '' && sharedFixture.activeManager !== firstLeader;
+  const failoverSeconds = await sharedFixture.secondsUntil('another instance leads', hasNewLeader);
   t.ok(failoverSeconds < 1, `killed: after ${failoverSeconds} s`);
-  scene.cluster.restart(firstLeader);
-  await scene.advanceSeconds(20);
-  const secondLeader = scene.activeManager;
-  scene.simulation.pause(secondLeader);
-  const pausedSeconds = await scene.secondsUntil(
+  sharedFixture.cluster.restart(firstLeader);
+  await sharedFixture.advanceSeconds(20);
+  const secondLeader = sharedFixture.activeManager;
+  sharedFixture.simulation.pause(secondLeader);
+  const pausedSeconds = await sharedFixture.secondsUntil(
     'the standby leads',
-    () => scene.cluster.roleOf(firstLeader) === 'active',
+    () => sharedFixture.cluster.roleOf(firstLeader) === 'active',
   );
   t.ok(pausedSeconds > 10 && pausedSeconds <= 20, `paused: after ${pausedSeconds} s`);
-  scene.simulation.resume(secondLeader);
-  await scene.advanceSeconds(5);
-  t.not(scene.cluster.roleOf(secondLeader), 'active', 'the resumed leader steps down');
+  sharedFixture.simulation.resume(secondLeader);
+  await sharedFixture.advanceSeconds(5);
+  t.not(sharedFixture.cluster.roleOf(secondLeader), 'active', 'the resumed leader steps down');
 });
 
 t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {

@@ -20,12 +20,12 @@ const observableKinds =
 /** Compares the reports with everything that has happened since `fromMs`. */
 function assertReportsMatchEvents(
   t: Test,
-  scene: IncidentCluster,
+  fixture: IncidentCluster,
   incidents: readonly Incident[],
   fromMs: number,
   toleranceMs = observerDelayMs,
 ): void {
-  const observedEvents = scene.observedEvents.filter(({ timeMs }) => timeMs >= fromMs);
+  const observedEvents = fixture.observedEvents.filter(({ timeMs }) => timeMs >= fromMs);
   const steps = incidents.flatMap((incident) => incident.steps).filter(({ timeMs }) => timeMs >= fromMs);
   const matchesEvent = (step: IncidentStep, event: ObservedEvent) =>
     step.kind === event.kind &&
@@ -45,7 +45,7 @@ function assertReportsMatchEvents(
   // that event.
   const isReportable = (event: ObservedEvent) =>
     event.kind !== 'pod.notReady' ||
-    !scene.observedEvents.some(
+    !fixture.observedEvents.some(
       ({ kind, subject, timeMs }) =>
         kind === 'pod.evicted' && subject === event.subject && timeMs < event.timeMs,
     );
@@ -60,8 +60,8 @@ function assertReportsMatchEvents(
     [],
     'no step is missing',
   );
-  const actualElectionTimes = scene.cluster.store.electedAtMs
-    .map((ms) => scene.simulation.startMs + ms)
+  const actualElectionTimes = fixture.cluster.store.electedAtMs
+    .map((ms) => fixture.simulation.startMs + ms)
     .filter((ms) => ms >= fromMs);
   const reportedElectionTimes = new Set(
     steps.filter(({ kind }) => kind === 'raft.elected').map(({ timeMs }) => timeMs),
@@ -104,15 +104,15 @@ const evictionSteps = [
 /** Runs a fault, and returns the incidents that have begun since. */
 async function runFault(
   t: Test,
-  scene: IncidentCluster,
+  fixture: IncidentCluster,
   injectFault: () => Promise<void>,
   toleranceMs?: number,
 ): Promise<Incident[]> {
   // Times of steps are rounded.
-  const fromMs = scene.nowMs - 1;
+  const fromMs = fixture.nowMs - 1;
   await injectFault();
-  const incidents = await scene.fetchIncidents();
-  assertReportsMatchEvents(t, scene, incidents, fromMs, toleranceMs);
+  const incidents = await fixture.fetchIncidents();
+  assertReportsMatchEvents(t, fixture, incidents, fromMs, toleranceMs);
   // The start of a pause is estimated from the component's periodic ticks, so the reported time can be early.
   return incidents.filter(({ startMs }) => startMs >= fromMs - 1_000);
 }
@@ -130,17 +130,17 @@ function expectOneIncident(t: Test, incidents: readonly Incident[]): Incident {
 
 for (const seed of seeds)
   await t.test(`seed ${seed}`, async (t) => {
-    const scene = await IncidentCluster.start(seed);
-    const { cluster, simulation } = scene;
-    t.strictSame(await scene.fetchIncidents(), [], 'the start of a cluster and a rollout are not incidents');
+    const fixture = await IncidentCluster.start(seed);
+    const { cluster, simulation } = fixture;
+    t.strictSame(await fixture.fetchIncidents(), [], 'the start of a cluster and a rollout are not incidents');
 
     await t.test('the leader crashes', async (t) => {
       const leader = cluster.store.leader() ?? '';
       const incident = expectOneIncident(
         t,
-        await runFault(t, scene, async () => {
-          scene.crash(leader);
-          await scene.advanceSeconds(5);
+        await runFault(t, fixture, async () => {
+          fixture.crash(leader);
+          await fixture.advanceSeconds(5);
         }),
       );
       t.match(incident, {
@@ -156,13 +156,13 @@ for (const seed of seeds)
         'all causes are recorded',
       );
       t.strictSame(
-        await runFault(t, scene, async () => {
-          scene.restart(leader);
-          await scene.advanceSeconds(10);
+        await runFault(t, fixture, async () => {
+          fixture.restart(leader);
+          await fixture.advanceSeconds(10);
         }),
         [],
       );
-      t.match(await scene.fetchIncidents(), [
+      t.match(await fixture.fetchIncidents(), [
         { id: incident.id, state: 'resolved', recoveredMs: incident.recoveredMs },
       ]);
     });
@@ -171,11 +171,11 @@ for (const seed of seeds)
       const leader = cluster.store.leader() ?? '';
       const incident = expectOneIncident(
         t,
-        await runFault(t, scene, async () => {
+        await runFault(t, fixture, async () => {
           simulation.pause(leader);
-          await scene.advanceSeconds(9);
+          await fixture.advanceSeconds(9);
           simulation.resume(leader);
-          await scene.advanceSeconds(12);
+          await fixture.advanceSeconds(12);
         }),
       );
       t.match(incident, { title: `${leader} (the leader) stopped responding`, state: 'resolved' });
@@ -189,15 +189,15 @@ for (const seed of seeds)
     await t.test('a node crashes and recovers', async (t) => {
       const incident = expectOneIncident(
         t,
-        await runFault(t, scene, async () => {
-          scene.crash('node-1');
+        await runFault(t, fixture, async () => {
+          fixture.crash('node-1');
           cluster.machines.get('node-1')?.powerOff();
-          await scene.advanceSeconds(3);
-          t.match((await scene.fetchIncidents()).at(-1), {
+          await fixture.advanceSeconds(3);
+          t.match((await fixture.fetchIncidents()).at(-1), {
             state: 'ongoing',
             open: ['node-1 is down', 'node-1 still counts as Ready'],
           });
-          await scene.advanceSeconds(42);
+          await fixture.advanceSeconds(42);
         }),
       );
       t.equal(incident.state, 'recovered');
@@ -212,19 +212,19 @@ for (const seed of seeds)
       const traceIds = new Set(evictionSteps.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
       t.match([...traceIds], [/^[0-9a-f]{32}$/], 'the failover is traced');
       t.equal(traceIds.size, 1, 'the trace continues across timers');
-      await runFault(t, scene, async () => {
-        scene.restart('node-1');
-        await scene.advanceSeconds(15);
+      await runFault(t, fixture, async () => {
+        fixture.restart('node-1');
+        await fixture.advanceSeconds(15);
       });
-      t.equal((await scene.fetchIncidents()).at(-1)?.state, 'resolved');
+      t.equal((await fixture.fetchIncidents()).at(-1)?.state, 'resolved');
     });
 
     await t.test('history-0 is disconnected', async (t) => {
-      const incidents = await runFault(t, scene, async () => {
-        scene.isolate('history-0');
-        await scene.advanceSeconds(10);
+      const incidents = await runFault(t, fixture, async () => {
+        fixture.isolate('history-0');
+        await fixture.advanceSeconds(10);
         simulation.network.heal();
-        await scene.advanceSeconds(15);
+        await fixture.advanceSeconds(15);
       });
       t.match(expectOneIncident(t, incidents), {
         title: 'history-0 stopped responding',
@@ -234,19 +234,19 @@ for (const seed of seeds)
     });
 
     await t.test('a node is cut off, while history-0 and then the controller-manager crash', async (t) => {
-      const activeInstance = scene.leaderOf('controller-manager');
-      const incidents = await runFault(t, scene, async () => {
-        scene.isolate('node-2');
-        await scene.advanceSeconds(22);
-        scene.crash('history-0');
-        await scene.advanceSeconds(27);
-        scene.restart('history-0');
-        await scene.advanceSeconds(3);
-        scene.crash(activeInstance);
-        await scene.advanceSeconds(35);
+      const activeInstance = fixture.leaderOf('controller-manager');
+      const incidents = await runFault(t, fixture, async () => {
+        fixture.isolate('node-2');
+        await fixture.advanceSeconds(22);
+        fixture.crash('history-0');
+        await fixture.advanceSeconds(27);
+        fixture.restart('history-0');
+        await fixture.advanceSeconds(3);
+        fixture.crash(activeInstance);
+        await fixture.advanceSeconds(35);
         simulation.network.heal();
-        scene.restart(activeInstance);
-        await scene.advanceSeconds(20);
+        fixture.restart(activeInstance);
+        await fixture.advanceSeconds(20);
       });
       t.strictSame(
         incidents.map(({ title, state }) => `${title}: ${state}`),
@@ -277,14 +277,14 @@ for (const seed of seeds)
     });
 
     await t.test('the active scheduler is paused', async (t) => {
-      const activeInstance = scene.leaderOf('scheduler');
+      const activeInstance = fixture.leaderOf('scheduler');
       const incident = expectOneIncident(
         t,
-        await runFault(t, scene, async () => {
+        await runFault(t, fixture, async () => {
           simulation.pause(activeInstance);
-          await scene.advanceSeconds(22);
+          await fixture.advanceSeconds(22);
           simulation.resume(activeInstance);
-          await scene.advanceSeconds(10);
+          await fixture.advanceSeconds(10);
         }),
       );
       t.strictSame(mainStepKinds(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
@@ -292,7 +292,7 @@ for (const seed of seeds)
         setting: 'leaseDurationSeconds',
         value: '15 s',
       });
-      t.equal(findStep(incident, 'lease.acquired')?.instance, scene.leaderOf('scheduler'));
+      t.equal(findStep(incident, 'lease.acquired')?.instance, fixture.leaderOf('scheduler'));
       t.equal(findStep(incident, 'lease.lost')?.instance, activeInstance);
     });
 
@@ -300,12 +300,12 @@ for (const seed of seeds)
       const followers = cluster.store.members().filter((name) => name !== cluster.store.leader());
       const incident = expectOneIncident(
         t,
-        await runFault(t, scene, async () => {
-          for (const name of followers) scene.crash(name);
-          await scene.advanceSeconds(20);
-          t.match((await scene.fetchIncidents()).at(-1), { state: 'ongoing', recoveredMs: undefined });
-          for (const name of followers) scene.restart(name);
-          await scene.advanceSeconds(25);
+        await runFault(t, fixture, async () => {
+          for (const name of followers) fixture.crash(name);
+          await fixture.advanceSeconds(20);
+          t.match((await fixture.fetchIncidents()).at(-1), { state: 'ongoing', recoveredMs: undefined });
+          for (const name of followers) fixture.restart(name);
+          await fixture.advanceSeconds(25);
         }),
       );
       t.equal(incident.state, 'resolved');
@@ -317,12 +317,12 @@ for (const seed of seeds)
     await t.test('both apiservers crash', async (t) => {
       const incident = expectOneIncident(
         t,
-        await runFault(t, scene, async () => {
-          for (const name of ['apiserver-0', 'apiserver-1']) scene.crash(name);
-          await scene.advanceSeconds(3);
-          t.equal((await scene.fetchIncidents()).at(-1)?.state, 'ongoing');
-          for (const name of ['apiserver-0', 'apiserver-1']) scene.restart(name);
-          await scene.advanceSeconds(10);
+        await runFault(t, fixture, async () => {
+          for (const name of ['apiserver-0', 'apiserver-1']) fixture.crash(name);
+          await fixture.advanceSeconds(3);
+          t.equal((await fixture.fetchIncidents()).at(-1)?.state, 'ongoing');
+          for (const name of ['apiserver-0', 'apiserver-1']) fixture.restart(name);
+          await fixture.advanceSeconds(10);
         }),
       );
       t.match(incident, { title: /^apiserver-\d and apiserver-\d went down$/, state: 'resolved' });

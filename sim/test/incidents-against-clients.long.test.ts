@@ -66,7 +66,7 @@ await t.test('reports of a node crash and a paused leader match what clients obs
     ['failuresAsSuccesses', /^noFalseHealth/m],
     ['faultsShareStory', /^oneStory/m],
   ];
-  await trial.scene.advanceSeconds(10);
+  await trial.incidentCluster.advanceSeconds(10);
   t.strictSame(
     findMismatches(truth, await trial.replayIncidents(incidents, undefined)),
     [],

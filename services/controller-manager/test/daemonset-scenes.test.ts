@@ -1,4 +1,4 @@
-// Tests single decisions of the DaemonSet controller. A `Scene` runs the controller against fixed objects and
+// Tests single decisions of the DaemonSet controller. A `ControllerFixture` runs the controller against fixed objects and
 // records its writes.
 
 import type { Pod } from '@kubelab/api';
@@ -14,7 +14,7 @@ import {
   ownedBy,
   podInState,
   revisionLabels,
-  Scene,
+  ControllerFixture,
   workloadSpec,
 } from './scene.js';
 
@@ -27,10 +27,10 @@ function makeDaemonPod(name: string, state = 'Ready', metadata: Metadata = {}): 
 }
 
 /** Sets up the DaemonSet with the nodes a and b, and a node t that has a NoSchedule taint. */
-function createScene(spec: object, ...pods: Pod[]): Scene {
+function createFixture(spec: object, ...pods: Pod[]): ControllerFixture {
   const taintedNode = { ...baseObject('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
   const revisions = makeRevisions(daemonSet, 'old', 'unused', 'spare', 'new');
-  return new Scene(
+  return new ControllerFixture(
     daemonSetController,
     { ...daemonSet, spec: { ...workloadSpec, ...spec } },
     baseObject('Node', 'a'),
@@ -125,19 +125,19 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
 ];
 for (const [title, rollingUpdate, pods, expected] of cases)
   t.test(title, async (t) => {
-    const writes = await createScene({ updateStrategy: { rollingUpdate } }, ...pods).run();
+    const writes = await createFixture({ updateStrategy: { rollingUpdate } }, ...pods).run();
     t.equal(writes.join(' ').replaceAll('DELETE pods/', '').replaceAll('POST pods', 'create'), expected);
   });
 
 t.test('the status counts nodes, and revisions that pods still use are not pruned', async (t) => {
-  const scene = createScene(
+  const fixture = createFixture(
     { revisionHistoryLimit: 2 },
     oldPodOnA,
     makeDaemonPod('b-new', 'Running'),
     makeDaemonPod('t-new'),
   );
-  t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
-  t.strictSame(scene.status, {
+  t.strictSame(await fixture.run(), ['DELETE controllerrevisions/unused']);
+  t.strictSame(fixture.status, {
     desiredNumberScheduled: 2,
     currentNumberScheduled: 2,
     numberMisscheduled: 1,
@@ -147,31 +147,31 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
     numberUnavailable: 1,
     observedGeneration: 1,
   });
-  await scene.put({ ...baseObject('Node', 'a'), status: { phase: 'Running' } }).run();
-  t.equal(scene.status, undefined, 'a node status change triggers no reconciliation');
+  await fixture.put({ ...baseObject('Node', 'a'), status: { phase: 'Running' } }).run();
+  t.equal(fixture.status, undefined, 'a node status change triggers no reconciliation');
 });
 
 t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
   const failedPod = makeDaemonPod('a-new', 'Failed');
-  const scene = createScene({}, failedPod, newPodOnB);
+  const fixture = createFixture({}, failedPod, newPodOnB);
   const expectedDeletion = ['DELETE pods/a-new'];
   const failAgain = async (pod = failedPod) => {
-    await scene.remove(failedPod).run();
-    scene.put(pod);
+    await fixture.remove(failedPod).run();
+    fixture.put(pod);
   };
-  t.strictSame(await scene.run(), expectedDeletion);
+  t.strictSame(await fixture.run(), expectedDeletion);
   for (const waitMs of [1_000, 2_000, 4_000]) {
     await failAgain();
-    t.strictSame([await scene.run(waitMs - 100), await scene.run(110)], [[], expectedDeletion]);
+    t.strictSame([await fixture.run(waitMs - 100), await fixture.run(110)], [[], expectedDeletion]);
   }
   await failAgain(makeDaemonPod('a-new', 'Succeeded'));
-  t.strictSame(await scene.run(), expectedDeletion);
+  t.strictSame(await fixture.run(), expectedDeletion);
   await failAgain();
   t.strictSame(
-    await scene.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(),
+    await fixture.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(),
     expectedDeletion,
   );
-  t.match(scene.events, [
+  t.match(fixture.events, [
     /^FailedDaemonPod/,
     /^SuccessfulDelete/,
     /^SuccessfulCreate/,
@@ -212,13 +212,13 @@ t.test('a node with two pods is counted by its older pod, and the name breaks a 
     [-100, 1],
   ] as const) {
     const surgePod = makeDaemonPod('a-new', 'Running', { creationTimestamp: atSecond(createdAtSecond) });
-    const scene = createScene(
+    const fixture = createFixture(
       { updateStrategy: { rollingUpdate: surgeStrategy } },
       makeDaemonPod('a-old'),
       surgePod,
       makeDaemonPod('b-old'),
     );
-    await scene.run();
-    t.match(scene.status, { numberReady, numberUnavailable: 2 - numberReady });
+    await fixture.run();
+    t.match(fixture.status, { numberReady, numberUnavailable: 2 - numberReady });
   }
 });

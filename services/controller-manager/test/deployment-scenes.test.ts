@@ -1,4 +1,4 @@
-// Tests single decisions of the Deployment controller. A `Scene` runs the controller against fixed objects
+// Tests single decisions of the Deployment controller. A `ControllerFixture` runs the controller against fixed objects
 // and records its writes.
 
 import { apiError, type Deployment, type ReplicaSet } from '@kubelab/api';
@@ -15,8 +15,8 @@ import {
   type Metadata,
   ownedBy,
   podInState,
-  Scene,
-  sceneStartMs,
+  ControllerFixture,
+  testStartMs,
   templateWithImage,
   workloadSpec,
 } from './scene.js';
@@ -138,7 +138,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     return computeRolloutStatus(
       makeDeployment({ replicas: 3, ...spec }, status),
       sets,
-      sceneStartMs + seconds * 1000,
+      testStartMs + seconds * 1000,
     ).conditions?.find(({ type }) => type === 'Progressing');
   };
   // The default progress deadline is 600 seconds.
@@ -177,7 +177,7 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
       computeRolloutStatus(
         makeDeployment({ replicas: 4 }, { conditions: [completeCondition] }),
         { currentSet, oldSets: [] },
-        sceneStartMs,
+        testStartMs,
       ),
       {
         unavailableReplicas: 4 - availableReplicas,
@@ -197,7 +197,7 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
   ] as const) {
     const conditions = reason && [{ type: 'Progressing', status: 'Unknown', reason }];
     t.equal(
-      withInitialProgress(makeDeployment(spec, { conditions }), makeReplicaSet('new', 1, 1), sceneStartMs)
+      withInitialProgress(makeDeployment(spec, { conditions }), makeReplicaSet('new', 1, 1), testStartMs)
         .status?.conditions?.[0]?.reason,
       expected,
     );
@@ -235,7 +235,7 @@ t.test('the revision-history annotation and the ReplicaSet name are truncated to
 t.test('Recreate waits for running old pods, but not for failed or unrelated pods', async (t) => {
   const old = makeReplicaSet('old', 1, 0);
   const terminatingPod = podInState('Ready', 'last', { ...deletionMetadata, ...ownedBy(old) });
-  const scene = new Scene(
+  const fixture = new ControllerFixture(
     deploymentController,
     makeDeployment(recreateStrategy),
     old,
@@ -244,10 +244,10 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
     podInState('Failed', 'ended', ownedBy(old)),
     podInState('Ready', 'foreign'),
   );
-  t.strictSame([await scene.run(), await scene.remove(terminatingPod).run()], [[], ['POST replicasets']]);
-  t.hasStrict(scene.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
+  t.strictSame([await fixture.run(), await fixture.remove(terminatingPod).run()], [[], ['POST replicasets']]);
+  t.hasStrict(fixture.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
   t.strictSame(
-    await new Scene(deploymentController, makeDeployment(recreateStrategy), {
+    await new ControllerFixture(deploymentController, makeDeployment(recreateStrategy), {
       ...old,
       status: { replicas: 1 },
     }).run(),
@@ -266,23 +266,23 @@ t.test('the oldest revisions are deleted, if they are known to have no pods', as
     makeReplicaSet('new', 5, 1),
   ];
   const spec = { paused: true, revisionHistoryLimit: 1 };
-  t.strictSame(await new Scene(deploymentController, makeDeployment(spec), ...sets).run(), [
+  t.strictSame(await new ControllerFixture(deploymentController, makeDeployment(spec), ...sets).run(), [
     'DELETE replicasets/empty',
   ]);
   t.strictSame(
-    await new Scene(deploymentController, makeDeployment(spec, {}, deletionMetadata), ...sets).run(),
+    await new ControllerFixture(deploymentController, makeDeployment(spec, {}, deletionMetadata), ...sets).run(),
     [],
   );
 });
 
 t.test('a failed ReplicaSet creation records an Event; creating an empty set does not', async (t) => {
-  const scene = new Scene(deploymentController, makeDeployment({ replicas: 0 }));
-  scene.writeErrors.set('POST', apiError('Forbidden', 'quota'));
-  await scene.run();
-  t.hasStrict(scene.status, { conditions: [{ status: 'False', reason: 'ReplicaSetCreateError' }] });
-  scene.writeErrors.clear();
-  t.strictSame(await scene.run(10), ['POST replicasets']);
-  t.match(scene.events.join('\n'), /^ReplicaSetCreateError: .*quota$/);
+  const fixture = new ControllerFixture(deploymentController, makeDeployment({ replicas: 0 }));
+  fixture.writeErrors.set('POST', apiError('Forbidden', 'quota'));
+  await fixture.run();
+  t.hasStrict(fixture.status, { conditions: [{ status: 'False', reason: 'ReplicaSetCreateError' }] });
+  fixture.writeErrors.clear();
+  t.strictSame(await fixture.run(10), ['POST replicasets']);
+  t.match(fixture.events.join('\n'), /^ReplicaSetCreateError: .*quota$/);
 });
 
 t.test('an annotation rolls a Deployment back', async (t) => {
@@ -294,15 +294,15 @@ t.test('an annotation rolls a Deployment back', async (t) => {
     ['3', 'new', 'Unable to find'],
   ] as const) {
     const annotations = { 'deprecated.deployment.rollback.to': revision };
-    const scene = new Scene(
+    const fixture = new ControllerFixture(
       deploymentController,
       makeDeployment({ replicas: 0 }, {}, { annotations }),
       firstSet,
       latestSet,
     );
-    t.strictSame(await scene.run(), ['PUT deployments/web']);
-    t.match(scene.lastWrite('deployments/web'), { spec: { template: templateWithImage(image) } });
-    t.strictSame(scene.lastWrite('deployments/web')?.metadata.annotations, {});
-    t.match(scene.events, [event]);
+    t.strictSame(await fixture.run(), ['PUT deployments/web']);
+    t.match(fixture.lastWrite('deployments/web'), { spec: { template: templateWithImage(image) } });
+    t.strictSame(fixture.lastWrite('deployments/web')?.metadata.annotations, {});
+    t.match(fixture.events, [event]);
   }
 });

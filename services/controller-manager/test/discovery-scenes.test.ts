@@ -1,4 +1,4 @@
-// Tests how the namespace controller and the garbage collector handle an aggregated API. A `Scene` runs one
+// Tests how the namespace controller and the garbage collector handle an aggregated API. A `ControllerFixture` runs one
 // controller against fixed objects and records its writes.
 
 import type { KubeObject } from '@kubelab/api';
@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Controller } from '../src/controller.js';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
 import { namespaceController } from '../src/controllers/namespaces/namespace.js';
-import { baseObject, deletionMetadata, ownedBy, Scene } from './scene.js';
+import { baseObject, deletionMetadata, ownedBy, ControllerFixture } from './scene.js';
 
 const makeApiService = (status: string) => ({
   ...baseObject('APIService', 'v1.a.io'),
@@ -20,39 +20,39 @@ const widget = {
   kind: 'Widget',
 };
 
-function createScene(controller: Controller, object: KubeObject): Scene {
-  const scene = new Scene(controller, object, makeApiService('False'));
+function createFixture(controller: Controller, object: KubeObject): ControllerFixture {
+  const fixture = new ControllerFixture(controller, object, makeApiService('False'));
   const resources = [
     { name: 'widgets', kind: 'Widget', namespaced: true, verbs: ['list', 'watch', 'delete'] },
   ];
-  scene.responses.set('/apis/a.io/v1', { resources });
+  fixture.responses.set('/apis/a.io/v1', { resources });
   for (const path of ['widgets', 'namespaces/default/widgets'])
-    scene.responses.set(`/apis/a.io/v1/${path}`, { metadata: {}, items: [widget] });
-  return scene;
+    fixture.responses.set(`/apis/a.io/v1/${path}`, { metadata: {}, items: [widget] });
+  return fixture;
 }
 
 t.test("namespace deletion waits for an aggregated API, then deletes that API's objects", async (t) => {
-  const scene = createScene(namespaceController, {
+  const fixture = createFixture(namespaceController, {
     ...baseObject('Namespace', 'default', deletionMetadata),
     spec: { finalizers: ['kubernetes'] },
   });
-  t.strictSame(await scene.run(), ['PUT status']);
+  t.strictSame(await fixture.run(), ['PUT status']);
   const failureCondition = {
     type: 'NamespaceDeletionDiscoveryFailure',
     status: 'True',
     message: 'stale GroupVersion discovery: a.io/v1',
   };
-  t.match(scene.lastWrite('status'), { status: { conditions: [failureCondition] } });
-  t.strictSame(await scene.put(makeApiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
+  t.match(fixture.lastWrite('status'), { status: { conditions: [failureCondition] } });
+  t.strictSame(await fixture.put(makeApiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
 });
 
 t.test('garbage collection includes an aggregated API once that API is available', async (t) => {
-  const scene = createScene(
+  const fixture = createFixture(
     garbageCollector,
     baseObject('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),
   );
-  t.strictSame(await scene.run(), []);
-  t.strictSame((await scene.put(makeApiService('True')).run()).sort(), [
+  t.strictSame(await fixture.run(), []);
+  t.strictSame((await fixture.put(makeApiService('True')).run()).sort(), [
     'DELETE secrets/b',
     'DELETE widgets/a',
   ]);

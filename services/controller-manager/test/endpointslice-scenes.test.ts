@@ -1,11 +1,11 @@
-// Tests single decisions of the EndpointSlice controller. A `Scene` runs the controller against fixed objects
+// Tests single decisions of the EndpointSlice controller. A `ControllerFixture` runs the controller against fixed objects
 // and records its writes.
 
 import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
 import { type EndpointGroup, planSlices } from '../src/controllers/services/slices-plan.js';
-import { baseObject, deletionMetadata, labels, type Metadata, ownedBy, podInState, Scene } from './scene.js';
+import { baseObject, deletionMetadata, labels, type Metadata, ownedBy, podInState, ControllerFixture } from './scene.js';
 
 const service = { ...baseObject('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
 const node = baseObject('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });
@@ -66,33 +66,33 @@ t.test('a slice is reused only if the Service owns it and the type of address is
     [[makeSlice('s')], 'DELETE'],
     [[makeSlice('s', { ownerReferences: undefined })], ''],
   ] as const) {
-    const writes = await new Scene(endpointSliceController, node, podInState('Ready', 'x'), ...objects).run();
+    const writes = await new ControllerFixture(endpointSliceController, node, podInState('Ready', 'x'), ...objects).run();
     t.equal(writes.map((write) => write.split(' ')[0]).join(' '), expected);
   }
 });
 
 t.test('the controller waits up to two seconds for its last write to appear in the cache', async (t) => {
-  const scene = new Scene(endpointSliceController, service, node);
-  await scene.run();
+  const fixture = new ControllerFixture(endpointSliceController, service, node);
+  await fixture.run();
   t.strictSame(
-    [await scene.put(podInState('Ready', 'x')).run(1_900), await scene.run(100)],
+    [await fixture.put(podInState('Ready', 'x')).run(1_900), await fixture.run(100)],
     [[], ['POST endpointslices']],
   );
-  t.hasStrict(scene.lastWrite('POST'), { endpoints: [{ nodeName: 'a', zone: 'east' }] });
+  t.hasStrict(fixture.lastWrite('POST'), { endpoints: [{ nodeName: 'a', zone: 'east' }] });
 });
 
 t.test('a pod is left out and reported until its Node exists', async (t) => {
-  const scene = new Scene(
+  const fixture = new ControllerFixture(
     endpointSliceController,
     service,
     podInState('Ready', 'x'),
     podInState('Failed', 'ended'),
   );
-  await scene.run();
-  t.strictSame(scene.lastWrite('POST')?.endpoints, []);
-  t.match(scene.events, [/default\/web: skipping Pod x for Service default\/web: Node a Not Found$/]);
-  await scene.put(node).run(2_100);
-  t.hasStrict(scene.lastWrite('POST'), { endpoints: [{ targetRef: { name: 'x' } }] });
+  await fixture.run();
+  t.strictSame(fixture.lastWrite('POST')?.endpoints, []);
+  t.match(fixture.events, [/default\/web: skipping Pod x for Service default\/web: Node a Not Found$/]);
+  await fixture.put(node).run(2_100);
+  t.hasStrict(fixture.lastWrite('POST'), { endpoints: [{ targetRef: { name: 'x' } }] });
 });
 
 t.test('a refused write causes an Event, and a conflict does not', async (t) => {
@@ -101,15 +101,15 @@ t.test('a refused write causes an Event, and a conflict does not', async (t) => 
     [[makeSlice('s')], 'Forbidden', /failed to update s/],
     [[], 'Conflict', /^$/],
   ] as const) {
-    const scene = new Scene(endpointSliceController, service, ...slices);
-    for (const method of ['POST', 'PUT']) scene.writeErrors.set(method, apiError(reason, 'no'));
-    await scene.run();
-    t.match(scene.events.join(), expected);
+    const fixture = new ControllerFixture(endpointSliceController, service, ...slices);
+    for (const method of ['POST', 'PUT']) fixture.writeErrors.set(method, apiError(reason, 'no'));
+    await fixture.run();
+    t.match(fixture.events.join(), expected);
   }
 });
 
 t.test('each change of the ready endpoints is recorded with its likely cause', async (t) => {
-  const scene = new Scene(
+  const fixture = new ControllerFixture(
     endpointSliceController,
     service,
     node,
@@ -117,8 +117,8 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
     podInState('Running', 'y'),
     podInState('Ready', 'z'),
   );
-  await scene.run();
-  t.match(scene.steps, [
+  await fixture.run();
+  t.match(fixture.steps, [
     {
       kind: 'endpoint.removed',
       text: /^removes x from/,
@@ -131,7 +131,7 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
 
 t.test('publishNotReadyAddresses also publishes a pod without a Node', async (t) => {
   const spec = { publishNotReadyAddresses: true, ...service.spec };
-  const scene = new Scene(endpointSliceController, { ...service, spec }, podInState('Running', 'x'));
-  await scene.run();
-  t.hasStrict(scene.lastWrite('POST'), { endpoints: [{ conditions: { ready: true, serving: false } }] });
+  const fixture = new ControllerFixture(endpointSliceController, { ...service, spec }, podInState('Running', 'x'));
+  await fixture.run();
+  t.hasStrict(fixture.lastWrite('POST'), { endpoints: [{ conditions: { ready: true, serving: false } }] });
 });

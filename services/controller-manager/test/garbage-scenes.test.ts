@@ -1,10 +1,10 @@
-// Tests single decisions of the garbage collector. A `Scene` runs the controller against fixed objects and
+// Tests single decisions of the garbage collector. A `ControllerFixture` runs the controller against fixed objects and
 // records its writes.
 
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
-import { baseObject, deletionMetadata, type Metadata, ownedBy, Scene } from './scene.js';
+import { baseObject, deletionMetadata, type Metadata, ownedBy, ControllerFixture } from './scene.js';
 
 const makeSecret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
 const owner = makeSecret('owner');
@@ -75,20 +75,20 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
 ];
 for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {
-    const scene = new Scene(garbageCollector, makeSecret('x', metadata), ...otherObjects);
-    t.strictSame([...new Set(await scene.run())], policy === undefined ? [] : ['DELETE secrets/x']);
-    t.equal(scene.lastWrite('DELETE')?.propagationPolicy, policy);
+    const fixture = new ControllerFixture(garbageCollector, makeSecret('x', metadata), ...otherObjects);
+    t.strictSame([...new Set(await fixture.run())], policy === undefined ? [] : ['DELETE secrets/x']);
+    t.equal(fixture.lastWrite('DELETE')?.propagationPolicy, policy);
   });
 
 t.test('a foreground deletion deletes all dependents, but waits only for blocking ones', async (t) => {
-  const scene = new Scene(
+  const fixture = new ControllerFixture(
     garbageCollector,
     owner,
     makeSecret('loose', ownedBy(owner)),
     makeSecret('slow', { ...blockingReference, ...deletionMetadata }),
   );
-  await scene.run();
-  t.strictSame(await scene.put(foregroundDeletingOwner).run(), ['DELETE secrets/loose']);
-  t.strictSame(await scene.put(makeSecret('slow', deletionMetadata)).run(), ['PATCH secrets/owner']);
-  t.strictSame(scene.lastWrite('PATCH')?.metadata.finalizers, ['other']);
+  await fixture.run();
+  t.strictSame(await fixture.put(foregroundDeletingOwner).run(), ['DELETE secrets/loose']);
+  t.strictSame(await fixture.put(makeSecret('slow', deletionMetadata)).run(), ['PATCH secrets/owner']);
+  t.strictSame(fixture.lastWrite('PATCH')?.metadata.finalizers, ['other']);
 });

@@ -1,4 +1,4 @@
-// Tests single decisions of the Job controller. A `Scene` runs the controller against fixed objects and
+// Tests single decisions of the Job controller. A `ControllerFixture` runs the controller against fixed objects and
 // records its writes.
 
 import type { Job, Pod } from '@kubelab/api';
@@ -17,8 +17,8 @@ import {
   type Metadata,
   ownedBy,
   podInState,
-  Scene,
-  sceneStartMs,
+  ControllerFixture,
+  testStartMs,
   workloadSpec,
 } from './scene.js';
 
@@ -93,7 +93,7 @@ t.test('a Job fails or succeeds exactly when a limit or success criterion is rea
   ];
   t.strictSame(
     cases.map(
-      ([testJob, pods]) => decideOutcome(testJob, pods, countPods(testJob, pods), sceneStartMs)?.reason,
+      ([testJob, pods]) => decideOutcome(testJob, pods, countPods(testJob, pods), testStartMs)?.reason,
     ),
     cases.map(([, , reason]) => reason),
   );
@@ -163,7 +163,7 @@ t.test(
     const backoffSecondsAfter = (...finishedPods: Pod[]) => {
       const backoff = new Backoff();
       backoff.recordFinished(finishedPods);
-      return Math.max(0, backoff.endsAtMs - sceneStartMs) / 1000;
+      return Math.max(0, backoff.endsAtMs - testStartMs) / 1000;
     };
     const makeFailedPods = (count: number) =>
       Array.from({ length: count }, (_, number) => makePod('Failed', `x${number}`));
@@ -201,7 +201,7 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
       backoffLimitPerIndex: 2,
       ...policyForUnreadyPods(action),
     });
-    const times = { nowMs: sceneStartMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
+    const times = { nowMs: testStartMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
     const { podsToCreate, requeueAfterMs } = planPods(
       testJob,
       { active: [], terminating: [] },
@@ -230,14 +230,14 @@ t.test(
       [indexedSpec, 0],
       [indexedSpec, 3],
     ] as const) {
-      const scene = new Scene(
+      const fixture = new ControllerFixture(
         jobController,
         makeJob(spec),
         makePod('Ready', 'kept', indexMetadata(0)),
         makePod('Running', 'x', indexMetadata(index)),
       );
-      t.strictSame(await scene.run(), ['PATCH pods/x', 'DELETE pods/x']);
-      t.hasStrict(scene.status, { active: 1, ready: 1, terminating: 1, failed: 0 });
+      t.strictSame(await fixture.run(), ['PATCH pods/x', 'DELETE pods/x']);
+      t.hasStrict(fixture.status, { active: 1, ready: 1, terminating: 1, failed: 0 });
     }
   },
 );
@@ -248,21 +248,21 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
     ['Running', 1],
     ['Failed', 0],
   ] as const) {
-    const scene = new Scene(
+    const fixture = new ControllerFixture(
       jobController,
       expiredJob,
       makePod(state, 'x', { finalizers: [], ...deletionMetadata }),
     );
-    t.strictSame(await scene.run(), []);
-    t.hasStrict(scene.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
+    t.strictSame(await fixture.run(), []);
+    t.hasStrict(fixture.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
     // The Event about the failure is recorded only once no pod is terminating.
-    t.equal(scene.events.length, 1 - terminating);
+    t.equal(fixture.events.length, 1 - terminating);
   }
 });
 
 t.test("a Job is not reconciled while the cache lacks the controller's last status update", async (t) => {
-  const scene = new Scene(jobController, makeJob(), makePod('Succeeded'));
-  t.strictSame([await scene.run(), await scene.remove(makePod('Succeeded')).run()], [['PATCH pods/x'], []]);
+  const fixture = new ControllerFixture(jobController, makeJob(), makePod('Succeeded'));
+  t.strictSame([await fixture.run(), await fixture.remove(makePod('Succeeded')).run()], [['PATCH pods/x'], []]);
 });
 
 t.test('the finalizer is removed from pods that no running job will count', async (t) => {
@@ -274,16 +274,16 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
     foreign: ownedBy(baseObject('ReplicaSet', 'r')),
   };
   const pods = Object.entries(ownersByPodName).map(([name, metadata]) => makePod('Running', name, metadata));
-  const scene = new Scene(
+  const fixture = new ControllerFixture(
     jobController,
     finishedJob,
     podInState('Running', 'plain'),
     makePod('Failed', 'counted', { finalizers: [] }),
     ...pods,
   );
-  t.strictSame((await scene.run()).sort(), ['PATCH pods/earlier', 'PATCH pods/orphan', 'PATCH pods/own']);
+  t.strictSame((await fixture.run()).sort(), ['PATCH pods/earlier', 'PATCH pods/orphan', 'PATCH pods/own']);
   t.strictSame(
-    ['orphan', 'own'].map((name) => scene.lastWrite(name)?.metadata.resourceVersion !== undefined),
+    ['orphan', 'own'].map((name) => fixture.lastWrite(name)?.metadata.resourceVersion !== undefined),
     [true, false],
   );
 });
@@ -306,9 +306,9 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
 });
 
 t.test('the pods of a job without indexes have neither an index nor a hostname', async (t) => {
-  const scene = new Scene(jobController, makeJob());
-  await scene.run();
-  const createdPod = scene.lastWrite('POST pods');
+  const fixture = new ControllerFixture(jobController, makeJob());
+  await fixture.run();
+  const createdPod = fixture.lastWrite('POST pods');
   t.strictSame(
     [createdPod?.metadata.generateName, createdPod?.metadata.annotations, createdPod?.spec],
     ['work-', undefined, workloadSpec.template.spec],
@@ -327,5 +327,5 @@ t.test("an index's failed pod keeps its finalizer until its successor exists", a
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {
-  t.strictSame(await new Scene(jobController, makePod('Pending')).run(), ['PATCH pods/x']);
+  t.strictSame(await new ControllerFixture(jobController, makePod('Pending')).run(), ['PATCH pods/x']);
 });

@@ -20,7 +20,7 @@ import { controllers } from '../src/controllers/index.js';
 import { kindOfCrd } from '../src/custom-kinds.js';
 import * as kinds from '../src/kinds.js';
 import { type ClusterSetup, makePodTemplate, TestCluster } from './harness.js';
-import { baseObject, Scene } from './scene.js';
+import { baseObject, ControllerFixture } from './scene.js';
 
 const workload = { selector: { matchLabels: { app: 'web' } }, template: makePodTemplate({ app: 'web' }) };
 
@@ -189,11 +189,11 @@ t.test('a device taint evicts the device\'s pod when the toleration expires', as
 });
 
 t.test('a PodCertificateRequest is deleted after 15 minutes', async (t) => {
-  const scene = new Scene(
+  const fixture = new ControllerFixture(
     { ...podCertificateCleaner, feature: undefined },
     baseObject('PodCertificateRequest', 'a'),
   );
   // The request is already 100 s old when the test starts.
-  t.strictSame(await scene.run(799_000), []);
-  t.strictSame(await scene.run(2_000), ['DELETE podcertificaterequests/a']);
+  t.strictSame(await fixture.run(799_000), []);
+  t.strictSame(await fixture.run(2_000), ['DELETE podcertificaterequests/a']);
 });

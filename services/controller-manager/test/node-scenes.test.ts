@@ -1,4 +1,4 @@
-// Tests how node failures are detected and handled. A `Scene` runs the node lifecycle controller against
+// Tests how node failures are detected and handled. A `ControllerFixture` runs the node lifecycle controller against
 // fixed objects and records its writes.
 
 import { apiError, type Node } from '@kubelab/api';
@@ -9,7 +9,7 @@ import { evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
 import { NodeHeartbeats, resolveNodeTimeouts } from '../src/controllers/nodes/node-heartbeats.js';
 import { nodeLifecycleController } from '../src/controllers/nodes/node-lifecycle.js';
 import { computeTaints } from '../src/controllers/nodes/node-taints.js';
-import { atSecond, baseObject, podInState, Scene } from './scene.js';
+import { atSecond, baseObject, podInState, ControllerFixture } from './scene.js';
 
 const makeTaint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
 function makeNode(name: string, status = 'True', spec: Node['spec'] = {}, heartbeatAtSecond = 0): Node {
@@ -21,7 +21,7 @@ function makeNode(name: string, status = 'True', spec: Node['spec'] = {}, heartb
 }
 
 t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets an event', async (t) => {
-  const scene = new Scene(
+  const fixture = new ControllerFixture(
     nodeLifecycleController,
     makeNode('a'),
     makeNode('b'),
@@ -29,11 +29,11 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
     podInState('Running', 'y'),
   );
   const unrelatedLease = baseObject('Lease', 'a');
-  scene.writeErrors.set('PATCH pods', apiError('NotFound', 'gone'));
-  await scene.run(39_500);
-  t.strictSame(await scene.put(unrelatedLease, makeNode('a'), makeNode('b', 'True', {}, 39)).run(5_000), []);
-  t.strictSame(await scene.put(unrelatedLease).run(1_000), ['PATCH nodes/a']);
-  t.hasStrict(scene.status, {
+  fixture.writeErrors.set('PATCH pods', apiError('NotFound', 'gone'));
+  await fixture.run(39_500);
+  t.strictSame(await fixture.put(unrelatedLease, makeNode('a'), makeNode('b', 'True', {}, 39)).run(5_000), []);
+  t.strictSame(await fixture.put(unrelatedLease).run(1_000), ['PATCH nodes/a']);
+  t.hasStrict(fixture.status, {
     conditions: [
       { status: 'True' },
       { reason: 'NodeStatusUnknown' },
@@ -41,10 +41,10 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
     ],
   });
   t.strictSame(
-    ['x', 'y'].filter((name) => scene.lastWrite(`pods/${name}`)),
+    ['x', 'y'].filter((name) => fixture.lastWrite(`pods/${name}`)),
     ['x'],
   );
-  await scene
+  await fixture
     .put(
       makeNode(
         'a',
@@ -54,13 +54,13 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
       ),
     )
     .run();
-  await scene.remove(makeNode('b')).run();
+  await fixture.remove(makeNode('b')).run();
   t.equal(
-    scene.events.map((event) => event.split(':')[0]).join(),
+    fixture.events.map((event) => event.split(':')[0]).join(),
     'RegisteredNode,RegisteredNode,NodeNotReady,NodeNotReady,RemovingNode',
   );
   t.equal(
-    scene.steps.map(({ kind }) => kind).join(),
+    fixture.steps.map(({ kind }) => kind).join(),
     'node.lost,node.notReady,node.tainted,node.ready,node.removed',
   );
 });
@@ -68,12 +68,12 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
 t.test('at most one node is tainted NoExecute per ten seconds, and none if no node is Ready', async (t) => {
   const [noSchedule, noExecute] = [makeTaint('not-ready', 'NoSchedule'), makeTaint('not-ready', 'NoExecute')];
   const makeUnreadyNode = (name: string, taints = [noSchedule]) => makeNode(name, 'False', { taints });
-  const scene = new Scene(nodeLifecycleController, makeUnreadyNode('a'), makeUnreadyNode('b'), makeNode('c'));
-  t.strictSame(await scene.run(), ['PATCH nodes/a']);
-  scene.put(makeUnreadyNode('a', [noSchedule, noExecute]));
-  t.strictSame([await scene.run(9_900), await scene.run(200)], [[], ['PATCH nodes/b']]);
-  await scene.put(makeUnreadyNode('c')).run(1_000);
-  t.strictSame(scene.lastWrite('nodes/a')?.spec, { taints: [noSchedule] });
+  const fixture = new ControllerFixture(nodeLifecycleController, makeUnreadyNode('a'), makeUnreadyNode('b'), makeNode('c'));
+  t.strictSame(await fixture.run(), ['PATCH nodes/a']);
+  fixture.put(makeUnreadyNode('a', [noSchedule, noExecute]));
+  t.strictSame([await fixture.run(9_900), await fixture.run(200)], [[], ['PATCH nodes/b']]);
+  await fixture.put(makeUnreadyNode('c')).run(1_000);
+  t.strictSame(fixture.lastWrite('nodes/a')?.spec, { taints: [noSchedule] });
 });
 
 t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is small', async (t) => {
@@ -117,9 +117,9 @@ t.test('user-defined taints are preserved, and beta labels are synced with stabl
     'kubernetes.io/arch': 'arm',
     'beta.kubernetes.io/arch': 'arm',
   };
-  const scene = new Scene(nodeLifecycleController, baseObject('Node', 'a', { labels }));
-  await scene.run();
-  t.strictSame(scene.lastWrite('PATCH')?.metadata.labels, { 'beta.kubernetes.io/os': 'linux' });
+  const fixture = new ControllerFixture(nodeLifecycleController, baseObject('Node', 'a', { labels }));
+  await fixture.run();
+  t.strictSame(fixture.lastWrite('PATCH')?.metadata.labels, { 'beta.kubernetes.io/os': 'linux' });
 });
 
 function setUpHeartbeats({ isPortClosed = true } = {}) {

@@ -1,5 +1,5 @@
 // Tests behaviour common to all workload controllers, and which pod a ReplicaSet deletes on scale-down. A
-// `Scene` runs one controller in virtual time and records its writes without applying them.
+// `ControllerFixture` runs one controller in virtual time and records its writes without applying them.
 import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { jobController } from '../src/controllers/jobs/job.js';
@@ -15,7 +15,7 @@ import {
   ownedBy,
   podInState,
   revisionLabels,
-  Scene,
+  ControllerFixture,
   workloadSpec,
 } from './scene.js';
 
@@ -30,19 +30,19 @@ for (const [kind, controller, availableField] of [
     spec: { minReadySeconds: 5, ...workloadSpec },
   });
   const owner = makeOwner();
-  const createScene = (initialOwner = owner) =>
-    new Scene(controller, initialOwner, baseObject('Node', 'a'), ...makeRevisions(owner, 'new'));
+  const createFixture = (initialOwner = owner) =>
+    new ControllerFixture(controller, initialOwner, baseObject('Node', 'a'), ...makeRevisions(owner, 'new'));
   const makePod = (name: string, node = 'a') =>
     podInState('Ready', name, { ...ownedBy(owner), ...revisionLabels('new') }, node);
 
   t.test(`${kind}: a pod that the watch does not report is created again only after 30 s`, async (t) => {
-    const scene = createScene();
-    t.strictSame(await scene.run(), ['POST pods']);
+    const fixture = createFixture();
+    t.strictSame(await fixture.run(), ['POST pods']);
     // Store the written status, because the Job controller does not continue until it observes that status.
-    t.strictSame(await scene.put({ ...owner, status: scene.status }).run(29_000), []);
-    t.strictSame(await scene.run(1_100), ['POST pods']);
-    await scene.remove(owner).run();
-    t.strictSame(await scene.put(owner).run(), ['POST pods'], 'a new owner with the same name does not wait');
+    t.strictSame(await fixture.put({ ...owner, status: fixture.status }).run(29_000), []);
+    t.strictSame(await fixture.run(1_100), ['POST pods']);
+    await fixture.remove(owner).run();
+    t.strictSame(await fixture.put(owner).run(), ['POST pods'], 'a new owner with the same name does not wait');
   });
 
   t.test(`${kind}: refused creations and deletions are reported and retried`, async (t) => {
@@ -51,28 +51,28 @@ for (const [kind, controller, availableField] of [
       [[makePod('web-0'), makePod('web-1')], 'DELETE pods', /^FailedDelete/],
     ] as const) {
       const ownerWithoutDelay = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
-      const scene = createScene(ownerWithoutDelay).put(...pods);
-      scene.writeErrors.set(rejectedWrite, apiError('Forbidden', 'no'));
-      await scene.run();
-      await scene.put({ ...ownerWithoutDelay, status: scene.status }).run();
-      t.ok((await scene.run(100)).some((target) => target.startsWith(rejectedWrite)));
-      t.ok(scene.events.some((event) => reason.test(event)));
+      const fixture = createFixture(ownerWithoutDelay).put(...pods);
+      fixture.writeErrors.set(rejectedWrite, apiError('Forbidden', 'no'));
+      await fixture.run();
+      await fixture.put({ ...ownerWithoutDelay, status: fixture.status }).run();
+      t.ok((await fixture.run(100)).some((target) => target.startsWith(rejectedWrite)));
+      t.ok(fixture.events.some((event) => reason.test(event)));
     }
   });
 
   t.test(`${kind}: no pod is created while the owner is being deleted`, async (t) => {
-    t.strictSame(await createScene(makeOwner(deletionMetadata)).run(), []);
+    t.strictSame(await createFixture(makeOwner(deletionMetadata)).run(), []);
   });
 
   if (availableField !== undefined)
     t.test(`${kind}: the status is written only if it changes, as after minReadySeconds`, async (t) => {
-      const scene = createScene().put(makePod('web-0'));
-      await scene.run();
-      t.hasStrict(scene.status, { observedGeneration: 1, [availableField]: 0 });
-      await scene.put({ ...owner, status: scene.status }).run(4_900);
-      t.equal(scene.status, undefined);
-      await scene.run(200);
-      t.hasStrict(scene.status, { [availableField]: 1 });
+      const fixture = createFixture().put(makePod('web-0'));
+      await fixture.run();
+      t.hasStrict(fixture.status, { observedGeneration: 1, [availableField]: 0 });
+      await fixture.put({ ...owner, status: fixture.status }).run(4_900);
+      t.equal(fixture.status, undefined);
+      await fixture.run(200);
+      t.hasStrict(fixture.status, { [availableField]: 1 });
     });
 }
 
@@ -100,7 +100,7 @@ t.test(
       ['-1', 'x'],
     ] as const) {
       const annotations = { 'controller.kubernetes.io/pod-deletion-cost': cost };
-      const scene = new Scene(
+      const fixture = new ControllerFixture(
         replicaSetController,
         set,
         siblingSet,
@@ -108,7 +108,7 @@ t.test(
         podInState('Ready', 'x', { annotations, ...ownedBy(set) }),
         ...otherPods,
       );
-      t.strictSame([await scene.run(), await scene.put(set).run()], [[`DELETE pods/${deletedPod}`], []]);
+      t.strictSame([await fixture.run(), await fixture.put(set).run()], [[`DELETE pods/${deletedPod}`], []]);
     }
   },
 );
@@ -116,10 +116,10 @@ t.test(
 t.test("a ReplicaSet's status reports missing labels and a failed deletion", async (t) => {
   const template = { metadata: { labels: { tier: 'front', ...labels } } };
   const set = { ...baseObject('ReplicaSet', 'web'), spec: { ...workloadSpec, template, replicas: 0 } };
-  const scene = new Scene(replicaSetController, set, podInState('Running', 'x', ownedBy(set)));
-  scene.writeErrors.set('DELETE', apiError('Forbidden', 'no'));
-  await scene.run();
-  t.hasStrict(scene.status, {
+  const fixture = new ControllerFixture(replicaSetController, set, podInState('Running', 'x', ownedBy(set)));
+  fixture.writeErrors.set('DELETE', apiError('Forbidden', 'no'));
+  await fixture.run();
+  t.hasStrict(fixture.status, {
     replicas: 1,
     fullyLabeledReplicas: 0,
     conditions: [{ type: 'ReplicaFailure', reason: 'FailedDelete' }],

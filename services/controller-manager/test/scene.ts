@@ -12,9 +12,9 @@ import { type Step, silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import { type Controller, runControllers } from '../src/controller.js';
 
-export const sceneStartMs = Date.UTC(2026, 0, 1);
+export const testStartMs = Date.UTC(2026, 0, 1);
 /** Returns the time at the given number of seconds after the start of the test. */
-export const atSecond = (seconds: number): string => timestamp(sceneStartMs + seconds * 1000);
+export const atSecond = (seconds: number): string => timestamp(testStartMs + seconds * 1000);
 const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === object.kind)?.resource ?? '';
 
 /**
@@ -22,14 +22,14 @@ const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === obj
  * acknowledged but not applied, as if its watch were behind. This lets a test hold the controller in states
  * that are too short-lived to observe in a TestCluster.
  */
-export class Scene {
+export class ControllerFixture {
   /** The entries of the incident timeline that the controller has recorded. */
   readonly steps: Step[] = [];
   /** Maps a request prefix, such as `POST pods`, to the error with which matching writes fail. */
   readonly writeErrors = new Map<string, ApiError>();
   /** Responses to reads and deletions by path, for APIs that are not built in. */
   readonly responses = new Map<string, object>();
-  readonly #simulation = createSimulation({ seed: 1, startMs: sceneStartMs });
+  readonly #simulation = createSimulation({ seed: 1, startMs: testStartMs });
   readonly #world = this.#simulation.world('controller-manager');
   readonly #api = new MemoryApi();
   #writes: { readonly target: string; readonly body: KubeObject }[] = [];

@@ -1,4 +1,4 @@
-// Tests single decisions of the StatefulSet controller. A `Scene` runs the controller against fixed objects
+// Tests single decisions of the StatefulSet controller. A `ControllerFixture` runs the controller against fixed objects
 // and records its writes.
 
 import { apiError, type StatefulSet } from '@kubelab/api';
@@ -11,7 +11,7 @@ import {
   ownedBy,
   podInState,
   revisionLabels,
-  Scene,
+  ControllerFixture,
   workloadSpec,
 } from './scene.js';
 
@@ -26,7 +26,7 @@ const rollingStrategy = (rollingUpdate: object) => ({
  * `podStates` has one word per ordinal. In `- Ready:old Running`, web-0 is missing, web-1 is ready at the old
  * revision, and web-2 has the new revision but is not ready.
  */
-function createScene(spec: Spec, podStates: string): Scene {
+function createFixture(spec: Spec, podStates: string): ControllerFixture {
   const pods = podStates.split(' ').flatMap((word, ordinal) => {
     const [state = '', revision = 'new'] = word.split(':');
     const name = `web-${ordinal}`;
@@ -36,7 +36,7 @@ function createScene(spec: Spec, podStates: string): Scene {
     return state === '-' ? [] : podInState(state, name, metadata);
   });
   const set = { ...owner, spec: { ...workloadSpec, ...spec }, status: { currentRevision: 'old' } };
-  return new Scene(statefulSetController, set, ...makeRevisions(set, 'unused', 'old', 'new'), ...pods);
+  return new ControllerFixture(statefulSetController, set, ...makeRevisions(set, 'unused', 'old', 'new'), ...pods);
 }
 
 /**
@@ -78,7 +78,7 @@ const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
 for (const [title, spec, pods, ordinals] of deletionCases)
   t.test(title, async (t) => {
     t.strictSame(
-      await createScene(spec, pods).run(),
+      await createFixture(spec, pods).run(),
       ordinals.map((ordinal) => `DELETE pods/web-${ordinal}`),
     );
   });
@@ -89,9 +89,9 @@ t.test('a pod below the partition is recreated with the old template', async (t)
     [rollingStrategy({ partition: 0 }), 'new'],
     [{ updateStrategy: { type: 'OnDelete' } }, 'new'],
   ] as const) {
-    const scene = createScene({ replicas: 2, ...spec }, '- Ready:old');
-    await scene.run();
-    t.hasStrict(scene.lastWrite('POST pods'), {
+    const fixture = createFixture({ replicas: 2, ...spec }, '- Ready:old');
+    await fixture.run();
+    t.hasStrict(fixture.lastWrite('POST pods'), {
       metadata: revisionLabels(image),
       spec: { containers: [{ image }] },
     });
@@ -104,17 +104,17 @@ t.test('the update becomes the current revision when all pods have it and are re
     ['Ready Running', 'old', 0, 2, 1],
     ['Ready:old Terminating', 'old', 1, 0, 2],
   ] as const) {
-    const scene = createScene({ replicas: 2, revisionHistoryLimit: 0 }, pods);
-    t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
-    t.hasStrict(scene.status, { currentRevision, currentReplicas, updatedReplicas, readyReplicas });
+    const fixture = createFixture({ replicas: 2, revisionHistoryLimit: 0 }, pods);
+    t.strictSame(await fixture.run(), ['DELETE controllerrevisions/unused']);
+    t.hasStrict(fixture.status, { currentRevision, currentReplicas, updatedReplicas, readyReplicas });
   }
 });
 
 t.test('missing pod-name and pod-index labels are restored', async (t) => {
-  const scene = createScene({}, 'Ready');
-  await scene.run();
-  await scene.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...revisionLabels('new') })).run();
-  t.strictSame(scene.lastWrite('PATCH pods/web-0')?.metadata.labels, {
+  const fixture = createFixture({}, 'Ready');
+  await fixture.run();
+  await fixture.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...revisionLabels('new') })).run();
+  t.strictSame(fixture.lastWrite('PATCH pods/web-0')?.metadata.labels, {
     'statefulset.kubernetes.io/pod-name': 'web-0',
     'apps.kubernetes.io/pod-index': '0',
   });
@@ -140,10 +140,10 @@ t.test('a pod waits until a PVC that is about to be deleted is gone', async (t) 
       volumeClaimTemplates,
       persistentVolumeClaimRetentionPolicy: { whenScaled },
     };
-    const scene = new Scene(statefulSetController, { spec, ...owner }, claim);
-    t.equal((await scene.run()).includes('POST pods'), !shouldWait);
-    if (shouldWait) await scene.remove(claim).run();
-    t.hasStrict(scene.lastWrite('POST pods'), {
+    const fixture = new ControllerFixture(statefulSetController, { spec, ...owner }, claim);
+    t.equal((await fixture.run()).includes('POST pods'), !shouldWait);
+    if (shouldWait) await fixture.remove(claim).run();
+    t.hasStrict(fixture.lastWrite('POST pods'), {
       spec: { volumes: [{ persistentVolumeClaim: { claimName: 'data-web-0' } }, { name: 'tmp' }] },
     });
   }
@@ -154,8 +154,8 @@ t.test('an error caused by a stale cache records no Event', async (t) => {
     ['-', 'POST', 'AlreadyExists'],
     ['Failed', 'DELETE', 'NotFound'],
   ] as const) {
-    const scene = createScene({}, pods);
-    scene.writeErrors.set(rejectedMethod, apiError(reason, 'stale'));
-    t.strictSame([(await scene.run()).length, scene.events], [1, []]);
+    const fixture = createFixture({}, pods);
+    fixture.writeErrors.set(rejectedMethod, apiError(reason, 'stale'));
+    t.strictSame([(await fixture.run()).length, fixture.events], [1, []]);
   }
 });

@@ -52,15 +52,15 @@ t.test('first-steps.md introduces each term in bold at its first use', async (t)
 });
 
 t.test('a name in the text links to its diagram element, if that element is shown', async (t) => {
-  const scene = { show: ['pod/web', 'kubelet', 'scheduler-0'] };
+  const diagramOptions = { show: ['pod/web', 'kubelet', 'scheduler-0'] };
   const text = 'The scheduler, not the store, picks node-2; schedulers restore nothing.';
-  const pieces = splitAtPartNames(text, scene);
+  const pieces = splitAtPartNames(text, diagramOptions);
   t.equal(pieces.map((piece) => piece.text).join(''), text);
   t.strictSame(
     pieces.flatMap(({ part }) => part ?? []),
     ['scheduler', 'node/node-2'],
   );
-  t.equal(findDiagramPart('web', scene), 'pod/web');
+  t.equal(findDiagramPart('web', diagramOptions), 'pod/web');
   t.equal(findDiagramPart('store', {}), 'etcd-raft');
 });
 

@@ -44,7 +44,7 @@ function incidentLines({ id, effect, steps }: Incident): string[] {
 
 async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand): Promise<SeedResult> {
   const trial = await IncidentTrial.start(seed, planted);
-  const { random } = trial.scene.simulation;
+  const { random } = trial.incidentCluster.simulation;
   const violations: string[] = [];
   for (let scheduleNumber = 1; scheduleNumber <= schedulesPerSeed; scheduleNumber += 1) {
     const { truth, incidents } = await trial.runSchedule(drawSchedule(random));

@@ -76,8 +76,8 @@ export class IncidentCluster {
 
   /** Returns a cluster with six ready pods behind a Service, which has been idle for a while. */
   static async start(seed: number): Promise<IncidentCluster> {
-    const scene = new IncidentCluster(seed);
-    await scene.runUntil(() => scene.cluster.isReady());
+    const incidentCluster = new IncidentCluster(seed);
+    await incidentCluster.runUntil(() => incidentCluster.cluster.isReady());
     const spec = { selector: { app: 'web' }, ports: [{ port: 80 }] };
     const service = {
       apiVersion: 'v1',
@@ -85,14 +85,14 @@ export class IncidentCluster {
       metadata: { name: 'web', namespace: 'default' },
       spec,
     };
-    await scene.advanceSeconds(2);
-    await scene.runUntilSettled(
-      scene.#client.for<KubeObject>(deploymentKind).create(makeDeployment('web', 6, {})),
+    await incidentCluster.advanceSeconds(2);
+    await incidentCluster.runUntilSettled(
+      incidentCluster.#client.for<KubeObject>(deploymentKind).create(makeDeployment('web', 6, {})),
     );
-    await scene.runUntilSettled(scene.#client.for<KubeObject>(serviceKind).create(service));
-    await scene.runUntil(() => scene.#pods.list().filter(isReady).length === 6);
-    await scene.advanceSeconds(30);
-    return scene;
+    await incidentCluster.runUntilSettled(incidentCluster.#client.for<KubeObject>(serviceKind).create(service));
+    await incidentCluster.runUntil(() => incidentCluster.#pods.list().filter(isReady).length === 6);
+    await incidentCluster.advanceSeconds(30);
+    return incidentCluster;
   }
 
   get nowMs(): number {

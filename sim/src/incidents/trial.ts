@@ -27,38 +27,38 @@ const resolveWaitSeconds = { first: 4, max: 60 };
  * the incident reports of the history service (history-0).
  */
 export class IncidentTrial {
-  readonly scene: IncidentCluster;
+  readonly incidentCluster: IncidentCluster;
   /** The exports of the history service module. `replayIncidents` overwrites them to plant a bug. */
   readonly #historyModule: object;
   readonly #serviceCaller: ServiceCaller;
   readonly #writer: SteadyWriter;
   readonly #admin: ReturnType<IncidentCluster['cluster']['adminClient']>;
 
-  private constructor(scene: IncidentCluster, caller: ServiceCaller, historyModule: object) {
+  private constructor(incidentCluster: IncidentCluster, caller: ServiceCaller, historyModule: object) {
     this.#historyModule = historyModule;
-    this.scene = scene;
+    this.incidentCluster = incidentCluster;
     this.#serviceCaller = caller;
-    this.#admin = scene.cluster.adminClient('author');
-    this.#writer = new SteadyWriter(scene.simulation.world('writer'));
+    this.#admin = incidentCluster.cluster.adminClient('author');
+    this.#writer = new SteadyWriter(incidentCluster.simulation.world('writer'));
   }
 
   static async start(seed: number, plantedBug?: HistoryBug): Promise<IncidentTrial> {
     const historyModule = { ...(await importWithBug('@kubelab/history-service', plantedBug)) };
     const caller = new ServiceCaller();
-    const scene = new IncidentCluster(seed, {
+    const incidentCluster = new IncidentCluster(seed, {
       startHistory: (...args) => historyModule.startHistory(...args),
       startProxy: (...args) => caller.startProxy(...args),
     });
-    const trial = new IncidentTrial(scene, caller, historyModule);
+    const trial = new IncidentTrial(incidentCluster, caller, historyModule);
     const { client } = trial.#admin;
-    await scene.runUntil(() => scene.cluster.isReady());
-    await scene.advanceSeconds(2);
+    await incidentCluster.runUntil(() => incidentCluster.cluster.isReady());
+    await incidentCluster.advanceSeconds(2);
     for (const name of ['web', ...patchedServices]) {
-      await scene.runUntilSettled(client.for<KubeObject>(deploymentKind).create(workload(name)));
-      await scene.runUntilSettled(client.for<KubeObject>(serviceKind).create(makeService(name, 'ClusterIP')));
+      await incidentCluster.runUntilSettled(client.for<KubeObject>(deploymentKind).create(workload(name)));
+      await incidentCluster.runUntilSettled(client.for<KubeObject>(serviceKind).create(makeService(name, 'ClusterIP')));
     }
-    await scene.advanceSeconds(8);
-    const machines = [...scene.cluster.machines.values()];
+    await incidentCluster.advanceSeconds(8);
+    const machines = [...incidentCluster.cluster.machines.values()];
     caller.isPodRunning = (uid) =>
       machines.some((machine) => machine.runningSandboxes().some((pod) => pod.uid === uid));
     caller.services = ['web', ...patchedServices];
@@ -69,46 +69,46 @@ export class IncidentTrial {
   async runSchedule(
     schedule: readonly PlannedFault[],
   ): Promise<{ truth: GroundTruth; incidents: Incident[] }> {
-    const { scene } = this;
-    const startedAtMs = scene.nowMs;
+    const { incidentCluster } = this;
+    const startedAtMs = incidentCluster.nowMs;
     const faults: Fault[] = [];
     const earlierReports: IncidentSummary[] = [];
     const repairs: Promise<void>[] = [];
-    await scene.advanceSeconds(1);
+    await incidentCluster.advanceSeconds(1);
     for (const plannedFault of schedule) {
       // Raise the write rate shortly before each fault, so that the start of an outage is measured precisely.
       const warmUpMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, plannedFault.gapMs);
-      await scene.advanceSeconds(Math.max(0, plannedFault.gapMs - warmUpMs) / 1_000);
-      this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
-      await scene.advanceSeconds(warmUpMs / 1_000);
-      if (plannedFault.gapMs > 0) earlierReports.push(...(await scene.listSummaries(startedAtMs)));
+      await incidentCluster.advanceSeconds(Math.max(0, plannedFault.gapMs - warmUpMs) / 1_000);
+      this.#writer.fastWritesUntilMs = incidentCluster.nowMs + fastWritesMs;
+      await incidentCluster.advanceSeconds(warmUpMs / 1_000);
+      if (plannedFault.gapMs > 0) earlierReports.push(...(await incidentCluster.listSummaries(startedAtMs)));
       const isUnaffected = (name: string) =>
-        faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
-      const fallbackVictims = plannedFault.action === 'change' ? [] : scene.cluster.store.members();
+        faults.every(({ victim, toMs }) => victim !== name || toMs < incidentCluster.nowMs - 3_000);
+      const fallbackVictims = plannedFault.action === 'change' ? [] : incidentCluster.cluster.store.members();
       const victim = [...this.#candidateVictims(plannedFault), ...fallbackVictims].find(isUnaffected) ?? '';
-      const fault = { ...plannedFault, victim, fromMs: scene.nowMs, toMs: Number.POSITIVE_INFINITY };
+      const fault = { ...plannedFault, victim, fromMs: incidentCluster.nowMs, toMs: Number.POSITIVE_INFINITY };
       faults.push(fault);
       repairs.push(this.#injectAndRepair(fault));
     }
-    await scene.runUntilSettled(Promise.all(repairs));
-    await scene.advanceSeconds(resolveWaitSeconds.first);
+    await incidentCluster.runUntilSettled(Promise.all(repairs));
+    await incidentCluster.advanceSeconds(resolveWaitSeconds.first);
     for (
       let seconds = 0;
       seconds < resolveWaitSeconds.max && !(await this.#hasRecovered(startedAtMs));
       seconds += 3
     )
-      await scene.advanceSeconds(3);
+      await incidentCluster.advanceSeconds(3);
     const truth = {
       faults,
       earlierReports,
-      observedEvents: scene.observedEvents.splice(0),
-      electionTimesMs: scene.cluster.store.electedAtMs
-        .map((ms) => scene.simulation.startMs + ms)
+      observedEvents: incidentCluster.observedEvents.splice(0),
+      electionTimesMs: incidentCluster.cluster.store.electedAtMs
+        .map((ms) => incidentCluster.simulation.startMs + ms)
         .filter((ms) => ms > startedAtMs),
       writeWaits: this.#writer.pendingPeriods.splice(0),
       failures: this.#serviceCaller.failures.splice(0),
     };
-    return { truth, incidents: await scene.fetchIncidents(startedAtMs) };
+    return { truth, incidents: await incidentCluster.fetchIncidents(startedAtMs) };
   }
 
   /**
@@ -118,59 +118,59 @@ export class IncidentTrial {
     incidents: readonly Incident[],
     plantedBug: HistoryBug | undefined,
   ): Promise<Incident[]> {
-    const { scene } = this;
+    const { incidentCluster } = this;
     Object.assign(this.#historyModule, await importWithBug('@kubelab/history-service', plantedBug));
-    scene.crash('history-0');
-    scene.restart('history-0');
-    await scene.advanceSeconds(1);
-    return (await scene.fetchIncidents(incidents[0]?.startMs)).filter(
+    incidentCluster.crash('history-0');
+    incidentCluster.restart('history-0');
+    await incidentCluster.advanceSeconds(1);
+    return (await incidentCluster.fetchIncidents(incidents[0]?.startMs)).filter(
       ({ title }) => title !== 'history-0 went down',
     );
   }
 
   async #hasRecovered(startMs: number): Promise<boolean> {
-    const { scene } = this;
-    const hasLeaders = ['scheduler', 'controller-manager'].every((kind) => scene.leaderOf(kind) !== '');
+    const { incidentCluster } = this;
+    const hasLeaders = ['scheduler', 'controller-manager'].every((kind) => incidentCluster.leaderOf(kind) !== '');
     if (
       !hasLeaders ||
-      !scene.cluster.isReady() ||
-      (this.#serviceCaller.failures.at(-1)?.timeMs ?? 0) > scene.nowMs - 3_000
+      !incidentCluster.cluster.isReady() ||
+      (this.#serviceCaller.failures.at(-1)?.timeMs ?? 0) > incidentCluster.nowMs - 3_000
     )
       return false;
-    return (await scene.listSummaries(startMs)).every(({ state }) => state === 'resolved');
+    return (await incidentCluster.listSummaries(startMs)).every(({ state }) => state === 'resolved');
   }
 
   /** Returns the hosts or Services that a fault can target, in order of preference. */
   #candidateVictims({ role, action }: PlannedFault): string[] {
-    const { store, machines } = this.scene.cluster;
+    const { store, machines } = this.incidentCluster.cluster;
     if (action === 'change') return patchedServices;
     if (role === 'leader' || role === 'follower')
       return store.members().filter((name) => (name === store.leader()) === (role === 'leader'));
     const podsOn = (name: string) => machines.get(name)?.runningSandboxes().length ?? 0;
     if (role === 'node') return ['node-1', 'node-2'].sort((a, b) => podsOn(b) - podsOn(a));
-    return [this.scene.leaderOf(role), `${role}-0`, `${role}-1`].filter((name) => name !== '');
+    return [this.incidentCluster.leaderOf(role), `${role}-0`, `${role}-1`].filter((name) => name !== '');
   }
 
   async #injectAndRepair(fault: Fault): Promise<void> {
-    const { scene } = this;
+    const { incidentCluster } = this;
     const { victim, role } = fault;
     const specPatch = (app: string, targetPort: number) =>
       role === 'port' ? { ports: [{ port: 80, targetPort }] } : { selector: { app } };
     const [inject, repair] = {
-      kill: [() => scene.crash(victim, role === 'node'), () => scene.restart(victim)],
-      pause: [() => scene.simulation.pause(victim), () => scene.simulation.resume(victim)],
-      isolate: [() => scene.isolate(victim), () => scene.rejoin(victim)],
+      kill: [() => incidentCluster.crash(victim, role === 'node'), () => incidentCluster.restart(victim)],
+      pause: [() => incidentCluster.simulation.pause(victim), () => incidentCluster.simulation.resume(victim)],
+      isolate: [() => incidentCluster.isolate(victim), () => incidentCluster.rejoin(victim)],
       change: [
         () => this.#breakService(fault, specPatch('wrong', 81)),
         () => this.#patchService(victim, specPatch(victim, podPort)),
       ],
     }[fault.action];
-    this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
+    this.#writer.fastWritesUntilMs = incidentCluster.nowMs + fastWritesMs;
     await inject?.();
     await this.#admin.world.timers.sleep(fault.durationMs);
-    this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
+    this.#writer.fastWritesUntilMs = incidentCluster.nowMs + fastWritesMs;
     await repair?.();
-    fault.toMs = scene.nowMs;
+    fault.toMs = incidentCluster.nowMs;
   }
 
   /**
@@ -178,9 +178,9 @@ export class IncidentTrial {
    * or the controller-manager is down.
    */
   async #breakService(fault: Fault, spec: object): Promise<void> {
-    fault.sentAtMs = this.scene.nowMs;
+    fault.sentAtMs = this.incidentCluster.nowMs;
     await this.#patchService(fault.victim, spec);
-    fault.fromMs = this.scene.nowMs;
+    fault.fromMs = this.incidentCluster.nowMs;
     const hasFailed = () =>
       this.#serviceCaller.failures.some(
         ({ service: name, timeMs }) => name === fault.victim && timeMs > fault.fromMs,

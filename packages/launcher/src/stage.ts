@@ -58,7 +58,7 @@ export type StageStep =
   | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder'; readonly at: string };
 
 // OPEN_TREE_CLONE, MOVE_MOUNT_F_EMPTY_PATH and MOUNT_ATTR_IDMAP of `linux/mount.h`.
-const [openTreeClone, emptySource, idMap] = [1, 4, 0x100000];
+const [openTreeClone, moveMountEmptyPath, idMap] = [1, 4, 0x100000];
 /** A fixed descriptor number, so that a /proc/self/fd path can be written into the plan. */
 const pinnedDescriptor = 100;
 const pinnedPath = `/proc/self/fd/${pinnedDescriptor}`;
@@ -196,6 +196,6 @@ function bindFromNamespace(
 }
 
 function attachMountTree(plan: Plan, mountTree: Variable, at: string): void {
-  plan.call(`mount ${at}`, 'move_mount', mountTree, '', AT.FDCWD, at, emptySource);
+  plan.call(`mount ${at}`, 'move_mount', mountTree, '', AT.FDCWD, at, moveMountEmptyPath);
   plan.tryCall('close', mountTree);
 }

@@ -12,7 +12,7 @@ interface Estimate {
   /** Sizes of the keys (or indices) and values of a list or map. */
   readonly entries?: EntrySizes | undefined;
   /** Set if the expression reads a field, or an element of a list or map. */
-  readonly source?: SchemaType | undefined;
+  readonly schemaType?: SchemaType | undefined;
 }
 
 /** The declared type of a field, whose schema may limit the size. */
@@ -57,7 +57,7 @@ class Estimator {
     const baseEstimate = this.#estimateUncached(expr);
     const estimate = {
       ...baseEstimate,
-      size: baseEstimate.size ?? sizeFor(baseEstimate.source) ?? this.#sizeOfType(expr),
+      size: baseEstimate.size ?? sizeFor(baseEstimate.schemaType) ?? this.#sizeOfType(expr),
     };
     this.#cache.set(expr, estimate);
     return estimate;
@@ -94,7 +94,7 @@ class Estimator {
         const isCharged = kind === 'map' || kind === 'struct' || kind === 'param';
         return {
           cost: isCharged ? sum(operand.cost, accessCost) : operand.cost,
-          source: this.#childType(operand.source, ({ fields }) => {
+          schemaType: this.#childType(operand.schemaType, ({ fields }) => {
             const field = fields?.get(expr.field);
             return field?.isAlias === true ? undefined : field?.type;
           }),
@@ -134,14 +134,14 @@ class Estimator {
     const name = expr.node === 'ident' ? expr.name : '';
     const local = this.#locals.findLast(([localName]) => localName === name);
     if (local !== undefined) {
-      const size = sizeFor(local[1].source) ?? this.#sizeOfType(expr) ?? local[1].size;
+      const size = sizeFor(local[1].schemaType) ?? this.#sizeOfType(expr) ?? local[1].size;
       return { ...local[1], size, cost: accessCost };
     }
     const variable = this.#checkedExpr.nameOf(expr);
     const isVariable = variable !== undefined && this.#checkedExpr.variables.has(variable);
     // The name of a type, as in `type(self) == string`, is a path with one segment, so Kubernetes gives it
     // the type of `self`.
-    return { cost: accessCost, source: isVariable ? this.#checkedExpr.typeOf(expr) : this.#selfType };
+    return { cost: accessCost, schemaType: isVariable ? this.#checkedExpr.typeOf(expr) : this.#selfType };
   }
 
   #estimateCall(expr: Call): Estimate {
@@ -173,19 +173,19 @@ class Estimator {
       return {
         ...callEstimate,
         size: first?.entries?.value,
-        source: this.#childType(first?.source, elementOf),
+        schemaType: this.#childType(first?.schemaType, elementOf),
       };
     return name === '_+_'
       ? { ...callEstimate, entries: unionEntries(first?.entries, second?.entries) }
       : callEstimate;
   }
 
-  #toOperand(expr: Expr | undefined, { size, source }: Estimate): Operand {
+  #toOperand(expr: Expr | undefined, { size, schemaType }: Estimate): Operand {
     return {
       size: size ?? unknownSize,
       type: expr === undefined ? { kind: 'dyn', name: '', params: [] } : this.#checkedExpr.typeOf(expr),
       itemSize:
-        (source === undefined ? undefined : sizeFor(this.#childType(source, elementOf))) ?? unknownSize,
+        (schemaType === undefined ? undefined : sizeFor(this.#childType(schemaType, elementOf))) ?? unknownSize,
       literal: expr?.node === 'const' ? expr.value : undefined,
     };
   }
@@ -203,9 +203,9 @@ class Estimator {
     const value = {
       cost: accessCost,
       size: range.entries?.value,
-      source: this.#childType(range.source, elementOf),
+      schemaType: this.#childType(range.schemaType, elementOf),
     };
-    const key = { cost: accessCost, size: range.entries?.key, source: this.#childType(range.source, keyOf) };
+    const key = { cost: accessCost, size: range.entries?.key, schemaType: this.#childType(range.schemaType, keyOf) };
     this.#locals.push([fold.variable, fold.variable2 === undefined && kind === 'list' ? value : key]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, value]);
     const condition = this.estimate(fold.condition);

@@ -18,13 +18,13 @@ const ruleSuspect = (kind: string, namespace: string, name: string | undefined, 
   creation: 'counts',
   matchesEdit: (_before, after) => after !== undefined,
 });
-const sizeSuspect = (source: Ref): Suspect => ({
-  ...source,
+const sizeSuspect = (workload: Ref): Suspect => ({
+  ...workload,
   fields: /\.resources\.|^spec.(replicas|parallelism)/,
   matchesField: isNotScaleDown,
 });
-const templateSuspect = (source: Ref): Suspect => ({
-  ...source,
+const templateSuspect = (workload: Ref): Suspect => ({
+  ...workload,
   fields: /template\.(spec|metadata.labels)/,
   isInferred: true,
 });
@@ -51,56 +51,56 @@ function webhookSuspects(webhookName: string): Suspect[] {
   }));
 }
 
-const missingObjectSuspects = (kind: string, isNamespaced: boolean) => (source: Ref, name: string) => [
-  deletionOf({ kind, namespace: isNamespaced ? source.namespace : '', name }),
-  referenceTo(source, name),
+const missingObjectSuspects = (kind: string, isNamespaced: boolean) => (workload: Ref, name: string) => [
+  deletionOf({ kind, namespace: isNamespaced ? workload.namespace : '', name }),
+  referenceTo(workload, name),
 ];
 
 /** Patterns of admission errors. The first capture group names the object that caused the rejection. */
-const admissionErrors: readonly (readonly [RegExp, (source: Ref, name: string) => Suspect[]])[] = [
-  [/admission webhook "([^"]+)"/, (source, name) => [...webhookSuspects(name), templateSuspect(source)]],
+const admissionErrors: readonly (readonly [RegExp, (workload: Ref, name: string) => Suspect[]])[] = [
+  [/admission webhook "([^"]+)"/, (workload, name) => [...webhookSuspects(name), templateSuspect(workload)]],
   [
     /(?:exceeded|failed) quota: ([^,:]+)/,
-    (source, name) => [ruleSuspect('ResourceQuota', source.namespace, name, /^spec/), sizeSuspect(source)],
+    (workload, name) => [ruleSuspect('ResourceQuota', workload.namespace, name, /^spec/), sizeSuspect(workload)],
   ],
   [
     / per (?:Container|Pod) is /,
-    (source) => [ruleSuspect('LimitRange', source.namespace, undefined, /\.(max|min)/), sizeSuspect(source)],
+    (workload) => [ruleSuspect('LimitRange', workload.namespace, undefined, /\.(max|min)/), sizeSuspect(workload)],
   ],
   [
     /violates PodSecurity/,
-    (source) => [
-      ruleSuspect('Namespace', '', source.namespace, /pod-security.*enforce/),
-      templateSuspect(source),
+    (workload) => [
+      ruleSuspect('Namespace', '', workload.namespace, /pod-security.*enforce/),
+      templateSuspect(workload),
     ],
   ],
   [
     /ValidatingAdmissionPolicy .* binding '([^']+)'/,
-    (source, name) => [
+    (workload, name) => [
       ruleSuspect('ValidatingAdmissionPolicyBinding', '', name, /^spec/),
-      templateSuspect(source),
+      templateSuspect(workload),
     ],
   ],
   [/serviceaccount "([^"]+)" not found/, missingObjectSuspects('ServiceAccount', true)],
   [/no PriorityClass with name (\S+)/, missingObjectSuspects('PriorityClass', false)],
   [/RuntimeClass "([^"]+)" not found/, missingObjectSuspects('RuntimeClass', false)],
-  [/ is invalid: /, (source) => [templateSuspect(source)]],
+  [/ is invalid: /, (workload) => [templateSuspect(workload)]],
 ];
 
 /**
- * Returns the changes that made the apiserver refuse the pods of `source`. Undefined if the message is not an
+ * Returns the changes that made the apiserver refuse the pods of `workload`. Undefined if the message is not an
  * admission error, for example a timeout.
  */
 export async function blameAdmissionError(
   evidence: Evidence,
   message: string,
-  source: Ref,
+  workload: Ref,
 ): Promise<ObjectChange[] | undefined> {
   const [, webhookName] = /failed calling webhook "([^"]+)"/.exec(message) ?? [];
   if (webhookName !== undefined) return blameUnreachableWebhook(evidence, webhookName);
   for (const [pattern, buildSuspects] of admissionErrors) {
     const match = pattern.exec(message);
-    if (match !== null) return blame(evidence, ...buildSuspects(source, match[1] ?? ''));
+    if (match !== null) return blame(evidence, ...buildSuspects(workload, match[1] ?? ''));
   }
   return message.includes('is forbidden') ? [] : undefined;
 }

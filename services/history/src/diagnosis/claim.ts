@@ -82,16 +82,16 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
 }
 
 /**
- * Returns the most severe problem with a pod's PVCs, or undefined if no PVC blocks the pod. `source` is the
+ * Returns the most severe problem with a pod's PVCs, or undefined if no PVC blocks the pod. `specOwner` is the
  * workload that defines the pod's spec, or the pod itself.
  */
 export async function diagnoseClaims(
   evidence: Evidence,
   pod: Pod,
-  source: Ref,
+  specOwner: Ref,
 ): Promise<Finding | undefined> {
   if (claimNamesOf(pod).length === 0) return undefined;
-  const { namespace } = source;
+  const { namespace } = specOwner;
   // Each chain joins one of the pod's PVCs with its PersistentVolume and VolumeAttachments.
   const volumeChains = claimChainsOf(pod, {
     claims: await evidence.list('PersistentVolumeClaim', namespace),
@@ -103,11 +103,11 @@ export async function diagnoseClaims(
     const ref = { kind: 'PersistentVolumeClaim', namespace, name: chain.name };
     const claimFinding = await (chain.claim
       ? diagnoseClaim(evidence, chain.claim)
-      : ((await diagnoseRejectedClaim(evidence, pod, chain.name)) ?? diagnoseMissing(evidence, ref, source)));
+      : ((await diagnoseRejectedClaim(evidence, pod, chain.name)) ?? diagnoseMissing(evidence, ref, specOwner)));
     const { text, isAwaited } = claimState(chain, pod.spec?.nodeName ?? '');
     const referenceChanges =
       chain.claim && claimFinding.state === 'broken'
-        ? await blame(evidence, { ...referenceTo(source, chain.name), creation: 'never' })
+        ? await blame(evidence, { ...referenceTo(specOwner, chain.name), creation: 'never' })
         : [];
     if (claimFinding.state !== 'works')
       findings.push({

@@ -39,16 +39,16 @@ const programFields = 'image$|command|args|env|workingDir|volumeMounts|securityC
  * or a probe. Returns undefined if the container is not the cause.
  */
 export async function diagnoseContainer(context: ContainerCase): Promise<Finding | undefined> {
-  const { evidence, pod, source, container, status } = context;
+  const { evidence, pod, specOwner, container, status } = context;
   const { waiting, running, terminated } = status.state ?? {};
   const { reason = '', message = '' } = waiting ?? {};
   const ref = refOf(pod);
   if (reason.includes('Image')) return diagnoseImage(context);
   if (reason.startsWith('CreateContainer')) {
     const text = `cannot create its container ${container.name}`;
-    const configFinding = await diagnoseConfigError(evidence, message, source);
+    const configFinding = await diagnoseConfigError(evidence, message, specOwner);
     if (configFinding !== undefined) return prependSymptom(ref, text, configFinding);
-    const suspect = { ...source, fields: new RegExp(programFields), isInferred: true };
+    const suspect = { ...specOwner, fields: new RegExp(programFields), isInferred: true };
     return createFinding('broken', ref, `${text}: ${message}`, await blame(evidence, suspect));
   }
   // A running init container may be reported as ready, but the pod waits until it exits.
@@ -66,7 +66,7 @@ export async function diagnoseContainer(context: ContainerCase): Promise<Finding
 
 /** Explains a failed pull of the container's image or of an image volume. */
 async function diagnoseImage(context: ContainerCase): Promise<Finding> {
-  const { evidence, pod, source, container, status } = context;
+  const { evidence, pod, specOwner, container, status } = context;
   const { reason, message = '' } = status.state?.waiting ?? {};
   const volumes = (pod.spec?.volumes ?? []).filter(({ image }) => image !== undefined);
   // The runtime's ErrImagePull message may not name the image, so read the name from the kubelet's Event.
@@ -88,7 +88,7 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
   const details = message.replace(/^Back-off.*ErrImagePull: /, '');
   const text = `cannot pull the image ${image}${volume ? ` of its volume ${volume.name}` : ''} (${reason}): ${details}`;
   const suspect = volume
-    ? { ...source, fields: new RegExp(`volumes\\[${volume.name}\\]\\.image`) }
+    ? { ...specOwner, fields: new RegExp(`volumes\\[${volume.name}\\]\\.image`) }
     : containerSuspect(context, 'image');
   const matchesField: Suspect['matchesField'] = (change) =>
     !/\.(image|reference)$/.test(change.field) || change.new === JSON.stringify(image);
@@ -99,8 +99,8 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
  * Matches edits to the given fields of this container. `ontainers` covers both `containers` and
  * `initContainers`. The name is a DNS label, so it needs no escaping.
  */
-function containerSuspect({ source, container }: ContainerCase, fields: string): Suspect {
-  return { ...source, fields: new RegExp(`ontainers\\[${container.name}\\]\\.(${fields})`) };
+function containerSuspect({ specOwner, container }: ContainerCase, fields: string): Suspect {
+  return { ...specOwner, fields: new RegExp(`ontainers\\[${container.name}\\]\\.(${fields})`) };
 }
 
 async function diagnoseTermination(context: ContainerCase): Promise<Finding> {

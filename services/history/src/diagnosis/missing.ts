@@ -4,23 +4,23 @@ import type { Evidence, Finding, Ref } from './contract.js';
 import { createFinding } from './findings.js';
 
 /**
- * Returns a suspect (a search filter) for `blame` that matches the edits that made `source` refer to one of
+ * Returns a suspect (a search filter) for `blame` that matches the edits that made `referrer` refer to one of
  * these names.
  */
-export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
+export function referenceTo(referrer: Ref, ...names: readonly string[]): Suspect {
   return {
-    ...source,
+    ...referrer,
     fields: /^spec.*(Ref\.(name|key)|[a-z]Name|(configMap|secret|service)\.name|\]\.key)$/,
     matchesField: (change) => names.some((name) => change.new === JSON.stringify(name)),
   };
 }
 
 /**
- * Explains an object that does not exist: it was deleted, or `source`, the object that refers to it, was
+ * Explains an object that does not exist: it was deleted, or `referrer`, the object that refers to it, was
  * edited to use a wrong name.
  */
-export async function diagnoseMissing(evidence: Evidence, missingRef: Ref, source?: Ref): Promise<Finding> {
-  const referenceSuspects = source === undefined ? [] : [referenceTo(source, missingRef.name)];
+export async function diagnoseMissing(evidence: Evidence, missingRef: Ref, referrer?: Ref): Promise<Finding> {
+  const referenceSuspects = referrer === undefined ? [] : [referenceTo(referrer, missingRef.name)];
   return createFinding(
     'broken',
     missingRef,
@@ -36,7 +36,7 @@ export async function diagnoseMissing(evidence: Evidence, missingRef: Ref, sourc
 export async function diagnoseConfigError(
   evidence: Evidence,
   message: string,
-  source: Ref,
+  referrer: Ref,
 ): Promise<Finding | undefined> {
   const { word, name, key } =
     [
@@ -47,16 +47,16 @@ export async function diagnoseConfigError(
       .map((pattern) => pattern.exec(message)?.groups)
       .find(Boolean) ?? {};
   if (word === undefined) return undefined;
-  const scope = { kind: /^s/i.test(word) ? 'Secret' : 'ConfigMap', namespace: source.namespace };
-  if (key === undefined) return diagnoseMissing(evidence, { ...scope, name: name ?? '' }, source);
+  const scope = { kind: /^s/i.test(word) ? 'Secret' : 'ConfigMap', namespace: referrer.namespace };
+  if (key === undefined) return diagnoseMissing(evidence, { ...scope, name: name ?? '' }, referrer);
   const keyRemoval: Suspect = {
     ...scope,
     name,
     matchesField: (change) => change.old === undefined || change.new === undefined,
     matchesEdit: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
   };
-  const changes = await blame(evidence, keyRemoval, referenceTo(source, key, name ?? key));
+  const changes = await blame(evidence, keyRemoval, referenceTo(referrer, key, name ?? key));
   return name === undefined
-    ? createFinding('broken', source, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
+    ? createFinding('broken', referrer, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
     : createFinding('broken', { ...scope, name }, `has no key ${key}`, changes);
 }

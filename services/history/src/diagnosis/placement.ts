@@ -26,10 +26,10 @@ export const isNotScaleDown: NonNullable<Suspect['matchesField']> = (change) =>
   change.field !== 'spec.replicas' || Number(change.new) > Number(change.old ?? 1);
 
 /**
- * Explains why a pod is not scheduled. `source` is the workload that defines the pod's spec, or the pod
+ * Explains why a pod is not scheduled. `specOwner` is the workload that defines the pod's spec, or the pod
  * itself.
  */
-export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Ref): Promise<Finding> {
+export async function diagnosePlacement(evidence: Evidence, pod: Pod, specOwner: Ref): Promise<Finding> {
   const ref = refOf(pod);
   const { reason, message = '' } = conditionOf(pod, 'PodScheduled') ?? {};
   if (reason !== 'Unschedulable') {
@@ -42,7 +42,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
       'waiting',
       ref,
       text,
-      await blame(evidence, { ...source, fields: /schedulerName$/, matchesField }),
+      await blame(evidence, { ...specOwner, fields: /schedulerName$/, matchesField }),
     );
     const usesDefaultScheduler =
       reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
@@ -70,7 +70,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   const workloadChanges =
     fieldPattern === ''
       ? []
-      : await blame(evidence, { ...source, fields: new RegExp(fieldPattern), matchesField: isNotScaleDown });
+      : await blame(evidence, { ...specOwner, fields: new RegExp(fieldPattern), matchesField: isNotScaleDown });
   if (workloadChanges.length > 0) return createFinding('broken', ref, text, workloadChanges);
   const excludedNodes = nodes.filter((node) => !isEligibleNode(node)).slice(0, nodesMax);
   const matchesEdit = becameTrue((state) => !isEligibleNode(state));

@@ -91,7 +91,7 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, specOwner: Ref): Pro
   for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
     const status = statuses.find(({ name }) => name === container.name);
     const containerDiagnosis =
-      status && (await diagnoseContainer({ evidence, pod, source: specOwner, container, status }));
+      status && (await diagnoseContainer({ evidence, pod, specOwner: specOwner, container, status }));
     if (containerDiagnosis !== undefined) findings.push(containerDiagnosis);
   }
   const containerFinding = mostSevere(findings);

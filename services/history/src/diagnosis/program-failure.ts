@@ -11,7 +11,7 @@ export interface ContainerCase {
   readonly evidence: Evidence;
   readonly pod: Pod;
   /** The object that defines the pod: its workload, or the pod itself. */
-  readonly source: Ref;
+  readonly specOwner: Ref;
   readonly container: Container;
   readonly status: ContainerStatus;
 }
@@ -48,11 +48,11 @@ export async function explainProgramFailure(
  * `APP_PORT=tcp://IP:PORT`, which many programs read as a number.
  */
 async function diagnoseServiceLink(
-  { evidence, pod, source }: ContainerCase,
+  { evidence, pod, specOwner }: ContainerCase,
   output: string,
 ): Promise<Finding | undefined> {
   if (!output.includes('tcp://') || pod.spec?.enableServiceLinks === false) return undefined;
-  for (const service of await evidence.list('Service', source.namespace)) {
+  for (const service of await evidence.list('Service', specOwner.namespace)) {
     const value = `tcp://${service.spec?.clusterIP}:${service.spec?.ports?.[0]?.port}`;
     if (!output.includes(value)) continue;
     const ref = refOf(service);
@@ -65,7 +65,7 @@ async function diagnoseServiceLink(
         `sets the environment variable ${variable}=${value} in new pods`,
         creation,
       ),
-      fix: `Set ${variable} explicitly, or set enableServiceLinks to false: 'kubectl edit ${kubectlArgsOf(source)}'.`,
+      fix: `Set ${variable} explicitly, or set enableServiceLinks to false: 'kubectl edit ${kubectlArgsOf(specOwner)}'.`,
     };
   }
   return undefined;
@@ -73,18 +73,18 @@ async function diagnoseServiceLink(
 
 /** Finds a pod that still runs with the previous value of a changed Secret or ConfigMap. */
 async function diagnoseStaleConfig(
-  { evidence, pod, source }: ContainerCase,
+  { evidence, pod, specOwner }: ContainerCase,
   changes: readonly ObjectChange[],
 ): Promise<Finding | undefined> {
   const change = changes.findLast(
     ({ kind, type }) => type === 'updated' && /^(Secret|ConfigMap)$/.test(kind),
   );
   if (change === undefined) return undefined;
-  for (const candidatePod of [pod, ...(await evidence.list('Pod', source.namespace))]) {
+  for (const candidatePod of [pod, ...(await evidence.list('Pod', specOwner.namespace))]) {
     if (!hasOldValue(candidatePod, change)) continue;
     const owner = refOf(await findSpecOwner(evidence, candidatePod));
     // If new pods fail and old ones work, the new value is suspect. A restart would spread the outage.
-    if (candidatePod !== pod && (change.kind !== 'Secret' || nameOf(owner) === nameOf(source))) continue;
+    if (candidatePod !== pod && (change.kind !== 'Secret' || nameOf(owner) === nameOf(specOwner))) continue;
     const text = `started before ${nameOf(change)} changed, and still has the old value`;
     const action = /^(Deployment|StatefulSet|DaemonSet)$/.test(owner.kind)
       ? `run 'kubectl rollout restart ${kubectlArgsOf(owner)}'`

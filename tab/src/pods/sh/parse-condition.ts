@@ -4,48 +4,48 @@ import type { Source } from './source.js';
 import { type Condition, type Part, unquotedText, type Word } from './syntax.js';
 
 /** Parses the inside of `[[ ... ]]`, including the closing brackets. */
-export function parseCondition(source: Source, wordParser: WordParser): Condition {
+export function parseCondition(scanner: Source, wordParser: WordParser): Condition {
   const parseChain = (kind: '&&' | '||', parseOperand: () => Condition): Condition => {
     const operands = [parseOperand()];
-    while (source.acceptToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(parseOperand());
+    while (scanner.acceptToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(parseOperand());
     return { kind, operands };
   };
   const parseOr = (): Condition => parseChain('||', () => parseChain('&&', parsePrimary));
   const operand = (): Word => {
-    if (source.acceptToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.syntaxError();
+    if (scanner.acceptToken(/(?=\]\](?![^\s;&|)]))/y)) throw scanner.syntaxError();
     return wordParser.parseWord();
   };
   const parsePrimary = (): Condition => {
-    if (source.acceptToken(/!(?=\s)/y)) return { kind: 'not', operand: source.parseNested(parsePrimary) };
-    if (source.acceptToken(/\(/y)) {
-      const inner = source.parseNested(parseOr);
-      source.expect(')');
+    if (scanner.acceptToken(/!(?=\s)/y)) return { kind: 'not', operand: scanner.parseNested(parsePrimary) };
+    if (scanner.acceptToken(/\(/y)) {
+      const inner = scanner.parseNested(parseOr);
+      scanner.expect(')');
       return inner;
     }
-    const unaryOperator = source.takeToken(/-[A-Za-z](?=\s)/y);
+    const unaryOperator = scanner.takeToken(/-[A-Za-z](?=\s)/y);
     if (unaryOperator !== undefined) return { kind: 'unary', operator: unaryOperator, word: operand() };
     const left = operand();
-    const operator = source.takeToken(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
+    const operator = scanner.takeToken(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
     if (operator === undefined) return { kind: 'unary', operator: '-n', word: left };
     if (operator === '<' || operator === '>') throw new UnsupportedError(`the operator ${operator} in [[ ]]`);
-    const right = operator === '=~' ? parseRegexWord(source, wordParser) : operand();
-    if (source.lookingAt(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
+    const right = operator === '=~' ? parseRegexWord(scanner, wordParser) : operand();
+    if (scanner.lookingAt(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
     return { kind: 'binary', operator, left, right };
   };
   const condition = parseOr();
-  source.expect(']]');
-  if (!source.lookingAt(endOfWord)) throw source.syntaxError();
+  scanner.expect(']]');
+  if (!scanner.lookingAt(endOfWord)) throw scanner.syntaxError();
   return condition;
 }
 
 /** After `=~`, a word may contain `|` and parentheses, and blanks between the parentheses. */
-function parseRegexWord(source: Source, wordParser: WordParser): Word {
+function parseRegexWord(scanner: Source, wordParser: WordParser): Word {
   const parts: Part[] = [];
   let openGroups = 0;
-  source.skipBlanks();
+  scanner.skipBlanks();
   for (;;) {
     parts.push(...wordParser.parseUntil(openGroups > 0 ? /[()]/y : /[\s;&()<>]/y));
-    const parenthesis = source.take(openGroups > 0 ? /[()]/y : /\(/y);
+    const parenthesis = scanner.take(openGroups > 0 ? /[()]/y : /\(/y);
     if (parenthesis === undefined) return parts;
     openGroups += parenthesis === '(' ? 1 : -1;
     parts.push(unquotedText(parenthesis));

@@ -55,14 +55,14 @@ export function isIncomplete(text: string): boolean {
 }
 
 class Parser {
-  readonly #source: Source;
+  readonly #scanner: Source;
   readonly #wordParser: WordParser;
   /** Here-documents, whose texts begin after the current line. */
   #hereDocuments: Redirect[] = [];
 
-  constructor(source: Source) {
-    this.#source = source;
-    this.#wordParser = new WordParser(source, {
+  constructor(scanner: Source) {
+    this.#scanner = scanner;
+    this.#wordParser = new WordParser(scanner, {
       parseSubstitution: () => this.#parseSubstitution(),
       parseScript: (inner) => new Parser(inner).parseAll(),
       parseHereDocument: (inner) => new Parser(inner).#wordParser.parseHereDocument(),
@@ -71,7 +71,7 @@ class Parser {
 
   parseAll(): Command {
     const command = this.#parseList();
-    if (!this.#source.isAtEnd) throw this.#source.syntaxError();
+    if (!this.#scanner.isAtEnd) throw this.#scanner.syntaxError();
     this.#readHereDocuments();
     return command;
   }
@@ -79,7 +79,7 @@ class Parser {
   #parseSubstitution(): Command {
     const outerDocuments = this.#hereDocuments.splice(0);
     const command = this.#parseList();
-    this.#source.expect(')');
+    this.#scanner.expect(')');
     this.#hereDocuments = [...outerDocuments, ...this.#hereDocuments];
     if (command.commands.some((inner) => inner.kind === 'simple' && inner.words.length === 0)) {
       throw new UnsupportedError('$(<FILE); use $(cat FILE)');
@@ -88,13 +88,13 @@ class Parser {
   }
 
   #parseList(): Command & { readonly commands: readonly Command[] } {
-    const source = this.#source;
+    const scanner = this.#scanner;
     const commands: Command[] = [];
-    for (this.#skipNewlines(); !source.lookingAt(endOfList); this.#skipNewlines()) {
-      const start = source.position;
+    for (this.#skipNewlines(); !scanner.lookingAt(endOfList); this.#skipNewlines()) {
+      const start = scanner.position;
       const command = this.#parseChain();
-      const text = source.text.slice(start, source.position).trim();
-      const separator = source.takeToken(/;(?![;&])|&|(?=\n)/y);
+      const text = scanner.text.slice(start, scanner.position).trim();
+      const separator = scanner.takeToken(/;(?![;&])|&|(?=\n)/y);
       commands.push(separator === '&' ? { kind: 'background', command, text } : command);
       if (separator === undefined) break;
     }
@@ -103,14 +103,14 @@ class Parser {
 
   #parseBody(): Command {
     const list = this.#parseList();
-    if (list.commands.length === 0) throw this.#source.syntaxError();
+    if (list.commands.length === 0) throw this.#scanner.syntaxError();
     return list;
   }
 
   #parseBodyUntil(terminator: string): Command {
     const body = this.#parseBody();
-    if (!this.#source.lookingAt(endOfList)) throw this.#source.syntaxError(terminator);
-    this.#source.expect(terminator);
+    if (!this.#scanner.lookingAt(endOfList)) throw this.#scanner.syntaxError(terminator);
+    this.#scanner.expect(terminator);
     return body;
   }
 
@@ -118,7 +118,7 @@ class Parser {
     const first = this.#parsePipeline();
     const rest: ChainLink[] = [];
     for (;;) {
-      const operator = this.#source.takeToken(/&&|\|\|/y);
+      const operator = this.#scanner.takeToken(/&&|\|\|/y);
       if (operator === undefined) return rest.length === 0 ? first : { kind: 'chain', first, rest };
       this.#skipNewlines();
       rest.push({ operator, command: this.#parsePipeline() });
@@ -126,13 +126,13 @@ class Parser {
   }
 
   #parsePipeline(): Command {
-    const source = this.#source;
-    if (source.acceptToken(keywordPattern('!')))
-      return { kind: 'not', command: source.parseNested(() => this.#parsePipeline()) };
+    const scanner = this.#scanner;
+    if (scanner.acceptToken(keywordPattern('!')))
+      return { kind: 'not', command: scanner.parseNested(() => this.#parsePipeline()) };
     const first = this.#parseCommand();
     const commands = [first];
-    while (source.acceptToken(/\|(?!\|)/y)) {
-      source.rejectUnsupported([[/&/y, 'the pipe |&; use 2>&1 |']]);
+    while (scanner.acceptToken(/\|(?!\|)/y)) {
+      scanner.rejectUnsupported([[/&/y, 'the pipe |&; use 2>&1 |']]);
       this.#skipNewlines();
       commands.push(this.#parseCommand());
     }
@@ -140,12 +140,12 @@ class Parser {
   }
 
   #parseCommand(): Command {
-    const source = this.#source;
-    source.skipBlanks();
-    source.rejectUnsupported(unsupportedCommands);
-    if (source.lookingAt(endOfList) || source.lookingAt(keywordPattern('in|!|\\]\\]')))
-      throw source.syntaxError();
-    const functionHeader = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
+    const scanner = this.#scanner;
+    scanner.skipBlanks();
+    scanner.rejectUnsupported(unsupportedCommands);
+    if (scanner.lookingAt(endOfList) || scanner.lookingAt(keywordPattern('in|!|\\]\\]')))
+      throw scanner.syntaxError();
+    const functionHeader = scanner.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
     if (functionHeader !== undefined)
       return this.#parseFunction(functionHeader.replace(/^function |[ ()]/g, ''));
     return this.#parseRedirectedCompound() ?? this.#parseSimple();
@@ -154,37 +154,37 @@ class Parser {
   #parseFunction(name: string): Command {
     this.#skipNewlines();
     const body = this.#parseRedirectedCompound();
-    if (body === undefined) throw this.#source.syntaxError('{');
+    if (body === undefined) throw this.#scanner.syntaxError('{');
     return { kind: 'function', name, body };
   }
 
   #parseSimple(): Command {
-    const source = this.#source;
+    const scanner = this.#scanner;
     const words: Word[] = [];
     const redirects = this.#parseRedirects();
     let hasCommandName = false;
-    while (!source.lookingAt(endOfWord)) {
-      if (!hasCommandName) source.rejectUnsupported(unsupportedAssignments);
+    while (!scanner.lookingAt(endOfWord)) {
+      if (!hasCommandName) scanner.rejectUnsupported(unsupportedAssignments);
       const word = this.#wordParser.parseWord();
       hasCommandName ||= !isAssignment(word);
       words.push(word);
       redirects.push(...this.#parseRedirects());
     }
-    source.rejectUnsupported([[/(?<=[?*+@!])\(/y, 'extended patterns such as @(a|b)']]);
-    if (words.length + redirects.length === 0) throw source.syntaxError();
+    scanner.rejectUnsupported([[/(?<=[?*+@!])\(/y, 'extended patterns such as @(a|b)']]);
+    if (words.length + redirects.length === 0) throw scanner.syntaxError();
     return { kind: 'simple', words, redirects };
   }
 
   #parseRedirectedCompound(): Command | undefined {
-    const command = this.#source.parseNested(() => this.#parseCompound());
+    const command = this.#scanner.parseNested(() => this.#parseCompound());
     if (command === undefined) return undefined;
     const redirects = this.#parseRedirects();
     return redirects.length === 0 ? command : { kind: 'redirected', command, redirects };
   }
 
   #parseCompound(): Command | undefined {
-    const source = this.#source;
-    const openingToken = source.takeToken(/\(\(?/y) ?? source.takeToken(compoundKeyword);
+    const scanner = this.#scanner;
+    const openingToken = scanner.takeToken(/\(\(?/y) ?? scanner.takeToken(compoundKeyword);
     switch (openingToken) {
       case '((':
         return {
@@ -192,7 +192,7 @@ class Parser {
           expression: this.#wordParser.parseArithmetic(this.#wordParser.readArithmeticText()),
         };
       case '[[':
-        return { kind: 'test', condition: parseCondition(source, this.#wordParser) };
+        return { kind: 'test', condition: parseCondition(scanner, this.#wordParser) };
       case 'case':
         return this.#parseCase();
       case '(':
@@ -209,38 +209,38 @@ class Parser {
           body: this.#parseBodyUntil('done'),
         };
       case 'for':
-        return source.acceptToken(/\(\(/y) ? this.#parseCountingLoop() : this.#parseForLoop();
+        return scanner.acceptToken(/\(\(/y) ? this.#parseCountingLoop() : this.#parseForLoop();
       default:
         return undefined;
     }
   }
 
   #parseCase(): Command {
-    const source = this.#source;
+    const scanner = this.#scanner;
     const word = this.#wordParser.parseWord();
     this.#expectKeyword('in');
     const branches: Branch[] = [];
-    for (this.#skipNewlines(); !source.acceptToken(keywordPattern('esac')); this.#skipNewlines()) {
-      source.accept(/\(/y);
+    for (this.#skipNewlines(); !scanner.acceptToken(keywordPattern('esac')); this.#skipNewlines()) {
+      scanner.accept(/\(/y);
       const patterns = [this.#wordParser.parseWord()];
-      while (source.acceptToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
-      source.expect(')');
+      while (scanner.acceptToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
+      scanner.expect(')');
       branches.push({ patterns, body: this.#parseList() });
-      source.rejectUnsupported([[/;;?&/y, ';& and ;;& in case']]);
-      if (!source.accept(/;;/y) && !source.lookingAt(keywordPattern('esac'))) throw source.syntaxError(';;');
+      scanner.rejectUnsupported([[/;;?&/y, ';& and ;;& in case']]);
+      if (!scanner.accept(/;;/y) && !scanner.lookingAt(keywordPattern('esac'))) throw scanner.syntaxError(';;');
     }
     return { kind: 'case', word, branches };
   }
 
   #parseIf(): Command {
-    const source = this.#source;
+    const scanner = this.#scanner;
     const condition = this.#parseBodyUntil('then');
     const body = this.#parseBody();
-    const nextKeyword = source.takeToken(keywordPattern('elif|else|fi'));
-    if (nextKeyword === undefined) throw source.syntaxError('fi');
+    const nextKeyword = scanner.takeToken(keywordPattern('elif|else|fi'));
+    if (nextKeyword === undefined) throw scanner.syntaxError('fi');
     if (nextKeyword === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
     const otherwise =
-      nextKeyword === 'elif' ? source.parseNested(() => this.#parseIf()) : this.#parseBodyUntil('fi');
+      nextKeyword === 'elif' ? scanner.parseNested(() => this.#parseIf()) : this.#parseBodyUntil('fi');
     return { kind: 'if', condition, body, otherwise };
   }
 
@@ -259,37 +259,37 @@ class Parser {
   }
 
   #parseForLoop(): Command {
-    const source = this.#source;
-    const name = source.takeToken(/[A-Za-z_]\w*/y);
-    if (name === undefined) throw source.syntaxError('a variable name');
+    const scanner = this.#scanner;
+    const name = scanner.takeToken(/[A-Za-z_]\w*/y);
+    if (name === undefined) throw scanner.syntaxError('a variable name');
     this.#skipNewlines();
-    if (!source.acceptToken(keywordPattern('in')))
+    if (!scanner.acceptToken(keywordPattern('in')))
       return { kind: 'for', name, words: [allArguments], body: this.#parseLoopBody() };
     const words: Word[] = [];
-    while (!source.acceptToken(/(?=[;\n])/y)) words.push(this.#wordParser.parseWord());
+    while (!scanner.acceptToken(/(?=[;\n])/y)) words.push(this.#wordParser.parseWord());
     return { kind: 'for', name, words, body: this.#parseLoopBody() };
   }
 
   #parseLoopBody(): Command {
-    this.#source.takeToken(/;/y);
+    this.#scanner.takeToken(/;/y);
     this.#skipNewlines();
-    this.#source.rejectUnsupported([[keywordPattern('\\{'), 'a loop body in braces']]);
+    this.#scanner.rejectUnsupported([[keywordPattern('\\{'), 'a loop body in braces']]);
     this.#expectKeyword('do');
     return this.#parseBodyUntil('done');
   }
 
   #expectKeyword(word: string): void {
     this.#skipNewlines();
-    if (!this.#source.acceptToken(keywordPattern(word))) throw this.#source.syntaxError(word);
+    if (!this.#scanner.acceptToken(keywordPattern(word))) throw this.#scanner.syntaxError(word);
   }
 
   #parseRedirects(): Redirect[] {
-    const source = this.#source;
+    const scanner = this.#scanner;
     const redirects: Redirect[] = [];
     for (;;) {
-      source.skipBlanks();
-      source.rejectUnsupported(unsupportedArguments);
-      const operator = source.take(/0?(<<[-<]?|<(?!\())|[12]?>&|[12&]?>>?(?!\()/y)?.replace('0', '');
+      scanner.skipBlanks();
+      scanner.rejectUnsupported(unsupportedArguments);
+      const operator = scanner.take(/0?(<<[-<]?|<(?!\())|[12]?>&|[12&]?>>?(?!\()/y)?.replace('0', '');
       if (operator === undefined) return redirects;
       const redirect = { operator, target: this.#wordParser.parseWord() };
       if (/^<<-?$/.test(operator)) this.#hereDocuments.push(redirect);
@@ -299,26 +299,26 @@ class Parser {
 
   /** Replaces the delimiter of each here-document with its text. */
   #readHereDocuments(): void {
-    const source = this.#source;
+    const scanner = this.#scanner;
     for (const document of this.#hereDocuments.splice(0)) {
       const delimiter = delimiterText(document.target);
       const isLiteral = document.target.some(({ isQuoted }) => isQuoted);
       let text = '';
       for (;;) {
-        if (source.isAtEnd) throw source.syntaxError(delimiter);
-        if (document.operator === '<<-') source.accept(/\t*/y);
-        const line = source.take(isLiteral ? /[^\n]*\n?/y : /([^\n\\]+|\\.?)*\n?/sy) ?? '';
+        if (scanner.isAtEnd) throw scanner.syntaxError(delimiter);
+        if (document.operator === '<<-') scanner.accept(/\t*/y);
+        const line = scanner.take(isLiteral ? /[^\n]*\n?/y : /([^\n\\]+|\\.?)*\n?/sy) ?? '';
         if (line.replace(/\r?\n$/, '') === delimiter) break;
         text += line;
       }
       document.target = isLiteral
         ? [quotedText(text)]
-        : new Parser(source.nestedSource(text)).#wordParser.parseHereDocument();
+        : new Parser(scanner.nestedScanner(text)).#wordParser.parseHereDocument();
     }
   }
 
   #skipNewlines(): void {
-    while (this.#source.acceptToken(/\n/y)) this.#readHereDocuments();
+    while (this.#scanner.acceptToken(/\n/y)) this.#readHereDocuments();
   }
 }
 

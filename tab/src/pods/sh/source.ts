@@ -19,7 +19,7 @@ export class Source extends Scanner {
   }
 
   /** Returns a scanner for a text that is parsed separately, such as a here-document. */
-  nestedSource(text: string): Source {
+  nestedScanner(text: string): Source {
     return this.parseNested(() => new Source(text, this.#depth));
   }
 

@@ -36,12 +36,12 @@ export async function ensurePodClaims(
 ): Promise<void> {
   const claims = context.informer<ResourceClaim>(resourceClaimKind);
   const entriesWithoutClaim = (pod.spec?.resourceClaims ?? []).filter((entry) => {
-    const source = resolveResourceClaim(pod, entry);
+    const resolvedEntry = resolveResourceClaim(pod, entry);
     // The entry refers to a template, and the pod's status names no claim for it yet.
-    if (source === undefined) return true;
+    if (resolvedEntry === undefined) return true;
     // Nothing is created for an entry that names its claim directly, or that needs no claim.
-    if (source === entry || source.resourceClaimName === undefined) return false;
-    const claim = claims.get(`${pod.metadata.namespace}/${source.resourceClaimName}`);
+    if (resolvedEntry === entry || resolvedEntry.resourceClaimName === undefined) return false;
+    const claim = claims.get(`${pod.metadata.namespace}/${resolvedEntry.resourceClaimName}`);
     return claim === undefined || !isOwnedBy(claim, pod);
   });
   if (entriesWithoutClaim.length > 0) return createClaims(context, pod, entriesWithoutClaim, callContext);

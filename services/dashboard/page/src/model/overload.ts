@@ -5,8 +5,8 @@ import { durationText } from './format.js';
 const delayMsMax = 20_000;
 /** An overload episode ends when no component has been late for this long. */
 const episodeGapMs = 30_000;
-/** The number of independent component groups (see `sourceOf`) that must be delayed to suggest overload. */
-const sourcesMin = 3;
+/** The number of independent component groups (see `componentGroupOf`) that must be delayed to suggest overload. */
+const delayedGroupsMin = 3;
 const delaysMax = 500;
 
 /** A component stopped responding, and then continued without a restart. */
@@ -35,7 +35,7 @@ export class OverloadDetector {
     }
     this.#delays = [...this.#delays, delay].slice(-delaysMax);
     const delayedComponents = [...new Set(this.#delays.map(({ start }) => start.name))];
-    if (new Set(delayedComponents.map(sourceOf)).size < sourcesMin) return entries;
+    if (new Set(delayedComponents.map(componentGroupOf)).size < delayedGroupsMin) return entries;
     const replacedEntries = new Set([
       this.#notice,
       ...this.#delays.flatMap(({ start, end }) => [start, end]),
@@ -60,7 +60,7 @@ function durationOf({ start, end }: Delay): number {
  * Groups components that users often pause together, so that they count once: all instances of a kind, and
  * all components that run on nodes.
  */
-function sourceOf(name: string): string {
+function componentGroupOf(name: string): string {
   const kind = name.replace(/-\d+$/, '');
   return ['kube-proxy', 'cloud-controller-manager'].includes(kind) ? 'node' : kind;
 }

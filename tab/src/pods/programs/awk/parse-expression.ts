@@ -20,12 +20,12 @@ const bareAssignmentError = (place: string) =>
  * to the highest.
  */
 export class ExpressionParser {
-  readonly #source: Source;
+  readonly #scanner: Source;
   /** After `print`, a `>` outside of parentheses is a redirection. */
   #isInPrintArguments = false;
 
-  constructor(source: Source) {
-    this.#source = source;
+  constructor(scanner: Source) {
+    this.#scanner = scanner;
   }
 
   parsePrintArguments(): readonly Expression[] {
@@ -37,7 +37,7 @@ export class ExpressionParser {
   /** Reads a list up to and including its closing bracket. */
   parseListUntil(closingBracket: RegExp): Expression[] {
     const items = this.#parseList({ isPrinting: false });
-    this.#source.expect(closingBracket);
+    this.#scanner.expect(closingBracket);
     return items;
   }
 
@@ -45,8 +45,8 @@ export class ExpressionParser {
     const wasPrinting = this.#isInPrintArguments;
     this.#isInPrintArguments = isPrinting;
     const items = [this.parseExpression()];
-    while (this.#source.acceptToken(/,/y)) {
-      this.#source.skipNewlines();
+    while (this.#scanner.acceptToken(/,/y)) {
+      this.#scanner.skipNewlines();
       items.push(this.parseExpression());
     }
     this.#isInPrintArguments = wasPrinting;
@@ -54,20 +54,20 @@ export class ExpressionParser {
   }
 
   parseExpression(): Expression {
-    return this.#source.parseNested(() => {
+    return this.#scanner.parseNested(() => {
       const condition = this.#parseLogical(/\|\|/y, () =>
         this.#parseLogical(/&&/y, () => this.#parseMembership()),
       );
-      if (!this.#source.acceptToken(/\?/y)) return condition;
+      if (!this.#scanner.acceptToken(/\?/y)) return condition;
       const ifTrue = this.parseExpression();
-      this.#source.expect(/:/y);
+      this.#scanner.expect(/:/y);
       return { kind: 'conditional', condition, ifTrue, ifFalse: this.parseExpression() };
     });
   }
 
   #parseLogical(operators: RegExp, parseOperand: () => Expression): Expression {
     return this.#parseLeftAssociative(operators, () => {
-      if (this.#source.lookingAt(/(?<=&&|\|\|)/y)) this.#source.skipNewlines();
+      if (this.#scanner.lookingAt(/(?<=&&|\|\|)/y)) this.#scanner.skipNewlines();
       return parseOperand();
     });
   }
@@ -78,17 +78,17 @@ export class ExpressionParser {
       // Reports an unsupported expression before the program runs.
       compileRegex(String(left.right.value));
     }
-    if (!this.#source.acceptToken(/in\b/y)) return left;
+    if (!this.#scanner.acceptToken(/in\b/y)) return left;
     return {
       kind: 'in',
       subscripts: left.kind === 'group' ? left.items : [left],
-      array: this.#source.readName(),
+      array: this.#scanner.readName(),
     };
   }
 
   #parseComparison(): Expression {
     const left = this.#parseConcatenation();
-    const operator = this.#source.takeToken(this.#isInPrintArguments ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
+    const operator = this.#scanner.takeToken(this.#isInPrintArguments ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
     return operator === undefined
       ? left
       : { kind: 'binary', operator, left, right: this.#parseConcatenation() };
@@ -98,7 +98,7 @@ export class ExpressionParser {
     const parseProduct = () => this.#parseLeftAssociative(/[*/%](?![=*])/y, () => this.#parseUnary());
     const parseSum = () => this.#parseLeftAssociative(/\+(?![=+])|-(?![=-])/y, parseProduct);
     let left = parseSum();
-    while (this.#source.acceptToken(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
+    while (this.#scanner.acceptToken(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
       const right = parseSum();
       if (right.kind === 'assignment') throw bareAssignmentError('in a concatenation');
       left = { kind: 'binary', operator: '', left, right };
@@ -109,84 +109,84 @@ export class ExpressionParser {
   #parseLeftAssociative(operators: RegExp, parseOperand: () => Expression): Expression {
     let left = parseOperand();
     for (;;) {
-      const operator = this.#source.takeToken(operators);
+      const operator = this.#scanner.takeToken(operators);
       if (operator === undefined) return left;
       left = { kind: 'binary', operator, left, right: parseOperand() };
     }
   }
 
   #parseUnary(): Expression {
-    const source = this.#source;
-    const operator = source.takeToken(/!|\+(?!\+)|-(?!-)/y);
+    const scanner = this.#scanner;
+    const operator = scanner.takeToken(/!|\+(?!\+)|-(?!-)/y);
     if (operator !== undefined) {
-      const operand = source.parseNested(() => this.#parseUnary());
+      const operand = scanner.parseNested(() => this.#parseUnary());
       if (operand.kind === 'assignment') throw bareAssignmentError(`after a unary ${operator}`);
       return { kind: 'unary', operator, operand };
     }
     const left = this.#parseAssignment();
-    if (source.acceptToken(/\*\*/y)) throw new UnsupportedError('the operator **; use ^');
-    if (!source.acceptToken(/\^/y)) return left;
-    return { kind: 'binary', operator: '^', left, right: source.parseNested(() => this.#parseUnary()) };
+    if (scanner.acceptToken(/\*\*/y)) throw new UnsupportedError('the operator **; use ^');
+    if (!scanner.acceptToken(/\^/y)) return left;
+    return { kind: 'binary', operator: '^', left, right: scanner.parseNested(() => this.#parseUnary()) };
   }
 
   /** An assignment binds to the target directly before it, so `a && b = 1` assigns to `b`. */
   #parseAssignment(): Expression {
-    const source = this.#source;
-    const prefix = source.takeToken(/\+\+|--/y);
+    const scanner = this.#scanner;
+    const prefix = scanner.takeToken(/\+\+|--/y);
     // mawk increments the variable in `$i++`, but POSIX increments the field.
-    if (source.acceptToken(/(?=\$[ \t]*[A-Za-z_]\w*[ \t]*(\+\+|--))/y)) {
+    if (scanner.acceptToken(/(?=\$[ \t]*[A-Za-z_]\w*[ \t]*(\+\+|--))/y)) {
       throw new UnsupportedError('++ and -- directly after $NAME; use parentheses');
     }
     const target = this.#parsePrimary();
     if (!isTarget(target)) {
-      if (prefix !== undefined) throw source.syntaxError();
+      if (prefix !== undefined) throw scanner.syntaxError();
       return target;
     }
-    const increment = prefix ?? source.takeToken(/\+\+|--/y);
+    const increment = prefix ?? scanner.takeToken(/\+\+|--/y);
     if (increment !== undefined) {
       return { kind: 'increment', target, step: increment === '++' ? 1 : -1, isPrefix: prefix !== undefined };
     }
-    const operator = source.takeToken(/[-+*/%^]?=(?!=)/y)?.slice(0, -1);
+    const operator = scanner.takeToken(/[-+*/%^]?=(?!=)/y)?.slice(0, -1);
     return operator === undefined
       ? target
       : { kind: 'assignment', operator, target, value: this.parseExpression() };
   }
 
   #parsePrimary(): Expression {
-    const source = this.#source;
-    if (source.acceptToken(/\$/y)) return source.parseNested(() => this.#parseField());
-    if (source.acceptToken(/\(/y)) return { kind: 'group', items: this.parseListUntil(/\)/y) };
-    if (source.lookingAt(/0[xX\d]/y)) throw new UnsupportedError('octal and hexadecimal constants');
-    const number = source.takeToken(/(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?(?![\w.])/iy);
+    const scanner = this.#scanner;
+    if (scanner.acceptToken(/\$/y)) return scanner.parseNested(() => this.#parseField());
+    if (scanner.acceptToken(/\(/y)) return { kind: 'group', items: this.parseListUntil(/\)/y) };
+    if (scanner.lookingAt(/0[xX\d]/y)) throw new UnsupportedError('octal and hexadecimal constants');
+    const number = scanner.takeToken(/(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?(?![\w.])/iy);
     if (number !== undefined) return { kind: 'constant', value: Number(number) };
-    const string = source.takeToken(/"(\\.|[^"\\\n])*"/y);
+    const string = scanner.takeToken(/"(\\.|[^"\\\n])*"/y);
     if (string !== undefined) return { kind: 'constant', value: unescapeString(string.slice(1, -1)) };
-    const text = source.takeToken(regexLiteral)?.slice(1, -1);
+    const text = scanner.takeToken(regexLiteral)?.slice(1, -1);
     if (text !== undefined) {
       // Reports an unsupported expression before the program runs.
       compileRegex(text);
       return { kind: 'regex', text };
     }
-    const word = source.peek(/\w+/y) ?? '';
+    const word = scanner.peek(/\w+/y) ?? '';
     if (isFunctionName(word)) return this.#parseCall(word);
-    const name = source.readName();
-    if (source.lookingAt(/\(/y)) throw new UnsupportedError(`the function ${name}`);
-    if (!source.acceptToken(/\[/y)) return { kind: 'variable', name };
+    const name = scanner.readName();
+    if (scanner.lookingAt(/\(/y)) throw new UnsupportedError(`the function ${name}`);
+    if (!scanner.acceptToken(/\[/y)) return { kind: 'variable', name };
     return { kind: 'element', array: name, subscripts: this.parseListUntil(/\]/y) };
   }
 
   #parseField(): Target {
     return {
       kind: 'field',
-      index: this.#source.acceptToken(/(?=\+\+|--)/y) ? this.#parseAssignment() : this.#parsePrimary(),
+      index: this.#scanner.acceptToken(/(?=\+\+|--)/y) ? this.#parseAssignment() : this.#parsePrimary(),
     };
   }
 
   #parseCall(name: FunctionName): Expression {
-    const source = this.#source;
-    source.position += name.length;
+    const scanner = this.#scanner;
+    scanner.position += name.length;
     const args =
-      source.acceptToken(/\( *\)/y) || !source.acceptToken(/\(/y) ? [] : this.parseListUntil(/\)/y);
+      scanner.acceptToken(/\( *\)/y) || !scanner.acceptToken(/\(/y) ? [] : this.parseListUntil(/\)/y);
     const [argsMin, argsMax] = argumentCounts[name];
     if (args.length < argsMin || args.length > argsMax) {
       throw new ProgramError(`wrong number of arguments for ${name}`, 2);

@@ -19,59 +19,59 @@ export function parseAwk(text: string): AwkProgram {
 }
 
 class Parser {
-  readonly #source: Source;
+  readonly #scanner: Source;
   readonly #expressionParser: ExpressionParser;
   #loopDepth = 0;
   #isInRule = false;
 
   constructor(text: string) {
-    this.#source = new Source(text);
-    this.#expressionParser = new ExpressionParser(this.#source);
+    this.#scanner = new Source(text);
+    this.#expressionParser = new ExpressionParser(this.#scanner);
   }
 
   parseProgram(): AwkProgram {
-    const source = this.#source;
+    const scanner = this.#scanner;
     const begin: Statement[] = [];
     const rules: Rule[] = [];
     const end: Statement[] = [];
-    for (source.skipNewlines(); !source.isAtEnd; source.skipNewlines()) {
-      const phase = source.takeToken(/(BEGIN|END)\b/y);
+    for (scanner.skipNewlines(); !scanner.isAtEnd; scanner.skipNewlines()) {
+      const phase = scanner.takeToken(/(BEGIN|END)\b/y);
       this.#isInRule = phase === undefined;
       if (phase === undefined) rules.push(this.#parseRule());
       else (phase === 'BEGIN' ? begin : end).push(this.#parseBlock());
-      source.takeToken(/;/y);
+      scanner.takeToken(/;/y);
     }
     return { begin, rules, end };
   }
 
   #parseRule(): Rule {
-    const source = this.#source;
-    const pattern = source.acceptToken(/(?=\{)/y) ? undefined : this.#expressionParser.parseExpression();
-    const endPattern = source.acceptToken(/,\s*/y) ? this.#expressionParser.parseExpression() : undefined;
-    if (source.acceptToken(/(?=\{)/y)) return { pattern, endPattern, action: this.#parseBlock() };
-    source.expect(/(?=$|[;\n])/y);
+    const scanner = this.#scanner;
+    const pattern = scanner.acceptToken(/(?=\{)/y) ? undefined : this.#expressionParser.parseExpression();
+    const endPattern = scanner.acceptToken(/,\s*/y) ? this.#expressionParser.parseExpression() : undefined;
+    if (scanner.acceptToken(/(?=\{)/y)) return { pattern, endPattern, action: this.#parseBlock() };
+    scanner.expect(/(?=$|[;\n])/y);
     return { pattern, endPattern, action: printRecord };
   }
 
   #parseBlock(): Statement {
-    const source = this.#source;
+    const scanner = this.#scanner;
     const statements: Statement[] = [];
-    source.expect(/\{/y);
-    for (source.skipNewlines(); !source.acceptToken(/\}/y); source.skipNewlines())
+    scanner.expect(/\{/y);
+    for (scanner.skipNewlines(); !scanner.acceptToken(/\}/y); scanner.skipNewlines())
       statements.push(this.#parseStatement());
     return { kind: 'block', statements };
   }
 
   /** Consumes the semicolon after a simple statement too. */
   #parseStatement(): Statement {
-    const source = this.#source;
-    return source.parseNested(() => {
-      source.skipNewlines();
-      if (source.acceptToken(/;/y)) return emptyStatement;
-      if (source.acceptToken(/(?=\{)/y)) return this.#parseBlock();
-      if (source.acceptToken(/if\b/y)) return this.#parseIf();
-      if (source.acceptToken(/for\b/y)) return this.#parseFor();
-      if (source.acceptToken(/while\b/y)) {
+    const scanner = this.#scanner;
+    return scanner.parseNested(() => {
+      scanner.skipNewlines();
+      if (scanner.acceptToken(/;/y)) return emptyStatement;
+      if (scanner.acceptToken(/(?=\{)/y)) return this.#parseBlock();
+      if (scanner.acceptToken(/if\b/y)) return this.#parseIf();
+      if (scanner.acceptToken(/for\b/y)) return this.#parseFor();
+      if (scanner.acceptToken(/while\b/y)) {
         return {
           kind: 'while',
           condition: this.#parseCondition(),
@@ -80,36 +80,36 @@ class Parser {
         };
       }
       const statement = this.#parseSimpleStatement();
-      source.expect(/;|(?=[}\n])/y);
+      scanner.expect(/;|(?=[}\n])/y);
       return statement;
     });
   }
 
   #parseSimpleStatement(): Statement {
-    const source = this.#source;
-    const keyword = source.takeToken(/(printf?|next|exit|break|continue|delete)\b/y);
+    const scanner = this.#scanner;
+    const keyword = scanner.takeToken(/(printf?|next|exit|break|continue|delete)\b/y);
     switch (keyword) {
       case 'print':
       case 'printf': {
-        const args = source.acceptToken(/(?=$|[;}\n>|])/y)
+        const args = scanner.acceptToken(/(?=$|[;}\n>|])/y)
           ? []
           : this.#expressionParser.parsePrintArguments();
-        if (source.acceptToken(/>/y)) throw new UnsupportedError('output redirection');
+        if (scanner.acceptToken(/>/y)) throw new UnsupportedError('output redirection');
         if (args.length > 0) return { kind: keyword, args };
-        if (keyword === 'printf') throw source.syntaxError();
+        if (keyword === 'printf') throw scanner.syntaxError();
         return printRecord;
       }
       case 'exit':
         return {
           kind: 'exit',
-          code: source.acceptToken(endOfStatement) ? undefined : this.#expressionParser.parseExpression(),
+          code: scanner.acceptToken(endOfStatement) ? undefined : this.#expressionParser.parseExpression(),
         };
       case 'delete': {
-        const array = source.readName();
+        const array = scanner.readName();
         return {
           kind: 'delete',
           array,
-          subscripts: source.acceptToken(/\[/y) ? this.#expressionParser.parseListUntil(/\]/y) : [],
+          subscripts: scanner.acceptToken(/\[/y) ? this.#expressionParser.parseListUntil(/\]/y) : [],
         };
       }
       case 'next':
@@ -125,39 +125,39 @@ class Parser {
   }
 
   #parseCondition(): Expression {
-    this.#source.expect(/\(/y);
+    this.#scanner.expect(/\(/y);
     const condition = this.#expressionParser.parseExpression();
-    this.#source.expect(/\)/y);
+    this.#scanner.expect(/\)/y);
     return condition;
   }
 
   #parseIf(): Statement {
-    const source = this.#source;
+    const scanner = this.#scanner;
     const condition = this.#parseCondition();
     const body = this.#parseStatement();
-    source.skipNewlines();
+    scanner.skipNewlines();
     return {
       kind: 'if',
       condition,
       body,
-      otherwise: source.acceptToken(/else\b/y) ? this.#parseStatement() : emptyStatement,
+      otherwise: scanner.acceptToken(/else\b/y) ? this.#parseStatement() : emptyStatement,
     };
   }
 
   #parseFor(): Statement {
-    const source = this.#source;
-    source.expect(/\(/y);
-    if (source.acceptToken(/(?=\w+ +in +\w+ *\))/y)) {
-      const variable = source.readName();
-      source.expect(/in/y);
-      const array = source.readName();
-      source.expect(/\)/y);
+    const scanner = this.#scanner;
+    scanner.expect(/\(/y);
+    if (scanner.acceptToken(/(?=\w+ +in +\w+ *\))/y)) {
+      const variable = scanner.readName();
+      scanner.expect(/in/y);
+      const array = scanner.readName();
+      scanner.expect(/\)/y);
       return { kind: 'forIn', variable, array, body: this.#parseLoopBody() };
     }
     const parseClause = (terminator: RegExp): Expression => {
-      if (source.acceptToken(terminator)) return { kind: 'constant', value: 1 };
+      if (scanner.acceptToken(terminator)) return { kind: 'constant', value: 1 };
       const expression = this.#expressionParser.parseExpression();
-      source.expect(terminator);
+      scanner.expect(terminator);
       return expression;
     };
     const initializer: Statement = { kind: 'expression', expression: parseClause(/;/y) };

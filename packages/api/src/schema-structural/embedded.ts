@@ -2,7 +2,7 @@ import { ApiError, type FieldError, type ObjectMeta } from '../contract.js';
 import { decodeAs } from '../decode.js';
 import { isObject, type JsonObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
-import { Cursor } from '../validate/cursor.js';
+import { FieldCursor } from '../validate/cursor.js';
 import { dns1035Label, dnsLabel, pathSegment } from '../validate/formats.js';
 import { checkMetadata } from '../validate/metadata.js';
 import { additionalPropertiesOf, isEmbedded, itemsOf, propertyOf, type Schema } from './model.js';
@@ -81,7 +81,7 @@ function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
       `unexpected GroupVersion string: ${apiVersion}`,
     );
   if (kind) yield* kindErrors(`${path}.kind`, String(kind));
-  const metadata = new Cursor(decodeMetadata(object), metadataType).reportedAt(`${path}.metadata`);
+  const metadata = new FieldCursor(decodeMetadata(object), metadataType).reportedAt(`${path}.metadata`);
   metadata.ifSet('namespace')?.checkFormat(dnsLabel);
   checkMetadata(metadata, pathSegment);
   yield* metadata.errors;

@@ -1,12 +1,12 @@
 import type { FieldError } from '../contract.js';
 import { fieldErrors } from '../status-errors.js';
-import { Cursor } from './cursor.js';
+import { FieldCursor } from './cursor.js';
 import { dns1035Label, dnsLabel, dnsSubdomain, pathSegment } from './formats.js';
 import { checkAnnotations, checkLabels } from './metadata.js';
 
 /*
  * Name, label and annotation validation for callers that have a plain value and a field path instead of a
- * `Cursor`.
+ * `FieldCursor`.
  */
 
 const nameFormats = { subdomain: dnsSubdomain, label: dnsLabel, dns1035: dns1035Label, path: pathSegment };
@@ -16,9 +16,9 @@ export type NameRule = keyof typeof nameFormats;
 export function collectErrors<T>(
   field: string,
   value: T | undefined,
-  check: (cursor: Cursor<T>) => void,
+  check: (cursor: FieldCursor<T>) => void,
 ): FieldError[] {
-  const cursor = new Cursor(value, '').reportedAt(field);
+  const cursor = new FieldCursor(value, '').reportedAt(field);
   check(cursor);
   return cursor.errors;
 }

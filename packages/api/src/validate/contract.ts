@@ -1,5 +1,5 @@
 import type { KubeObject } from '../contract.js';
-import type { Cursor } from './cursor.js';
+import type { FieldCursor } from './cursor.js';
 import type { Format } from './formats.js';
 
 /**
@@ -11,13 +11,13 @@ export interface Validator<T extends KubeObject> {
   /** The format of `metadata.name`. Defaults to a DNS subdomain. */
   readonly nameFormat?: Format;
   /** Returns the format of `metadata.name`, if the format depends on the object or the Kubernetes version. */
-  nameFormatOf?(object: Cursor<T>): Format;
+  nameFormatOf?(object: FieldCursor<T>): Format;
   /** Whether to reject non-standard finalizers that have no domain prefix.  */
   readonly strictFinalizers?: boolean;
   /** Checks a new object, or one that replaces `old`. */
-  check?(object: Cursor<T>, old: T | undefined): void;
+  check?(object: FieldCursor<T>, old: T | undefined): void;
   /** Checks an update of the subresource `status`. */
-  checkStatus?(object: Cursor<T>, old: T): void;
+  checkStatus?(object: FieldCursor<T>, old: T): void;
   /** Checks an update of another subresource, such as `resize`. Default: `check`. */
-  checkSubresource?(object: Cursor<T>, old: T, name: string): void;
+  checkSubresource?(object: FieldCursor<T>, old: T, name: string): void;
 }

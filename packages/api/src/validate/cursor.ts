@@ -27,20 +27,20 @@ const noItems: readonly never[] = [];
  *
  * Paths and types are computed only when an error is reported, so validating a correct object is fast.
  */
-export class Cursor<T> {
+export class FieldCursor<T> {
   readonly value: T | undefined;
   /** All cursors of an object share this list. */
   readonly errors: FieldError[];
-  readonly #parent: Cursor<unknown> | undefined;
+  readonly #parent: FieldCursor<unknown> | undefined;
   /** The name of a field, an index or a key. At the root, it is the name of the type. */
   readonly #pathSegment: string | number;
-  #pathOverride: { readonly base: Cursor<unknown> | undefined; readonly suffix: string } | undefined;
+  #pathOverride: { readonly base: FieldCursor<unknown> | undefined; readonly suffix: string } | undefined;
   #cluster: Versioned | undefined;
 
   constructor(
     value: T | undefined,
     pathSegment: string | number,
-    parent?: Cursor<unknown>,
+    parent?: FieldCursor<unknown>,
     errors = parent?.errors ?? [],
   ) {
     this.value = value;
@@ -51,8 +51,8 @@ export class Cursor<T> {
   }
 
   /** Returns the cursor of a whole object in a cluster. */
-  static root<T>(object: T, typeName: string, cluster: Versioned): Cursor<T> {
-    const root = new Cursor(object, typeName);
+  static root<T>(object: T, typeName: string, cluster: Versioned): FieldCursor<T> {
+    const root = new FieldCursor(object, typeName);
     root.#cluster = cluster;
     return root;
   }
@@ -107,22 +107,22 @@ export class Cursor<T> {
   }
 
   /** Returns the cursor of a field, whether or not it is set. */
-  at<K extends keyof T & string>(name: K): Cursor<FieldValue<T, K>> {
+  at<K extends keyof T & string>(name: K): FieldCursor<FieldValue<T, K>> {
     const value: T[K] | undefined = this.value?.[name];
-    return new Cursor<FieldValue<T, K>>(value ?? undefined, name, this);
+    return new FieldCursor<FieldValue<T, K>>(value ?? undefined, name, this);
   }
 
   /** Returns the cursor of a field, or undefined if it is not set. */
-  ifSet<K extends keyof T & string>(name: K): Cursor<FieldValue<T, K>> | undefined {
+  ifSet<K extends keyof T & string>(name: K): FieldCursor<FieldValue<T, K>> | undefined {
     const value: T[K] | undefined = this.value?.[name];
-    return value === undefined ? undefined : new Cursor<FieldValue<T, K>>(value ?? undefined, name, this);
+    return value === undefined ? undefined : new FieldCursor<FieldValue<T, K>>(value ?? undefined, name, this);
   }
 
   /**
    * Returns the cursor of a required field. If the field is absent, an empty string or an empty list, reports
    * "Required value" and returns undefined.
    */
-  requireField<K extends keyof T & string>(name: K, detail = ''): Cursor<FieldValue<T, K>> | undefined {
+  requireField<K extends keyof T & string>(name: K, detail = ''): FieldCursor<FieldValue<T, K>> | undefined {
     const field = this.at(name);
     const { value } = field;
     if (value !== undefined && value !== '' && !(Array.isArray(value) && value.length === 0)) return field;
@@ -131,40 +131,40 @@ export class Cursor<T> {
   }
 
   /** Returns the items of the list in a field. */
-  itemsAt<K extends keyof T & string>(name: K): readonly Cursor<Item<FieldValue<T, K>>>[] {
+  itemsAt<K extends keyof T & string>(name: K): readonly FieldCursor<Item<FieldValue<T, K>>>[] {
     return this.ifSet(name)?.items() ?? noItems;
   }
 
-  items(): readonly Cursor<Item<T>>[] {
-    return Array.isArray(this.value) ? this.value.map((item, at) => new Cursor(item, at, this)) : noItems;
+  items(): readonly FieldCursor<Item<T>>[] {
+    return Array.isArray(this.value) ? this.value.map((item, at) => new FieldCursor(item, at, this)) : noItems;
   }
 
   /** Returns the keys and values of a map. Both have the path of the entry. */
-  entries<V>(this: Cursor<Record<string, V>>): readonly (readonly [Cursor<string>, Cursor<V>])[] {
+  entries<V>(this: FieldCursor<Record<string, V>>): readonly (readonly [FieldCursor<string>, FieldCursor<V>])[] {
     if (this.value === undefined) return noItems;
     return Object.entries(this.value).map(([key, value]) => [
-      new Cursor(key, key, this),
-      new Cursor(value, key, this),
+      new FieldCursor(key, key, this),
+      new FieldCursor(value, key, this),
     ]);
   }
 
   /** Returns a cursor with the same path and another value. */
-  withValue<V>(value: V | undefined): Cursor<V> {
-    const copy = new Cursor(value, this.#pathSegment, this.#parent, this.errors);
+  withValue<V>(value: V | undefined): FieldCursor<V> {
+    const copy = new FieldCursor(value, this.#pathSegment, this.#parent, this.errors);
     copy.#pathOverride = this.#pathOverride;
     copy.#cluster = this.#cluster;
     return copy;
   }
 
   /** Returns a cursor for the same value that reports its errors at the path of `base`, plus a suffix. */
-  reportedAt(base: Cursor<unknown> | string, suffix = ''): Cursor<T> {
+  reportedAt(base: FieldCursor<unknown> | string, suffix = ''): FieldCursor<T> {
     const copy = this.withValue(this.value);
     copy.#pathOverride = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
     return copy;
   }
 
   /** Calls `check` with this cursor. This lets a check function end an optional chain. */
-  check(check: (cursor: Cursor<T>) => void): void {
+  check(check: (cursor: FieldCursor<T>) => void): void {
     check(this);
   }
 

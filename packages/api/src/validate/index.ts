@@ -3,7 +3,7 @@ import type { FieldError, KindInfo, KubeObject } from '../contract.js';
 import { toStored } from '../convert.js';
 import { knownKind } from '../kinds.js';
 import type { Versioned } from '../version.js';
-import { Cursor } from './cursor.js';
+import { FieldCursor } from './cursor.js';
 import { dnsSubdomain } from './formats.js';
 import { checkMetadata, qualifiedFinalizer } from './metadata.js';
 
@@ -61,8 +61,8 @@ function builtInErrors(
   const { schema } = storedAs === undefined ? kind : knownKind(storedAs.group, storedAs.version, kind.kind);
   const toStoredVersion = (versionedObject: KubeObject) =>
     storedAs === undefined ? versionedObject : toStored(kind, versionedObject);
-  const root = Cursor.root(toStoredVersion(object), schema, cluster);
-  const metadata = new Cursor(object.metadata, metadataType, undefined, root.errors).reportedAt('metadata');
+  const root = FieldCursor.root(toStoredVersion(object), schema, cluster);
+  const metadata = new FieldCursor(object.metadata, metadataType, undefined, root.errors).reportedAt('metadata');
   checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? dnsSubdomain);
   if (validator.strictFinalizers)
     for (const name of metadata.itemsAt('finalizers')) name.checkFormat(qualifiedFinalizer);

@@ -1,6 +1,6 @@
 import type { ObjectMeta, OwnerReference } from '../contract.js';
 import type { Condition } from '../generated/types.js';
-import type { Cursor } from './cursor.js';
+import type { FieldCursor } from './cursor.js';
 import { asPrefix, type Format, labelValue, qualifiedName, regexFormat } from './formats.js';
 
 export type StringMap = Record<string, string>;
@@ -8,7 +8,7 @@ export type StringMap = Record<string, string>;
 const annotationsBytesMax = 256 * 1024;
 const builtInFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion'];
 
-export function checkMetadata(metadata: Cursor<ObjectMeta>, nameFormat: Format): void {
+export function checkMetadata(metadata: FieldCursor<ObjectMeta>, nameFormat: Format): void {
   metadata.ifSet('generateName')?.checkFormat(asPrefix(nameFormat));
   metadata.requireField('name', 'name or generateName is required')?.checkFormat(nameFormat);
   metadata.nonNegative('generation');
@@ -17,19 +17,19 @@ export function checkMetadata(metadata: Cursor<ObjectMeta>, nameFormat: Format):
   metadata.ifSet('finalizers')?.check(checkFinalizers);
 }
 
-export function checkLabelsAndAnnotations(metadata: Cursor<ObjectMeta>): void {
+export function checkLabelsAndAnnotations(metadata: FieldCursor<ObjectMeta>): void {
   metadata.ifSet('labels')?.check(checkLabels);
   metadata.ifSet('annotations')?.check(checkAnnotations);
 }
 
-export function checkLabels(labels: Cursor<StringMap>): void {
+export function checkLabels(labels: FieldCursor<StringMap>): void {
   for (const [key, value] of Object.entries(labels.value ?? {})) {
     for (const detail of qualifiedName(key)) labels.invalid(detail, key);
     for (const detail of labelValue(value)) labels.invalid(detail, value);
   }
 }
 
-export function checkAnnotations(annotations: Cursor<StringMap>): void {
+export function checkAnnotations(annotations: FieldCursor<StringMap>): void {
   for (const key in annotations.value)
     for (const detail of qualifiedName(key.toLowerCase())) annotations.invalid(detail, key);
   annotations.maxBytes(annotationsBytesMax, bytesOfEntries(annotations.value));
@@ -42,7 +42,7 @@ export function bytesOfEntries(texts: StringMap = {}): number {
   );
 }
 
-function checkOwners(owners: Cursor<OwnerReference[]>): void {
+function checkOwners(owners: FieldCursor<OwnerReference[]>): void {
   let firstController: string | undefined;
   for (const item of owners.items()) {
     const owner = item.reportedAt(owners);
@@ -61,7 +61,7 @@ function checkOwners(owners: Cursor<OwnerReference[]>): void {
   }
 }
 
-function checkFinalizers(finalizers: Cursor<string[]>): void {
+function checkFinalizers(finalizers: FieldCursor<string[]>): void {
   const names = finalizers.value ?? [];
   for (const name of names) finalizers.withValue(name).checkFormat(qualifiedName);
   if (names.includes('orphan') && names.includes('foregroundDeletion'))
@@ -82,7 +82,7 @@ const reasonFormat = regexFormat(
 
 export const conditionStatuses = ['False', 'True', 'Unknown'];
 
-export function checkConditions(conditions: Cursor<Condition[]>): void {
+export function checkConditions(conditions: FieldCursor<Condition[]>): void {
   const seenTypes = new Set();
   for (const condition of conditions.items()) {
     condition.at('type').unique(seenTypes);
@@ -97,7 +97,7 @@ export function checkConditions(conditions: Cursor<Condition[]>): void {
 }
 
 /** The metadata of a PVC template or ResourceClaim template may contain only labels and annotations. */
-export function checkTemplateMetadata(metadata: Cursor<ObjectMeta>): void {
+export function checkTemplateMetadata(metadata: FieldCursor<ObjectMeta>): void {
   checkLabelsAndAnnotations(metadata);
   // Kubernetes spells the field `uid` as `uID` in this error path.
   for (const name of Object.keys(metadata.fields))

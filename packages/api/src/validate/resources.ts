@@ -4,7 +4,7 @@
 import type { ResourceRequirements } from '../generated/types.js';
 import { getField } from '../json/json.js';
 import { compareQuantities, parseQuantity } from '../values/quantity.js';
-import { Cursor } from './cursor.js';
+import { FieldCursor } from './cursor.js';
 import { type Format, qualifiedName } from './formats.js';
 import type { StringMap } from './metadata.js';
 
@@ -78,15 +78,15 @@ export const nonNegativeAmount: Format = (amount) =>
   amount.startsWith('-') ? ['must be greater than or equal to 0'] : [];
 export const positiveAmount: Format = (amount) => (nanosOf(amount) > 0n ? [] : ['must be greater than zero']);
 
-export function checkAmount(name: string, amount: Cursor<string>): void {
+export function checkAmount(name: string, amount: FieldCursor<string>): void {
   amount.checkFormat(nonNegativeAmount);
   if ((objectCountResources.includes(name) || isExtendedResource(name)) && isFractional(amount.text))
     amount.invalid('must be an integer');
 }
 
 export function checkRequirements(
-  resources: Cursor<ResourceRequirements>,
-  checkName: (name: Cursor<string>) => void = (name) => name.checkFormat(containerResourceFormat),
+  resources: FieldCursor<ResourceRequirements>,
+  checkName: (name: FieldCursor<string>) => void = (name) => name.checkFormat(containerResourceFormat),
 ): void {
   let [hasHugePages, hasCpuOrMemory] = [false, false];
   for (const list of ['limits', 'requests'] as const)
@@ -104,7 +104,7 @@ export function checkRequirements(
   if (hasHugePages && !hasCpuOrMemory) resources.forbidden('HugePages require cpu or memory');
 }
 
-function checkRequest(resources: Cursor<ResourceRequirements>, name: string, request: string): void {
+function checkRequest(resources: FieldCursor<ResourceRequirements>, name: string, request: string): void {
   const limit = getField(resources.fields.limits, name);
   const comparison = compareQuantities(request, limit ?? request);
   if (canOvercommit(name)) {
@@ -117,8 +117,8 @@ function checkRequest(resources: Cursor<ResourceRequirements>, name: string, req
 }
 
 /** Kubernetes checks the overhead of a pod as if it were a list of limits. */
-export function checkOverhead(overhead: Cursor<StringMap>): void {
-  const resources = new Cursor(
+export function checkOverhead(overhead: FieldCursor<StringMap>): void {
+  const resources = new FieldCursor(
     { limits: overhead.value },
     'io.k8s.api.core.v1.ResourceRequirements',
     undefined,

@@ -1,4 +1,4 @@
-// Validates label selectors and node selectors. A `Cursor` is a value with its field path, and its methods
+// Validates label selectors and node selectors. A `FieldCursor` is a value with its field path, and its methods
 // report errors at that path.
 
 import type {
@@ -7,14 +7,14 @@ import type {
   NodeSelector,
   NodeSelectorTerm,
 } from '../generated/types.js';
-import type { Cursor } from './cursor.js';
+import type { FieldCursor } from './cursor.js';
 import { dnsSubdomain, type Format, labelValue, qualifiedName } from './formats.js';
 import { checkLabels } from './metadata.js';
 
 export const invalidOperatorText = 'not a valid selector operator';
 
 /** Returns whether the selector is valid. */
-export function checkSelector(selector: Cursor<LabelSelector>): boolean {
+export function checkSelector(selector: FieldCursor<LabelSelector>): boolean {
   return selector.passes(() => {
     selector.ifSet('matchLabels')?.check(checkLabels);
     for (const requirement of selector.itemsAt('matchExpressions')) {
@@ -25,7 +25,7 @@ export function checkSelector(selector: Cursor<LabelSelector>): boolean {
   });
 }
 
-export function checkOperator(requirement: Cursor<LabelSelectorRequirement>): void {
+export function checkOperator(requirement: FieldCursor<LabelSelectorRequirement>): void {
   const { operator } = requirement.fields;
   if (operator === 'In' || operator === 'NotIn')
     requirement.requireField('values', "must be specified when `operator` is 'In' or 'NotIn'");
@@ -36,12 +36,12 @@ export function checkOperator(requirement: Cursor<LabelSelectorRequirement>): vo
   else requirement.at('operator').invalid(invalidOperatorText);
 }
 
-export function checkNodeSelector(selector: Cursor<NodeSelector>): void {
+export function checkNodeSelector(selector: FieldCursor<NodeSelector>): void {
   selector.requireField('nodeSelectorTerms', 'must have at least one node selector term');
   for (const term of selector.itemsAt('nodeSelectorTerms')) checkNodeTerm(term, labelValue);
 }
 
-export function checkNodeTerm(term: Cursor<NodeSelectorTerm>, valueFormat: Format): void {
+export function checkNodeTerm(term: FieldCursor<NodeSelectorTerm>, valueFormat: Format): void {
   for (const requirement of term.itemsAt('matchExpressions')) {
     const values = requirement.at('values');
     if (!['Gt', 'Lt'].includes(requirement.at('operator').text)) checkOperator(requirement);

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../contract.js';
-import type { Cursor } from '../validate/cursor.js';
+import type { FieldCursor } from '../validate/cursor.js';
 
 /**
  * Produces the `Warning` response headers for a built-in kind, for example about deprecated fields. The
@@ -7,7 +7,7 @@ import type { Cursor } from '../validate/cursor.js';
  */
 export interface Warner<T extends KubeObject> {
   /** Returns the warnings for a create or update. `old` is the object that an update replaces. */
-  warnings?(object: Cursor<T>, old: T | undefined): Iterable<string>;
+  warnings?(object: FieldCursor<T>, old: T | undefined): Iterable<string>;
   /** Returns the warnings for an update of the subresource `status`. */
-  statusWarnings?(object: Cursor<T>): Iterable<string>;
+  statusWarnings?(object: FieldCursor<T>): Iterable<string>;
 }

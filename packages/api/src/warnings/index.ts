@@ -1,7 +1,7 @@
 import { builtInOf } from '../built-in/index.js';
 import type { KindInfo, KubeObject } from '../contract.js';
 import { featureOf, featureWarning } from '../features.js';
-import { Cursor } from '../validate/cursor.js';
+import { FieldCursor } from '../validate/cursor.js';
 import { qualifiedFinalizer } from '../validate/metadata.js';
 import type { Versioned } from '../version.js';
 
@@ -14,7 +14,7 @@ export function warningsFor(
   cluster: Versioned = {},
 ): string[] {
   if (kind.custom !== undefined) return subresource === '' ? finalizerWarnings(object, old) : [];
-  const [warner, root] = [builtInOf(kind)?.warner, Cursor.root(object, kind.schema, cluster)];
+  const [warner, root] = [builtInOf(kind)?.warner, FieldCursor.root(object, kind.schema, cluster)];
   const feature = old === undefined ? featureOf(kind.kind) : undefined;
   const kindWarning = feature && featureWarning(cluster, feature, `the kind ${kind.kind}`);
   if (subresource === '')

@@ -2,7 +2,7 @@
 
 import { hasFeature } from '../features.js';
 import type { EndpointSlice, Endpoints, Ingress, NetworkPolicy, Service } from '../generated/types.js';
-import type { Cursor } from '../validate/cursor.js';
+import type { FieldCursor } from '../validate/cursor.js';
 import { ingressClassKey } from '../validate/network/ingress.js';
 import { topologyHintsKey, topologyModeKey } from '../validate/network/service.js';
 import { canonicalCidr, formatIp, isIP, networkOf, parseCidr, standardIp } from '../values/ip.js';
@@ -10,7 +10,7 @@ import type { Warner } from './contract.js';
 
 const futureRejectionText = 'will be considered invalid in a future Kubernetes release';
 
-export function ipWarnings(address: Cursor<string>): string[] {
+export function ipWarnings(address: FieldCursor<string>): string[] {
   const [text, canonicalText] = [address.text, standardIp(address.text)];
   if (text === canonicalText) return [];
   // `isIP` returns 4, 6 or 0 (invalid). The results differ for IPv4 with leading zeros and for IPv4-mapped
@@ -20,7 +20,7 @@ export function ipWarnings(address: Cursor<string>): string[] {
     : [`${address.path}: non-standard IP address "${text}" ${futureRejectionText}: use "${canonicalText}"`];
 }
 
-export function cidrWarnings(range: Cursor<string>): string[] {
+export function cidrWarnings(range: FieldCursor<string>): string[] {
   const cidr = parseCidr(canonicalCidr(range.text));
   if (cidr === undefined) return [];
   const networkCidr = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
@@ -39,7 +39,7 @@ export function cidrWarnings(range: Cursor<string>): string[] {
   return messages.map((text) => `${range.path}: ${text}`);
 }
 
-function loadBalancerWarnings(object: Cursor<Pick<Ingress, 'status'>>): string[] {
+function loadBalancerWarnings(object: FieldCursor<Pick<Ingress, 'status'>>): string[] {
   return object
     .at('status')
     .at('loadBalancer')

@@ -1,5 +1,5 @@
 import type { NodeSelectorTerm } from '../generated/types.js';
-import type { Cursor } from '../validate/cursor.js';
+import type { FieldCursor } from '../validate/cursor.js';
 import { labelValue } from '../validate/formats.js';
 import { betaLabels } from '../values/beta-labels.js';
 
@@ -14,12 +14,12 @@ function deprecationOf(key: string): string | undefined {
  * Returns an API warning if the key is a deprecated node label. `subject` is printed before the advice; pass
  * '' to omit it.
  */
-export function deprecatedLabelWarnings(key: Cursor<string>, subject = `${key.text} is `): string[] {
+export function deprecatedLabelWarnings(key: FieldCursor<string>, subject = `${key.text} is `): string[] {
   const advice = deprecationOf(key.text);
   return advice === undefined ? [] : [`${key.path}: ${subject}${advice}`];
 }
 
-export function* nodeTermWarnings(term: Cursor<NodeSelectorTerm>): Iterable<string> {
+export function* nodeTermWarnings(term: FieldCursor<NodeSelectorTerm>): Iterable<string> {
   for (const requirement of term.itemsAt('matchExpressions')) {
     yield* deprecatedLabelWarnings(requirement.at('key'));
     for (const value of requirement.itemsAt('values'))

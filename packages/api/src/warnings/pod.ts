@@ -1,6 +1,6 @@
 import type { Affinity, Container, ContainerPort, PodSpec, PodTemplateSpec } from '../generated/types.js';
 import { deepEqual } from '../json/json.js';
-import { type Cursor, wasSeenBefore } from '../validate/cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../validate/cursor.js';
 import {
   appArmorPrefix,
   podSeccompKey,
@@ -23,7 +23,7 @@ const nullSelectorText = 'labelSelector: a null labelSelector results in matchin
 const seccompText = 'non-functional in v1.27+; use the "seccompProfile" field instead';
 
 /** Yields the API warnings (`Warning` response headers) for a pod or pod template. */
-export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
+export function* podWarnings(pod: FieldCursor<PodTemplateSpec>): Iterable<string> {
   const [spec, annotations] = [pod.at('spec'), pod.at('metadata').at('annotations')];
   const { nodeSelector, affinity, topologySpreadConstraints, hostAliases, imagePullSecrets } = spec.fields;
   if (nodeSelector || affinity || topologySpreadConstraints) yield* placementWarnings(spec);
@@ -56,7 +56,7 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   for (const alias of spec.itemsAt('hostAliases')) yield* ipWarnings(alias.at('ip'));
 }
 
-function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
+function* placementWarnings(spec: FieldCursor<PodSpec>): Iterable<string> {
   for (const [key] of spec.at('nodeSelector').entries()) yield* deprecatedLabelWarnings(key, '');
   const affinity = spec.at('affinity').at('nodeAffinity');
   for (const term of affinity.at(requiredTermsField).itemsAt('nodeSelectorTerms'))
@@ -68,7 +68,7 @@ function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   }
 }
 
-function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
+function podAffinityWarnings(affinity: FieldCursor<Affinity>): string[] {
   return [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]
     .flatMap((rules) => [
       ...rules.itemsAt(requiredTermsField),
@@ -78,7 +78,7 @@ function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
     .map(({ path }) => `${path}.${nullSelectorText}`);
 }
 
-function* duplicateWarnings(spec: Cursor<PodSpec>): Iterable<string> {
+function* duplicateWarnings(spec: FieldCursor<PodSpec>): Iterable<string> {
   const [seenIps, seenNames] = [new Set(), new Set()];
   for (const ip of spec.itemsAt('hostAliases').map((alias) => alias.at('ip')))
     if (wasSeenBefore(seenIps, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
@@ -89,7 +89,7 @@ function* duplicateWarnings(spec: Cursor<PodSpec>): Iterable<string> {
 }
 
 function* profileWarnings(
-  pod: Cursor<PodTemplateSpec>,
+  pod: FieldCursor<PodTemplateSpec>,
   { name, securityContext }: Partial<Container>,
 ): Iterable<string> {
   const annotations = pod.at('metadata').at('annotations');
@@ -108,7 +108,7 @@ function* profileWarnings(
     yield `${appArmorAnnotation.path}: deprecated since v1.30; use the "appArmorProfile" field instead`;
 }
 
-function* duplicateEnvWarnings(container: Cursor<Container>): Iterable<string> {
+function* duplicateEnvWarnings(container: FieldCursor<Container>): Iterable<string> {
   const seenNames = new Set();
   for (const variable of container.itemsAt('env')) {
     const { name, value = '' } = variable.fields;
@@ -122,9 +122,9 @@ function* duplicateEnvWarnings(container: Cursor<Container>): Iterable<string> {
 /** A port is compared with at most this many earlier ports that have the same number and protocol. */
 const comparedPortsMax = 16;
 
-function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string> {
-  const portsByNumber = new Map<string, Cursor<ContainerPort>[]>();
-  const portByName = new Map<string, Cursor<ContainerPort>>();
+function* portWarnings(ports: readonly FieldCursor<ContainerPort>[]): Iterable<string> {
+  const portsByNumber = new Map<string, FieldCursor<ContainerPort>[]>();
+  const portByName = new Map<string, FieldCursor<ContainerPort>>();
   for (const port of ports) {
     const { name = '', containerPort, protocol, hostIP, hostPort } = port.fields;
     if (hostIP && !hostPort)

@@ -7,7 +7,7 @@ import type {
   PersistentVolumeClaimSpec,
   StorageClass,
 } from '../generated/types.js';
-import type { Cursor } from '../validate/cursor.js';
+import type { FieldCursor } from '../validate/cursor.js';
 import type { StringMap } from '../validate/metadata.js';
 import { isFractional } from '../validate/resources.js';
 import { classAnnotation } from '../validate/storage/claim.js';
@@ -26,7 +26,7 @@ const deprecatedSources = new Map([
   ['storageos', 'v1.22, non-functional in v1.25+'],
 ]);
 
-export function deprecatedSourceWarnings(volume: Cursor<object>): string[] {
+export function deprecatedSourceWarnings(volume: FieldCursor<object>): string[] {
   return Object.keys(volume.fields)
     .filter((name) => deprecatedSources.has(name))
     .map(
@@ -36,7 +36,7 @@ export function deprecatedSourceWarnings(volume: Cursor<object>): string[] {
 }
 
 export function fractionalByteWarnings(
-  amounts: Cursor<StringMap>,
+  amounts: FieldCursor<StringMap>,
   resourceNames = ['memory', 'ephemeral-storage'],
 ): string[] {
   return resourceNames
@@ -47,13 +47,13 @@ export function fractionalByteWarnings(
     );
 }
 
-export function claimWarnings(spec: Cursor<PersistentVolumeClaimSpec>): string[] {
+export function claimWarnings(spec: FieldCursor<PersistentVolumeClaimSpec>): string[] {
   return (['requests', 'limits'] as const).flatMap((list) =>
     fractionalByteWarnings(spec.at('resources').at(list), ['storage']),
   );
 }
 
-function classAnnotationWarnings({ fields }: Cursor<KubeObject>): string[] {
+function classAnnotationWarnings({ fields }: FieldCursor<KubeObject>): string[] {
   if (fields.metadata?.annotations?.[classAnnotation] === undefined) return [];
   return [
     `metadata.annotations[${classAnnotation}]: deprecated since v1.8; use "storageClassName" attribute instead`,

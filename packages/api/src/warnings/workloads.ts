@@ -3,7 +3,7 @@
 import type { KubeObject } from '../contract.js';
 import type { CronJob, Pod, PodTemplate, PodTemplateSpec, StatefulSet } from '../generated/types.js';
 import { deepEqual } from '../json/json.js';
-import type { Cursor } from '../validate/cursor.js';
+import type { FieldCursor } from '../validate/cursor.js';
 import { dnsLabel } from '../validate/formats.js';
 import type { Warner } from './contract.js';
 import { ipWarnings } from './network.js';
@@ -12,7 +12,7 @@ import { claimWarnings } from './storage.js';
 
 type Workload = KubeObject & { spec?: { template?: PodTemplateSpec } };
 
-function nameWarnings(object: Cursor<KubeObject>, usedIn = 'Pod names and hostnames'): string[] {
+function nameWarnings(object: FieldCursor<KubeObject>, usedIn = 'Pod names and hostnames'): string[] {
   const details = dnsLabel(object.at('metadata').at('name').text).join(' ');
   return details === ''
     ? []
@@ -22,7 +22,7 @@ function nameWarnings(object: Cursor<KubeObject>, usedIn = 'Pod names and hostna
 }
 
 /** Returns the warnings for the pod template, on a create or on an update that changes the spec. */
-function workloadWarnings(object: Cursor<Workload>, old: Workload | undefined): Iterable<string> {
+function workloadWarnings(object: FieldCursor<Workload>, old: Workload | undefined): Iterable<string> {
   return deepEqual(object.fields.spec, old?.spec) ? [] : podWarnings(object.at('spec').at('template'));
 }
 

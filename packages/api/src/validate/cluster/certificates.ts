@@ -1,7 +1,7 @@
 import type { CertificateSigningRequest } from '../../generated/types.js';
 import { parsePemBlocks } from '../../values/pem.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, type Format, pathSegment } from '../formats.js';
 import { conditionStatuses } from '../metadata.js';
 
@@ -58,7 +58,7 @@ function conditionsOfType(request: CertificateSigningRequest | undefined, condit
   return (request?.status?.conditions ?? []).filter(({ type }) => type === conditionType);
 }
 
-export function checkSigner(signer: Cursor<string>): void {
+export function checkSigner(signer: FieldCursor<string>): void {
   const [domain = '', path, ...extraSegments] = signer.text.split('/');
   if (path === undefined || extraSegments.length > 0) {
     signer.invalid("must be a fully qualified domain and path of the form 'example.com/signer-name'");
@@ -80,7 +80,7 @@ export function checkSigner(signer: Cursor<string>): void {
 }
 
 function checkRequestConditions(
-  request: Cursor<CertificateSigningRequest>,
+  request: FieldCursor<CertificateSigningRequest>,
   old: CertificateSigningRequest,
 ): void {
   const [conditions, seenTypes] = [request.at('status').at('conditions'), new Set()];

@@ -3,7 +3,7 @@ import { jsonTypeOf } from '../../go/decode-errors.js';
 import { jsonSyntaxError } from '../../go/json-syntax.js';
 import { deepEqual, getField, isObject } from '../../json/json.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { configKey } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 
@@ -39,7 +39,7 @@ export const secretValidator: Validator<Secret> = {
   },
 };
 
-function checkImmutableFields<T>(object: Cursor<T>, old: T, fieldNames: readonly (keyof T & string)[]): void {
+function checkImmutableFields<T>(object: FieldCursor<T>, old: T, fieldNames: readonly (keyof T & string)[]): void {
   for (const name of fieldNames)
     if (!deepEqual(object.fields[name], old[name])) object.at(name).forbidden(immutableText);
 }
@@ -48,7 +48,7 @@ function totalBytes(data: StringMap | undefined, encoding: 'utf8' | 'base64'): n
   return Object.values(data ?? {}).reduce((sum, text) => sum + Buffer.byteLength(text, encoding), 0);
 }
 
-function checkSecretType(secret: Cursor<Secret>): void {
+function checkSecretType(secret: FieldCursor<Secret>): void {
   const data = secret.at('data');
   // The key must be present, but its value may be empty.
   const requireKey = (key: string) => data.ifSet(key) ?? data.requireField(key);
@@ -73,7 +73,7 @@ function checkSecretType(secret: Cursor<Secret>): void {
   }
 }
 
-function checkJsonObject(base64Json: Cursor<string>): void {
+function checkJsonObject(base64Json: FieldCursor<string>): void {
   const error = jsonObjectError(Buffer.from(base64Json.text, 'base64').toString().trim());
   if (error !== undefined) base64Json.invalid(error, '<secret contents redacted>');
 }

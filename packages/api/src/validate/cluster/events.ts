@@ -1,6 +1,6 @@
 import type { Event } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { pathSegment, qualifiedName } from '../formats.js';
 
 const immutableFields = [
@@ -50,7 +50,7 @@ export const eventValidator: Validator<Event> = {
   },
 };
 
-function checkEvent(event: Cursor<Event>, reporterField: string): void {
+function checkEvent(event: FieldCursor<Event>, reporterField: string): void {
   const { eventTime, metadata } = event.fields;
   const involvedNamespace = event.at('involvedObject').at('namespace');
   const namespace = metadata?.namespace ?? 'default';
@@ -70,7 +70,7 @@ function checkEvent(event: Cursor<Event>, reporterField: string): void {
   checkLength(event.ifSet('message'), 1024);
 }
 
-function checkLength(field: Cursor<string> | undefined, max: number): void {
+function checkLength(field: FieldCursor<string> | undefined, max: number): void {
   if (field !== undefined && Buffer.byteLength(field.text) > max)
     field.invalid(`can have at most ${max} characters`, '');
 }

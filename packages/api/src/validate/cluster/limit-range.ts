@@ -2,7 +2,7 @@ import type { LimitRange, LimitRangeItem } from '../../generated/types.js';
 import { getField } from '../../json/json.js';
 import { compareQuantities, quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
 import { canOvercommit, containerResourceFormat, resourceNameFormat } from '../resources.js';
 
@@ -29,7 +29,7 @@ export const limitRangeValidator: Validator<LimitRange> = {
   },
 };
 
-function checkItem(item: Cursor<LimitRangeItem>): void {
+function checkItem(item: FieldCursor<LimitRangeItem>): void {
   const { type, min, max } = item.fields;
   const resourceNames = resourceListFields
     .flatMap((listName) => item.at(listName).entries())
@@ -43,7 +43,7 @@ function checkItem(item: Cursor<LimitRangeItem>): void {
   for (const name of new Set(resourceNames.map(({ text }) => text))) checkBoundsConsistent(item, name);
 }
 
-function checkBoundsConsistent(item: Cursor<LimitRangeItem>, name: string): void {
+function checkBoundsConsistent(item: FieldCursor<LimitRangeItem>, name: string): void {
   const [max, min, limit, request, ratio] = resourceListFields.map((listName) =>
     getField(item.fields[listName], name),
   );

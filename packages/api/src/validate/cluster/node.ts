@@ -2,7 +2,7 @@ import type { Lease, Node, NodeSpec, NodeStatus, Taint } from '../../generated/t
 import { deepEqual } from '../../json/json.js';
 import { fieldErrors } from '../../status-errors.js';
 import type { Validator } from '../contract.js';
-import { type Cursor, wasSeenBefore } from '../cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
 import { checkCidr, isDualStack } from '../network/addresses.js';
 import { taintEffects, taintValueFormat } from '../pod/scheduling.js';
@@ -38,7 +38,7 @@ function podCidrsOf({ podCIDR = '', podCIDRs = [] }: NodeSpec = {}): string[] {
   return podCIDR === '' || podCIDRs[0] === podCIDR ? podCIDRs : [podCIDR];
 }
 
-function checkTaints(taints: Cursor<Taint[]>): void {
+function checkTaints(taints: FieldCursor<Taint[]>): void {
   const seenTaints = new Set<string>();
   for (const taint of taints.items()) {
     taint.at('key').checkFormat(qualifiedName);
@@ -49,13 +49,13 @@ function checkTaints(taints: Cursor<Taint[]>): void {
   }
 }
 
-function checkNodeResources(status: Cursor<NodeStatus>): void {
+function checkNodeResources(status: FieldCursor<NodeStatus>): void {
   for (const list of [status.at('capacity'), status.at('allocatable')])
     for (const [name, amount] of list.entries())
       checkAmount(name.text, amount.reportedAt(list, `.${name.text}`));
 }
 
-function checkPodCidrs(list: Cursor<string[]>): void {
+function checkPodCidrs(list: FieldCursor<string[]>): void {
   const cidrs = list.value ?? [];
   const malformedIndex = list.items().map(checkCidr).indexOf(false);
   if (cidrs.length < 2) return;

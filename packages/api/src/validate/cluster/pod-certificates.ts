@@ -5,7 +5,7 @@ import type {
   PodCertificateRequest,
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsSubdomain, type Format } from '../formats.js';
 import { checkAnnotations, checkConditions, type StringMap } from '../metadata.js';
 import { checkSelector } from '../selectors.js';
@@ -46,7 +46,7 @@ export const trustBundleValidator: Validator<ClusterTrustBundle> = {
   },
 };
 
-export function checkBundleSource(source: Cursor<ClusterTrustBundleProjection>): void {
+export function checkBundleSource(source: FieldCursor<ClusterTrustBundleProjection>): void {
   const [name, signer] = [source.ifSet('name'), source.ifSet('signerName')];
   if (name && signer) source.invalid('only one of name and signerName may be used');
   else if (name) {
@@ -62,7 +62,7 @@ export function checkBundleSource(source: Cursor<ClusterTrustBundleProjection>):
   } else source.required('either name or signerName must be specified');
 }
 
-export function checkCertificateSource(source: Cursor<PodCertificateProjection>): void {
+export function checkCertificateSource(source: FieldCursor<PodCertificateProjection>): void {
   source.requireField('signerName')?.check(checkSigner);
   source.ifSet('userAnnotations')?.check(checkUserAnnotations);
   source.at('keyType').oneOf(keyTypes);
@@ -77,7 +77,7 @@ export function checkCertificateSource(source: Cursor<PodCertificateProjection>)
   expirationSeconds?.atMost(max, `if provided, maxExpirationSeconds must be <= ${max}`);
 }
 
-function checkUserAnnotations(annotations: Cursor<StringMap>): void {
+function checkUserAnnotations(annotations: FieldCursor<StringMap>): void {
   checkAnnotations(annotations);
   for (const key of Object.keys(annotations.fields))
     if (!key.includes('/')) annotations.invalid('must be a domain-prefixed key (such as "acme.io/foo")', key);

@@ -1,7 +1,7 @@
 import type { ResourceQuota, ScopedResourceSelectorRequirement } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import type { StringMap } from '../metadata.js';
 import { checkAmount, isQuotaResource, resourceNameFormat } from '../resources.js';
 import { invalidOperatorText } from '../selectors.js';
@@ -55,7 +55,7 @@ export const quotaValidator: Validator<ResourceQuota> = {
   },
 };
 
-function checkQuotaAmounts(amounts: Cursor<StringMap>): void {
+function checkQuotaAmounts(amounts: FieldCursor<StringMap>): void {
   for (const [name, amount] of amounts.entries()) {
     name.checkFormat(resourceNameFormat);
     if (!name.text.includes('/') && !isQuotaResource(name.text))
@@ -71,7 +71,7 @@ function checkQuotaAmounts(amounts: Cursor<StringMap>): void {
 function checkScope(
   scope: string,
   limitedResources: readonly string[],
-  errorFields: Record<'name' | 'list', Cursor<unknown>>,
+  errorFields: Record<'name' | 'list', FieldCursor<unknown>>,
 ): void {
   const allowedResources = resourcesOfScope.get(scope);
   if (allowedResources === undefined) errorFields.name.invalid('unsupported scope');
@@ -80,12 +80,12 @@ function checkScope(
       if (!allowedResources.includes(name)) errorFields.list.invalid('unsupported scope applied to resource');
 }
 
-function checkConflicts(scopes: readonly string[], field: Cursor<unknown>): void {
+function checkConflicts(scopes: readonly string[], field: FieldCursor<unknown>): void {
   for (const scope of ['BestEffort', 'Terminating'])
     if (scopes.includes(scope) && scopes.includes(`Not${scope}`)) field.invalid('conflicting scopes');
 }
 
-function checkScopeOperator(expression: Cursor<ScopedResourceSelectorRequirement>): void {
+function checkScopeOperator(expression: FieldCursor<ScopedResourceSelectorRequirement>): void {
   const { scopeName = '', operator } = expression.fields;
   if (resourcesOfScope.has(scopeName) && !scopeName.endsWith('Class') && operator !== 'Exists')
     expression.at('operator').invalid(mustBeExistsMessage);

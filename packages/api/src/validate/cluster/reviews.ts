@@ -1,6 +1,6 @@
 import type { FieldError } from '../../contract.js';
 import type { ResourceAttributes } from '../../generated/types.js';
-import { Cursor } from '../cursor.js';
+import { FieldCursor } from '../cursor.js';
 import { labelValue, qualifiedName } from '../formats.js';
 import { checkOperator } from '../selectors.js';
 
@@ -11,7 +11,7 @@ const knownOperators = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
  * version may add operators.
  */
 export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError[] {
-  const root = new Cursor(attributes, 'io.k8s.api.authorization.v1.ResourceAttributes').reportedAt(
+  const root = new FieldCursor(attributes, 'io.k8s.api.authorization.v1.ResourceAttributes').reportedAt(
     'spec.resourceAttributes',
   );
   for (const name of ['fieldSelector', 'labelSelector'] as const) {

@@ -13,7 +13,7 @@ import type {
   ResourceResourceClaim,
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { type Cursor, wasSeenBefore } from '../cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { dnsLabel, dnsSubdomain } from '../formats.js';
 import { checkConditions, checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
@@ -82,17 +82,17 @@ function requestNamesOf({ requests = [] }: DeviceClaim = {}): ReadonlySet<string
   );
 }
 
-function checkRequestName(name: Cursor<string>, declaredNames: ReadonlySet<string>): void {
+function checkRequestName(name: FieldCursor<string>, declaredNames: ReadonlySet<string>): void {
   const parts = name.text.split('/');
   if (parts.length <= 2) for (const part of parts) name.withValue(part).checkFormat(dnsLabel);
   if (parts.length > 2 || !declaredNames.has(name.text)) name.invalid(unknownRequestText);
 }
 
-function checkRequestNames(names: Cursor<string[]>, declaredNames: ReadonlySet<string>): void {
+function checkRequestNames(names: FieldCursor<string[]>, declaredNames: ReadonlySet<string>): void {
   checkList(names, (name) => checkRequestName(name, declaredNames), { key: (name) => name });
 }
 
-function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
+function checkDeviceClaim(claim: FieldCursor<DeviceClaim>): void {
   const declaredNames = requestNamesOf(claim.value);
   checkList(claim.at('requests'), checkDeviceRequest, { key: (request) => request.at('name') });
   checkList(claim.at('constraints'), (constraint) => {
@@ -107,10 +107,10 @@ function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
   });
 }
 
-function checkDeviceRequest(request: Cursor<DeviceRequest>): void {
+function checkDeviceRequest(request: FieldCursor<DeviceRequest>): void {
   const [exactRequest, subRequests] = [request.ifSet('exactly'), request.ifSet('firstAvailable')];
   const exactlyOneText = 'exactly one of `exactly` or `firstAvailable` is required';
-  const checkSubRequest = (subRequest: Cursor<DeviceSubRequest>) => {
+  const checkSubRequest = (subRequest: FieldCursor<DeviceSubRequest>) => {
     subRequest.at('name').checkFormat(dnsLabel);
     checkExactRequest(subRequest);
   };
@@ -122,7 +122,7 @@ function checkDeviceRequest(request: Cursor<DeviceRequest>): void {
   else request.required(exactlyOneText);
 }
 
-function checkExactRequest(request: Cursor<ExactDeviceRequest>): void {
+function checkExactRequest(request: FieldCursor<ExactDeviceRequest>): void {
   request.requireField('deviceClassName')?.checkFormat(dnsSubdomain);
   checkList(request.at('selectors'), checkDeviceSelector);
   if (request.fields.allocationMode === 'All')
@@ -132,18 +132,18 @@ function checkExactRequest(request: Cursor<ExactDeviceRequest>): void {
 
 type DeviceName = Pick<AllocatedDeviceStatus, 'driver' | 'pool' | 'device'>;
 
-function checkDeviceName(device: Cursor<DeviceName>): void {
+function checkDeviceName(device: FieldCursor<DeviceName>): void {
   checkDriverName(device.at('driver'));
   checkPoolName(device.at('pool'));
   device.at('device').checkFormat(dnsLabel);
 }
 
-function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: ReadonlySet<string>): void {
+function checkAllocation(allocation: FieldCursor<AllocationResult>, declaredNames: ReadonlySet<string>): void {
   checkList(allocation.at('devices').at('results'), (result) => {
     checkRequestName(result.at('request'), declaredNames);
     checkDeviceName(result);
   });
-  const checkAllocationConfig = (configuration: Cursor<DeviceAllocationConfiguration>) => {
+  const checkAllocationConfig = (configuration: FieldCursor<DeviceAllocationConfiguration>) => {
     configuration.requireField('source')?.oneOf(['FromClaim', 'FromClass']);
     checkRequestNames(configuration.at('requests'), declaredNames);
     checkConfiguration(configuration);
@@ -152,7 +152,7 @@ function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: Re
   allocation.ifSet('nodeSelector')?.check(checkNodeSelector);
 }
 
-function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
+function checkDeviceStatuses(status: FieldCursor<ResourceClaimStatus>): void {
   const idOf = ({ driver, pool, device }: Partial<DeviceName>) => `${driver} ${pool} ${device}`;
   const [allocatedIds, seenIds] = [
     new Set(status.fields.allocation?.devices?.results?.map(idOf)),

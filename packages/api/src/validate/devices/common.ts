@@ -3,7 +3,7 @@
 import type { DeviceClassConfiguration, DeviceSelector } from '../../generated/types.js';
 import { jsonText } from '../../json/exact-json.js';
 import { isObject } from '../../json/json.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsSubdomain, regexFormat } from '../formats.js';
 import { checkDriverName } from '../names.js';
 
@@ -22,12 +22,12 @@ const rawBytesMax = 10 * 1024;
 interface ListRules<T> {
   readonly max?: number;
   /** Returns the part of an item that must be unique. */
-  readonly key?: (item: Cursor<T>) => Cursor<unknown>;
+  readonly key?: (item: FieldCursor<T>) => FieldCursor<unknown>;
 }
 
 export function checkList<T>(
-  list: Cursor<T[]>,
-  check: (item: Cursor<T>) => void,
+  list: FieldCursor<T[]>,
+  check: (item: FieldCursor<T>) => void,
   { max = entriesMax, key }: ListRules<T> = {},
 ): void {
   const [items, seenKeys] = [list.items(), new Set()];
@@ -38,29 +38,29 @@ export function checkList<T>(
 }
 
 /** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */
-export function checkDeviceSelector(selector: Cursor<DeviceSelector>): void {
+export function checkDeviceSelector(selector: FieldCursor<DeviceSelector>): void {
   selector.requireField('cel')?.at('expression').maxBytes(rawBytesMax);
 }
 
-export function checkConfiguration(configuration: Cursor<DeviceClassConfiguration>): void {
+export function checkConfiguration(configuration: FieldCursor<DeviceClassConfiguration>): void {
   const opaqueConfig = configuration.requireField('opaque');
   opaqueConfig?.at('driver').check(checkDriverName);
   opaqueConfig?.requireField('parameters')?.check(checkRawObject);
 }
 
-export function checkRawObject(rawObject: Cursor<unknown>): void {
+export function checkRawObject(rawObject: FieldCursor<unknown>): void {
   if (rawObject.withValue(jsonText(rawObject.value)).maxBytes(rawBytesMax) && !isObject(rawObject.value))
     rawObject.invalid('must be a valid JSON object', '<value omitted>');
 }
 
-export function checkPoolName(name: Cursor<string>): void {
+export function checkPoolName(name: FieldCursor<string>): void {
   name.maxBytes(253);
   if (name.text === '') name.required();
   else for (const part of name.text.split('/')) name.withValue(part).checkFormat(dnsSubdomain);
 }
 
 /** Checks the name of an attribute or a capacity, which may have a domain. */
-export function checkAttributeName(name: Cursor<string>): void {
+export function checkAttributeName(name: FieldCursor<string>): void {
   const [id = '', domain, ...extraSegments] = name.text.split('/').reverse();
   if (extraSegments.length > 0) return;
   if (domain === '') name.required('the domain must not be empty');

@@ -9,7 +9,7 @@ import type {
   ResourceSliceSpec,
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, labelValue, qualifiedName } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { checkDriverName } from '../names.js';
@@ -82,13 +82,13 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
   },
 };
 
-function checkTaint(taint: Cursor<DeviceTaint>): void {
+function checkTaint(taint: FieldCursor<DeviceTaint>): void {
   taint.at('key').checkFormat(qualifiedName);
   taint.ifSet('value')?.checkFormat(labelValue);
   taint.requireField('effect')?.oneOf();
 }
 
-function checkNodeSelection(spec: Cursor<ResourceSliceSpec>): void {
+function checkNodeSelection(spec: FieldCursor<ResourceSliceSpec>): void {
   if (spec.fields.nodeName === '')
     spec.at('nodeName').invalid('must be either unset or set to a non-empty string');
   else spec.ifSet('nodeName')?.checkFormat(dnsSubdomain);
@@ -102,7 +102,7 @@ function checkNodeSelection(spec: Cursor<ResourceSliceSpec>): void {
     spec.invalid(`${nodeSelectionText}, but multiple fields are set`, `{${setFields.join(', ')}}`);
 }
 
-function checkDevice(device: Cursor<Device>): void {
+function checkDevice(device: FieldCursor<Device>): void {
   device.at('name').checkFormat(dnsLabel);
   checkList(device.at('taints'), checkTaint, { max: 16 });
   const [attributes, capacities] = [device.at('attributes'), device.at('capacity')];

@@ -12,7 +12,7 @@ import type {
   ResourcePolicyRule,
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain } from '../formats.js';
 import { checkWildcard } from '../names.js';
 
@@ -65,7 +65,7 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
   checkStatus: (schema) => checkFlowStatus(schema.at('status')),
 };
 
-function checkFlowStatus(status: Cursor<FlowSchemaStatus>): void {
+function checkFlowStatus(status: FieldCursor<FlowSchemaStatus>): void {
   const seenTypes = new Set();
   for (const condition of status.itemsAt('conditions')) {
     condition.at('type').unique(seenTypes);
@@ -73,7 +73,7 @@ function checkFlowStatus(status: Cursor<FlowSchemaStatus>): void {
   }
 }
 
-function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
+function checkSubject(subject: FieldCursor<FlowcontrolSubject>): void {
   const subjectField = subjectFields.find(([kind]) => kind === subject.fields.kind);
   if (!subject.at('kind').oneOf() || subjectField === undefined) return;
   const [kind, field] = subjectField;
@@ -94,14 +94,14 @@ function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
         ?.forbidden(`${otherField} is forbidden when subject kind is not '${otherKind}'`);
 }
 
-function checkVerbs(list: Cursor<string[]>): void {
+function checkVerbs(list: FieldCursor<string[]>): void {
   // `checkWildcard` returns whether the list contains `*`, and reports an error if it also has other items.
   if (list.length === 0) list.required('verbs must contain at least one value');
   else if (!checkWildcard(list, 'verbs') && list.value?.some((verb) => !supportedVerbs.includes(verb)))
     list.unsupported(supportedVerbs);
 }
 
-function checkResourceRule(rule: Cursor<ResourcePolicyRule>): void {
+function checkResourceRule(rule: FieldCursor<ResourcePolicyRule>): void {
   checkVerbs(rule.at('verbs'));
   rule.requireField('apiGroups', 'resource rules must supply at least one api group');
   checkWildcard(rule.at('apiGroups'), 'api groups');
@@ -126,7 +126,7 @@ const forbiddenUrlPatterns = [
   [/\*.|[^/]\*/, 'wildcard can only do suffix matching'],
 ] as const;
 
-function checkUrlRule(rule: Cursor<NonResourcePolicyRule>): void {
+function checkUrlRule(rule: FieldCursor<NonResourcePolicyRule>): void {
   checkVerbs(rule.at('verbs'));
   const urls = rule.requireField('nonResourceURLs', 'nonResourceURLs must contain at least one value');
   if (urls === undefined || checkWildcard(urls, 'non-resource URLs')) return;
@@ -154,12 +154,12 @@ export const priorityLevelValidator: Validator<PriorityLevelConfiguration> = {
   checkStatus: (level) => checkFlowStatus(level.at('status')),
 };
 
-function checkShares(level: Cursor<ExemptPriorityLevelConfiguration>): void {
+function checkShares(level: FieldCursor<ExemptPriorityLevelConfiguration>): void {
   level.at('nominalConcurrencyShares').atLeast(0, 'must be a non-negative integer');
   level.at('lendablePercent').between(0, 100);
 }
 
-function checkLimitedLevel(level: Cursor<LimitedPriorityLevelConfiguration>): void {
+function checkLimitedLevel(level: FieldCursor<LimitedPriorityLevelConfiguration>): void {
   checkShares(level);
   const response = level.at('limitResponse');
   if (response.fields.type === 'Reject')
@@ -171,7 +171,7 @@ function checkLimitedLevel(level: Cursor<LimitedPriorityLevelConfiguration>): vo
   level.at('borrowingLimitPercent').atLeast(0, 'if specified, must be a non-negative integer');
 }
 
-function checkQueuing(queuing: Cursor<QueuingConfiguration>): void {
+function checkQueuing(queuing: FieldCursor<QueuingConfiguration>): void {
   const { queues = 0, handSize = 0 } = queuing.fields;
   const handSizeField = queuing.at('handSize');
   queuing.at('queueLengthLimit').atLeast(1, 'must be positive');

@@ -1,12 +1,12 @@
 import type { MatchCondition, MatchResources, NamedRuleWithOperations } from '../../generated/types.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { pathSegment, qualifiedName } from '../formats.js';
 import { checkWildcard } from '../names.js';
 import { checkSelector } from '../selectors.js';
 
 /* Validates the rules and match conditions with which webhooks and admission policies select requests. */
 
-export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
+export function checkRule(rule: FieldCursor<NamedRuleWithOperations>): void {
   const seenNames = new Set();
   for (const name of rule.itemsAt('resourceNames')) {
     name.checkFormat(pathSegment);
@@ -24,7 +24,7 @@ export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
   rule.ifSet('scope')?.oneOf();
 }
 
-function checkRuleResources(resources: Cursor<string[]>): void {
+function checkRuleResources(resources: FieldCursor<string[]>): void {
   const seenResources = new Set<string>();
   for (const item of resources.items()) {
     const [resource, subresource] = item.text.split('/');
@@ -40,7 +40,7 @@ function checkRuleResources(resources: Cursor<string[]>): void {
     resources.invalid("if '*' is present, must not specify other resources without subresources");
 }
 
-export function checkMatchResources(match: Cursor<MatchResources>): void {
+export function checkMatchResources(match: FieldCursor<MatchResources>): void {
   match.at('matchPolicy').oneOf();
   checkSelector(match.at('namespaceSelector'));
   checkSelector(match.at('objectSelector'));
@@ -48,11 +48,11 @@ export function checkMatchResources(match: Cursor<MatchResources>): void {
 }
 
 /** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */
-export function requireExpression(expression: Cursor<string>, detail = ''): void {
+export function requireExpression(expression: FieldCursor<string>, detail = ''): void {
   if (expression.text.trim() === '') expression.required(detail);
 }
 
-export function checkMatchConditions(conditions: Cursor<MatchCondition[]>): void {
+export function checkMatchConditions(conditions: FieldCursor<MatchCondition[]>): void {
   conditions.maxItems(64);
   const seenNames = new Set();
   for (const condition of conditions.items()) {

@@ -13,7 +13,7 @@ import type {
   Validation,
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import {
   caseInsensitive,
   dns1035Label,
@@ -69,7 +69,7 @@ export const mutatingPolicyValidator: Validator<MutatingAdmissionPolicy> = {
   },
 };
 
-function checkPolicy(spec: Cursor<ValidatingAdmissionPolicySpec>): void {
+function checkPolicy(spec: FieldCursor<ValidatingAdmissionPolicySpec>): void {
   spec.at('failurePolicy').oneOf();
   spec.ifSet('paramKind')?.check(checkParamKind);
   const constraints = spec.requireField('matchConstraints');
@@ -84,7 +84,7 @@ function checkPolicy(spec: Cursor<ValidatingAdmissionPolicySpec>): void {
   }
 }
 
-function checkParamKind(param: Cursor<ParamKind>): void {
+function checkParamKind(param: FieldCursor<ParamKind>): void {
   const apiVersion = param.requireField('apiVersion');
   if (apiVersion?.checkFormat(groupVersionFormat)) {
     const [version, group] = apiVersion.text.split('/').reverse();
@@ -103,7 +103,7 @@ function checkParamKind(param: Cursor<ParamKind>): void {
     );
 }
 
-function checkValidation(validation: Cursor<Validation>): void {
+function checkValidation(validation: FieldCursor<Validation>): void {
   requireExpression(validation.at('expression'), noExpressionText);
   const message = validation.ifSet('message');
   for (const field of [validation.ifSet('messageExpression'), message])
@@ -112,7 +112,7 @@ function checkValidation(validation: Cursor<Validation>): void {
   validation.ifSet('reason')?.oneOf();
 }
 
-function checkAuditAnnotations(annotations: Cursor<AuditAnnotation[]>, policyName: string | undefined): void {
+function checkAuditAnnotations(annotations: FieldCursor<AuditAnnotation[]>, policyName: string | undefined): void {
   if (annotations.length > 20) annotations.invalid('must not have more than 20 auditAnnotations');
   const seenKeys = new Set();
   for (const annotation of annotations.items()) {
@@ -146,13 +146,13 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
   },
 };
 
-function checkPolicyBinding(spec: Cursor<MutatingAdmissionPolicyBindingSpec>): void {
+function checkPolicyBinding(spec: FieldCursor<MutatingAdmissionPolicyBindingSpec>): void {
   spec.requireField('policyName')?.checkFormat(dnsSubdomain);
   spec.ifSet('paramRef')?.check(checkParamRef);
   spec.ifSet('matchResources')?.check(checkMatchResources);
 }
 
-function checkParamRef(param: Cursor<ParamRef>): void {
+function checkParamRef(param: FieldCursor<ParamRef>): void {
   const [name, selector] = [param.ifSet('name'), param.ifSet('selector')];
   name?.checkFormat(pathSegment);
   selector?.check(checkSelector);

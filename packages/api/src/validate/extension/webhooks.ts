@@ -1,7 +1,7 @@
 import type { MutatingWebhook, MutatingWebhookConfiguration } from '../../generated/types.js';
 import { clientConfigErrors } from '../client-config.js';
 import type { Validator } from '../contract.js';
-import { type Cursor, wasSeenBefore } from '../cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { dns1035Label, dnsSubdomain, withJoinedErrors } from '../formats.js';
 import { checkSelector } from '../selectors.js';
 import { checkMatchConditions, checkRule } from './matching.js';
@@ -23,7 +23,7 @@ export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
   },
 };
 
-function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
+function checkWebhook(webhook: FieldCursor<MutatingWebhook>): void {
   const name = webhook.requireField('name');
   if (name?.checkFormat(withJoinedErrors(dnsSubdomain)) && name.text.split('.').length < 3)
     name.invalid('should be a domain with at least three segments separated by dots');
@@ -43,7 +43,7 @@ function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
   checkMatchConditions(webhook.at('matchConditions'));
 }
 
-function checkReviewVersions(versions: Cursor<string[]>): void {
+function checkReviewVersions(versions: FieldCursor<string[]>): void {
   const seenVersions = new Set<string>();
   for (const version of versions.items())
     if (wasSeenBefore(seenVersions, version.text)) version.invalid('duplicate version');

@@ -4,7 +4,7 @@
 import { hasFeature, isEnforced } from '../../features.js';
 import { canonicalCidr, isIP, networkOf, parseCidr, standardIp } from '../../values/ip.js';
 import type { Versioned } from '../../version.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dns1035Label, dnsLabel, type Format, portName } from '../formats.js';
 
 const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
@@ -39,11 +39,11 @@ export const strictCidr: Format = (text) =>
   [...unambiguousCidr(text), ...nonCanonicalMessages(text, canonicalCidr(text))].slice(0, 1);
 
 /** Checks a legacy IP field, and returns whether it is valid. */
-export function checkIp(address: Cursor<string>): boolean {
+export function checkIp(address: FieldCursor<string>): boolean {
   return address.checkFormat(isEnforced(address, 'StrictIPCIDRValidation') ? unambiguousIp : legacyIp);
 }
 
-export function checkCidr(range: Cursor<string>): boolean {
+export function checkCidr(range: FieldCursor<string>): boolean {
   return range.checkFormat(isEnforced(range, 'StrictIPCIDRValidation') ? unambiguousCidr : legacyCidr);
 }
 
@@ -76,7 +76,7 @@ export const endpointIp: Format = (text) => {
 export const notAnIp: Format = (text) =>
   legacyIp(text).length === 0 ? ['must be a DNS name, not an IP address'] : [];
 
-export function checkPort(port: Cursor<number | string>): void {
+export function checkPort(port: FieldCursor<number | string>): void {
   if (typeof port.value === 'string') port.checkFormat(portName);
   else port.between(1, 65_535);
 }

@@ -1,7 +1,7 @@
 import type { Endpoint, EndpointSlice, EndpointSubset, Endpoints, ForZone } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -23,7 +23,7 @@ export const endpointsValidator: Validator<Endpoints> = {
   check: (endpoints) => endpoints.itemsAt('subsets').forEach(checkSubset),
 };
 
-function checkSubset(subset: Cursor<EndpointSubset>): void {
+function checkSubset(subset: FieldCursor<EndpointSubset>): void {
   const addresses = [...subset.itemsAt('addresses'), ...subset.itemsAt('notReadyAddresses')];
   if (addresses.length === 0) subset.required('must specify `addresses` or `notReadyAddresses`');
   for (const address of addresses) {
@@ -64,7 +64,7 @@ export const endpointSliceValidator: Validator<EndpointSlice> = {
   },
 };
 
-function checkEndpoint(endpoint: Cursor<Endpoint>, addressType: string): void {
+function checkEndpoint(endpoint: FieldCursor<Endpoint>, addressType: string): void {
   endpoint.requireField('addresses', 'must contain at least 1 address')?.maxItems(sliceAddressesMax);
   for (const address of endpoint.itemsAt('addresses')) {
     if (addressType === 'FQDN') checkFqdn(address.withValue(address.text.replace(/\.$/, '')));
@@ -86,7 +86,7 @@ function checkEndpoint(endpoint: Cursor<Endpoint>, addressType: string): void {
 }
 
 /** Checks a fully qualified domain name. `every` stops the label checks at the first invalid label. */
-function checkFqdn(name: Cursor<string>): void {
+function checkFqdn(name: FieldCursor<string>): void {
   if (name.text === '') name.required();
   else if (name.checkFormat(withJoinedErrors(dnsSubdomain))) {
     if (!name.text.includes('.'))
@@ -95,7 +95,7 @@ function checkFqdn(name: Cursor<string>): void {
   }
 }
 
-function checkHints(hints: Cursor<ForZone[]>, format: Format): void {
+function checkHints(hints: FieldCursor<ForZone[]>, format: Format): void {
   if (!hints.maxItems(hintsMax)) return;
   const seenNames = new Set();
   for (const hint of hints.items()) {

@@ -6,7 +6,7 @@ import type {
   TypedLocalObjectReference,
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, type Format, pathSegment, wildcardDomain } from '../formats.js';
 import { checkDomainPath } from '../names.js';
 import { checkPort, notAnIp, serviceNameFormat } from './addresses.js';
@@ -51,7 +51,7 @@ export const ingressValidator: Validator<Ingress> = {
     ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),
 };
 
-function checkRoute(route: Cursor<HTTPIngressPath>): void {
+function checkRoute(route: FieldCursor<HTTPIngressPath>): void {
   const [type, path] = [route.at('pathType'), route.at('path')];
   if (type.value === undefined) {
     type.required('pathType must be specified');
@@ -66,7 +66,7 @@ function checkRoute(route: Cursor<HTTPIngressPath>): void {
   checkBackend(route.at('backend'));
 }
 
-function checkBackend(backend: Cursor<IngressBackend>): void {
+function checkBackend(backend: FieldCursor<IngressBackend>): void {
   const [service, resource] = [backend.ifSet('service'), backend.ifSet('resource')];
   if (service && resource) backend.invalid('cannot set both resource and service backends', '');
   else if (resource) checkTypedReference(resource);
@@ -81,7 +81,7 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
   }
 }
 
-function checkTypedReference(reference: Cursor<TypedLocalObjectReference>): void {
+function checkTypedReference(reference: FieldCursor<TypedLocalObjectReference>): void {
   reference.ifSet('apiGroup')?.checkFormat(dnsSubdomain);
   reference.requireField('kind')?.checkFormat(pathSegment);
   reference.requireField('name')?.checkFormat(pathSegment);

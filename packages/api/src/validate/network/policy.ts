@@ -1,7 +1,7 @@
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.js';
 import { canonicalCidr, containsCidr, parseCidr } from '../../values/ip.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { checkSelector } from '../selectors.js';
 import { checkCidr, checkPort } from './addresses.js';
 
@@ -24,7 +24,7 @@ export const networkPolicyValidator: Validator<NetworkPolicy> = {
   },
 };
 
-function checkPolicyPort(policyPort: Cursor<NetworkPolicyPort>): void {
+function checkPolicyPort(policyPort: FieldCursor<NetworkPolicyPort>): void {
   const [port, endPort] = [policyPort.ifSet('port'), policyPort.ifSet('endPort')];
   policyPort.ifSet('protocol')?.oneOf(['TCP', 'UDP', 'SCTP']);
   if (typeof port?.value !== 'number')
@@ -35,7 +35,7 @@ function checkPolicyPort(policyPort: Cursor<NetworkPolicyPort>): void {
   checkPort(endPort);
 }
 
-function checkPeer(peer: Cursor<NetworkPolicyPeer>): void {
+function checkPeer(peer: FieldCursor<NetworkPolicyPeer>): void {
   const { podSelector, namespaceSelector, ipBlock } = peer.fields;
   checkSelector(peer.at('podSelector'));
   checkSelector(peer.at('namespaceSelector'));
@@ -45,7 +45,7 @@ function checkPeer(peer: Cursor<NetworkPolicyPeer>): void {
     peer.forbidden('may not specify both ipBlock and another peer');
 }
 
-function checkIpBlock(block: Cursor<IPBlock>): void {
+function checkIpBlock(block: FieldCursor<IPBlock>): void {
   block.requireField('cidr')?.check(checkCidr);
   const blockCidr = parseCidr(canonicalCidr(block.at('cidr').text));
   if (blockCidr === undefined) return;

@@ -3,7 +3,7 @@ import type { ServiceSpec } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import { isIP, standardIp } from '../../values/ip.js';
 import { collectErrors } from '../common.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { checkIp } from './addresses.js';
 
 export type IpFamily = 'IPv4' | 'IPv6';
@@ -30,7 +30,7 @@ export function serviceFamilyErrors(spec: ServiceSpec): FieldError[] {
 }
 
 /** Checks `clusterIP`, `clusterIPs`, `ipFamilies` and `ipFamilyPolicy`, and that they agree. */
-export function checkFamilies(spec: Cursor<ServiceSpec>): void {
+export function checkFamilies(spec: FieldCursor<ServiceSpec>): void {
   const { clusterIP = '', ipFamilies = [] } = spec.fields;
   const addresses = clusterIpsOf(spec.fields);
   const [clusterIps, seenFamilies] = [spec.at('clusterIPs').withValue(addresses), new Set()];
@@ -70,9 +70,9 @@ export function hasSameFamilies(spec: ServiceSpec, otherSpec: ServiceSpec): bool
  * The first address and the first family of a Service are immutable. A second address and family can be
  * added, and are released by setting the policy to SingleStack.
  */
-export function checkFamilyChanges(spec: Cursor<ServiceSpec>, oldSpec: ServiceSpec): void {
+export function checkFamilyChanges(spec: FieldCursor<ServiceSpec>, oldSpec: ServiceSpec): void {
   if (spec.fields.type === 'ExternalName' || oldSpec.type === 'ExternalName') return;
-  const checkListChange = (name: string, list: Cursor<string[]>, oldValues: readonly string[] = []) => {
+  const checkListChange = (name: string, list: FieldCursor<string[]>, oldValues: readonly string[] = []) => {
     if (oldValues.length === 0) return;
     const immutableValues = list.length === oldValues.length ? oldValues : oldValues.slice(0, 1);
     const text = list.length === 0 ? `primary ${name} can not be unset` : 'may not change once set';

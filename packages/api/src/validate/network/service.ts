@@ -1,6 +1,6 @@
 import type { LoadBalancerIngress, Service, ServicePort, ServiceSpec } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
 import { checkLabels, type StringMap } from '../metadata.js';
 import {
@@ -58,7 +58,7 @@ export const serviceValidator: Validator<Service> = {
   },
 };
 
-export function checkLoadBalancerIngress(address: Cursor<LoadBalancerIngress>): void {
+export function checkLoadBalancerIngress(address: FieldCursor<LoadBalancerIngress>): void {
   address.ifSet('ip')?.check(checkIp);
   if (address.fields.ip) address.ifSet('ipMode')?.oneOf(['Proxy', 'VIP']);
   else address.ifSet('ipMode')?.forbidden('may not be specified when `ip` is not set');
@@ -66,7 +66,7 @@ export function checkLoadBalancerIngress(address: Cursor<LoadBalancerIngress>): 
   address.ifSet('hostname')?.checkFormat(notAnIp);
 }
 
-function checkServiceChanges(spec: Cursor<ServiceSpec>, old: ServiceSpec): void {
+function checkServiceChanges(spec: FieldCursor<ServiceSpec>, old: ServiceSpec): void {
   checkFamilyChanges(spec, old);
   if (spec.fields.type === 'LoadBalancer' && old.type === 'LoadBalancer')
     spec.at('loadBalancerClass').immutable(old.loadBalancerClass, 'may not change once set');
@@ -75,7 +75,7 @@ function checkServiceChanges(spec: Cursor<ServiceSpec>, old: ServiceSpec): void 
     port?.forbidden('field is immutable');
 }
 
-function checkTypeSpecificFields(spec: Cursor<ServiceSpec>): void {
+function checkTypeSpecificFields(spec: FieldCursor<ServiceSpec>): void {
   const { type, externalName = '' } = spec.fields;
   const addresses = clusterIpsOf(spec.fields);
   if (type === 'ExternalName') {
@@ -93,7 +93,7 @@ function checkTypeSpecificFields(spec: Cursor<ServiceSpec>): void {
     spec.reportedAt('spec.clusterIPs[0]').invalid(`may not be set to 'None' for ${type} services`, 'None');
 }
 
-function checkServicePorts(ports: Cursor<ServicePort[]>): void {
+function checkServicePorts(ports: FieldCursor<ServicePort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
     const name = ports.length > 1 ? port.requireField('name') : port.ifSet('name');
@@ -106,7 +106,7 @@ function checkServicePorts(ports: Cursor<ServicePort[]>): void {
   }
 }
 
-function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
+function checkPortNumbers(spec: FieldCursor<ServiceSpec>): void {
   const ports = spec.itemsAt('ports');
   const [seenNodePorts, seenPorts] = [new Set(), new Set()];
   if (spec.fields.type === 'ClusterIP')
@@ -119,7 +119,7 @@ function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
   }
 }
 
-function checkLoadBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<StringMap>): void {
+function checkLoadBalancer(spec: FieldCursor<ServiceSpec>, annotations: FieldCursor<StringMap>): void {
   const isLoadBalancer = spec.fields.type === 'LoadBalancer';
   const sourceRanges = spec.ifSet('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
   const annotation = annotations.ifSet(sourceRangesKey);
@@ -136,7 +136,7 @@ function checkLoadBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<String
   }
 }
 
-function checkTrafficPolicies(spec: Cursor<ServiceSpec>): void {
+function checkTrafficPolicies(spec: FieldCursor<ServiceSpec>): void {
   const { type, externalIPs } = spec.fields;
   const policy = spec.ifSet('externalTrafficPolicy');
   if (type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && externalIPs !== undefined))

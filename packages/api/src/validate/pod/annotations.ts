@@ -1,7 +1,7 @@
 import type { ObjectMeta } from '../../contract.js';
 import type { AppArmorProfile, PodSpec } from '../../generated/types.js';
 import { getField } from '../../json/json.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { descendingPath } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 import { allContainers } from './containers.js';
@@ -24,7 +24,7 @@ export function profileFromAnnotation(text = ''): AppArmorProfile | undefined {
 const seccompProfileOf = (text: string) =>
   profileFromAnnotation(text === 'docker/default' ? 'runtime/default' : text);
 
-export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<PodSpec>): void {
+export function checkPodAnnotations(metadata: FieldCursor<ObjectMeta>, spec: FieldCursor<PodSpec>): void {
   const annotations = metadata.ifSet('annotations');
   if (annotations === undefined) return;
   if (!spec.fields.nodeName)
@@ -55,12 +55,12 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
 }
 
 /** A deprecated annotation must agree with the field that replaces it. */
-export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spec: Cursor<PodSpec>): void {
+export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spec: FieldCursor<PodSpec>): void {
   if (annotations === undefined) return;
   const checkProfileMatches = (
     profileKind: 'seccomp' | 'apparmor',
     key: string,
-    profile: Cursor<AppArmorProfile>,
+    profile: FieldCursor<AppArmorProfile>,
   ) => {
     const text = getField(annotations, key);
     if (text === undefined || profile.value === undefined) return;
@@ -88,7 +88,7 @@ export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spe
   }
 }
 
-export function checkAnnotationChanges(annotations: Cursor<StringMap>, old: StringMap = {}): void {
+export function checkAnnotationChanges(annotations: FieldCursor<StringMap>, old: StringMap = {}): void {
   for (const key of Object.keys({ ...old, ...annotations.value })) {
     if (
       (key !== mirrorPodAnnotation && !key.startsWith(appArmorPrefix)) ||

@@ -10,7 +10,7 @@ import type {
 } from '../../generated/types.js';
 import { goDifference } from '../../go/difference.js';
 import { canonicalKey, deepEqual, getField } from '../../json/json.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { requiredTermsField } from './scheduling.js';
 
 const mutableFieldsText =
@@ -23,7 +23,7 @@ const mutableFieldsText =
  * can change. As long as a pod has scheduling gates, its node selector and node affinity can also be made
  * stricter (KEP-3838).
  */
-export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
+export function checkSpecChanges(spec: FieldCursor<PodSpec>, old: FieldCursor<PodSpec>): void {
   const { activeDeadlineSeconds, tolerations, schedulingGates, nodeSelector, affinity } = old.fields;
   // This copy of the new spec has its mutable fields reset to their old values, so any remaining difference
   // is forbidden.
@@ -65,7 +65,7 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
     spec.forbidden(`pod updates may not change fields other than ${mutableFieldsText}\n${difference}`);
 }
 
-function checkRetainedTolerations(tolerations: Cursor<Toleration[]>, old: readonly Toleration[] = []): void {
+function checkRetainedTolerations(tolerations: FieldCursor<Toleration[]>, old: readonly Toleration[] = []): void {
   const identityOf = (toleration: Toleration) =>
     canonicalKey({ ...toleration, tolerationSeconds: undefined });
   const newIdentities = new Set(tolerations.value?.map(identityOf));
@@ -77,7 +77,7 @@ function checkRetainedTolerations(tolerations: Cursor<Toleration[]>, old: readon
  * A node must match all requirements of any one term. Adding a requirement narrows the choice of nodes and is
  * allowed; adding a term would widen it.
  */
-function checkNodeSelectionNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
+function checkNodeSelectionNarrowed(spec: FieldCursor<PodSpec>, old: FieldCursor<PodSpec>): void {
   const selector = spec.at('nodeSelector');
   if (
     Object.entries(old.fields.nodeSelector ?? {}).some(
@@ -85,7 +85,7 @@ function checkNodeSelectionNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>)
     )
   )
     selector.invalid('only additions to spec.nodeSelector are allowed (no mutations or deletions)');
-  const termsOf = (pod: Cursor<PodSpec>) =>
+  const termsOf = (pod: FieldCursor<PodSpec>) =>
     pod.at('affinity').at('nodeAffinity').at(requiredTermsField).at('nodeSelectorTerms');
   const [terms, oldTerms] = [termsOf(spec), termsOf(old).value ?? []];
   if (oldTerms.length === 0) return;
@@ -106,7 +106,7 @@ function checkNodeSelectionNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>)
 }
 
 /** Ephemeral containers can be added, but not changed or removed (KEP-277). */
-export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: Pod): void {
+export function checkEphemeralChanges(list: FieldCursor<EphemeralContainer[]>, old: Pod): void {
   const byName = new Map(list.items().map((container) => [container.fields.name, container]));
   for (const oldContainer of list.withValue(old.spec?.ephemeralContainers).items()) {
     const newContainer = byName.get(oldContainer.fields.name);
@@ -120,7 +120,7 @@ export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: P
 }
 
 /** Validates an update through the resize subresource, which may change only CPU and memory (KEP-1287). */
-export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
+export function checkResize(spec: FieldCursor<PodSpec>, old: Pod): void {
   const qosOf = (pod: PodSpec | undefined) => qosClass({ containers: [], ...pod });
   if (qosOf(spec.value) !== qosOf(old.spec))
     spec.invalid('Pod QOS Class may not change as a result of resizing', qosOf(old.spec));

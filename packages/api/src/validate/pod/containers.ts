@@ -7,7 +7,7 @@ import type {
   PodSpec,
   ResourceClaim,
 } from '../../generated/types.js';
-import { type Cursor, wasSeenBefore } from '../cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { dnsLabel, type Format, portName } from '../formats.js';
 import { checkPort, protocols } from '../network/addresses.js';
 import { checkRequirements } from '../resources.js';
@@ -36,7 +36,7 @@ const forbiddenInEphemeral = [
   'lifecycle',
 ] as const;
 
-export function allContainers(spec: Cursor<PodSpec>): Cursor<Container>[] {
+export function allContainers(spec: FieldCursor<PodSpec>): FieldCursor<Container>[] {
   return [
     ...spec.itemsAt('initContainers'),
     ...spec.itemsAt('containers'),
@@ -44,7 +44,7 @@ export function allContainers(spec: Cursor<PodSpec>): Cursor<Container>[] {
   ];
 }
 
-export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
+export function checkContainers(spec: FieldCursor<PodSpec>, volumes: Volumes): void {
   const { terminationGracePeriodSeconds: graceSeconds, resourceClaims } = spec.fields;
   const pod = { spec: spec.fields, volumes, claims: new Set(resourceClaims?.map(({ name }) => name)) };
   const seenNames = new Set<string>();
@@ -70,7 +70,7 @@ export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
 }
 
 function checkEphemeralContainers(
-  list: Cursor<EphemeralContainer[]>,
+  list: FieldCursor<EphemeralContainer[]>,
   pod: PodContext,
   targetableNames: ReadonlySet<string>,
 ): void {
@@ -95,7 +95,7 @@ function checkEphemeralContainers(
 export const trimmedImage: Format = (image) =>
   image === image.trim() ? [] : ['must not have leading or trailing whitespace'];
 
-function checkContainer(container: Cursor<Container>, pod: PodContext): void {
+function checkContainer(container: FieldCursor<Container>, pod: PodContext): void {
   container.requireField('name')?.checkFormat(dnsLabel);
   container.requireField('image');
   container.requireField('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
@@ -113,7 +113,7 @@ function checkContainer(container: Cursor<Container>, pod: PodContext): void {
   checkEnvFileVolumes(container, pod.volumes);
 }
 
-function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
+function checkContainerPorts(ports: FieldCursor<ContainerPort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
     const [name, containerPort] = [port.ifSet('name'), port.at('containerPort')];
@@ -125,7 +125,7 @@ function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
   }
 }
 
-function checkHostPorts(containers: readonly Cursor<Container>[]): void {
+function checkHostPorts(containers: readonly FieldCursor<Container>[]): void {
   const seenHostPorts = new Set();
   for (const container of containers)
     for (const port of container.itemsAt('ports')) {
@@ -134,7 +134,7 @@ function checkHostPorts(containers: readonly Cursor<Container>[]): void {
     }
 }
 
-export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: ReadonlySet<string>): void {
+export function checkUsedClaims(claims: FieldCursor<ResourceClaim[]>, podClaims: ReadonlySet<string>): void {
   const [seenReferences, seenNames] = [new Set<string>(), new Set<string>()];
   for (const claim of claims.items()) {
     const { name = '', request } = claim.fields;
@@ -157,7 +157,7 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
   }
 }
 
-function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }: PodContext): void {
+function checkResizePolicies(policies: FieldCursor<ContainerResizePolicy[]>, { spec }: PodContext): void {
   const seenResources = new Set();
   for (const policy of policies.items()) {
     policy.at('resourceName').reportedAt(policy).unique(seenResources);
@@ -173,7 +173,7 @@ function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }
 }
 
 /** Checks a container's restartPolicy and restartPolicyRules (KEP-5307, KEP-5532). */
-function checkRestartRules(container: Cursor<Container>): void {
+function checkRestartRules(container: FieldCursor<Container>): void {
   container.ifSet('restartPolicy')?.oneOf(['Always', 'Never', 'OnFailure']);
   const rules = container.ifSet('restartPolicyRules');
   if (rules === undefined) return;

@@ -8,7 +8,7 @@ import type {
   ObjectFieldSelector,
   ResourceFieldSelector,
 } from '../../generated/types.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import {
   asPrefix,
   configKey,
@@ -63,7 +63,7 @@ const envVarName: Format = (name) =>
     ? []
     : ["a valid environment variable name must consist only of printable ASCII characters other than '='"];
 
-export function checkEnvironment(container: Cursor<Container>): void {
+export function checkEnvironment(container: FieldCursor<Container>): void {
   for (const variable of container.itemsAt('env')) {
     variable.requireField('name')?.checkFormat(envVarName);
     if (variable.fields.valueFrom !== undefined) checkVariableSource(variable);
@@ -80,7 +80,7 @@ export function checkEnvironment(container: Cursor<Container>): void {
   }
 }
 
-function checkVariableSource(variable: Cursor<EnvVar>): void {
+function checkVariableSource(variable: FieldCursor<EnvVar>): void {
   const source = variable.at('valueFrom');
   source.ifSet('fieldRef')?.check((reference) => checkFieldReference(reference, 'variable'));
   source.ifSet('resourceFieldRef')?.check(checkResourceReference);
@@ -102,14 +102,14 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
   else if (sourceCount > 1) source.invalid(multipleSourcesText, '');
 }
 
-function checkFileReference(reference: Cursor<FileKeySelector>): void {
+function checkFileReference(reference: FieldCursor<FileKeySelector>): void {
   reference.requireField('key')?.checkFormat(envVarName);
   reference.requireField('volumeName')?.checkFormat(dnsLabel);
   reference.requireField('path')?.checkFormat(withoutBacksteps);
 }
 
 /** The file that a `fileKeyRef` names must be in an emptyDir volume (KEP-3721). */
-export function checkEnvFileVolumes(container: Cursor<Container>, volumes: Volumes): void {
+export function checkEnvFileVolumes(container: FieldCursor<Container>, volumes: Volumes): void {
   for (const variable of container.itemsAt('env')) {
     const name = variable.ifSet('valueFrom')?.ifSet('fileKeyRef')?.at('volumeName');
     if (name === undefined) continue;
@@ -120,7 +120,7 @@ export function checkEnvFileVolumes(container: Cursor<Container>, volumes: Volum
 }
 
 export function checkFieldReference(
-  reference: Cursor<ObjectFieldSelector>,
+  reference: FieldCursor<ObjectFieldSelector>,
   exposedAs: keyof typeof downwardApiPaths,
 ): void {
   const path = reference.requireField('fieldPath');
@@ -139,7 +139,7 @@ export function checkFieldReference(
   else reportConversionError(`field label not supported: ${name}`);
 }
 
-export function checkResourceReference(reference: Cursor<ResourceFieldSelector>): void {
+export function checkResourceReference(reference: FieldCursor<ResourceFieldSelector>): void {
   const { resource = '', divisor = '0' } = reference.fields;
   const isHugePages = /^(limits|requests)\.hugepages-/.test(resource);
   if ((!isHugePages && !reference.requireField('resource')?.oneOf(readableResources)) || divisor === '0')

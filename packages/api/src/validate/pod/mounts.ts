@@ -1,11 +1,11 @@
 import type { Container, Volume, VolumeMount } from '../../generated/types.js';
-import { type Cursor, wasSeenBefore } from '../cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { descendingPath, withoutBacksteps } from '../formats.js';
 
 /** The valid volumes of a pod, by name. */
 export type Volumes = ReadonlyMap<string, Volume>;
 
-export function checkMounts(container: Cursor<Container>, volumes: Volumes): void {
+export function checkMounts(container: FieldCursor<Container>, volumes: Volumes): void {
   const { volumeMounts, volumeDevices = [], securityContext } = container.fields;
   if (volumeMounts === undefined) return;
   const deviceNames = new Set(volumeDevices.map(({ name }) => name));
@@ -34,7 +34,7 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
   }
 }
 
-function checkRecursiveReadOnly(mount: Cursor<VolumeMount>): void {
+function checkRecursiveReadOnly(mount: FieldCursor<VolumeMount>): void {
   const mode = mount.ifSet('recursiveReadOnly');
   if (!mode?.oneOf(['Disabled', 'Enabled', 'IfPossible']) || mode.text === 'Disabled') return;
   const { readOnly, mountPropagation = 'None' } = mount.fields;
@@ -43,7 +43,7 @@ function checkRecursiveReadOnly(mount: Cursor<VolumeMount>): void {
     mode.forbidden('may only be specified when mountPropagation is None or not specified');
 }
 
-export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes): void {
+export function checkBlockDevices(container: FieldCursor<Container>, volumes: Volumes): void {
   const { volumeMounts = [], volumeDevices } = container.fields;
   if (volumeDevices === undefined) return;
   const mountPathByName = new Map(volumeMounts.map(({ name, mountPath }) => [name, mountPath]));

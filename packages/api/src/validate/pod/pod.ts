@@ -2,7 +2,7 @@ import { hasFeature } from '../../features.js';
 import type { Pod, PodTemplate } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsSubdomain } from '../formats.js';
 import {
   checkAnnotatedProfiles,
@@ -58,7 +58,7 @@ export const podValidator: Validator<Pod> = {
 
 /** Returns why the pod does not support the subresource. */
 function unsupportedReason(
-  pod: Cursor<Pod>,
+  pod: FieldCursor<Pod>,
   subresource: 'resize' | 'ephemeralcontainers',
 ): string | undefined {
   const { metadata, spec } = pod.fields;
@@ -73,7 +73,7 @@ function unsupportedReason(
 }
 
 /** Checks the spec of an actual pod, which has stricter rules than a pod template. */
-function checkActualPodSpec(pod: Cursor<Pod>): void {
+function checkActualPodSpec(pod: FieldCursor<Pod>): void {
   const spec = pod.at('spec');
   checkPodSpec(spec, pod.fields.metadata?.name);
   for (const volume of spec.itemsAt('volumes')) volume.ifSet('image')?.requireField('reference');

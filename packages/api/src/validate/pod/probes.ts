@@ -1,5 +1,5 @@
 import type { Container, HTTPGetAction, LifecycleHandler, Probe } from '../../generated/types.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { regexFormat } from '../formats.js';
 import { checkPort } from '../network/addresses.js';
 
@@ -14,7 +14,7 @@ const headerNameFormat = regexFormat(
 );
 
 /** Checks the lifecycle hooks and probes of an app container or sidecar. */
-export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): void {
+export function checkHandlers(container: FieldCursor<Container>, graceSeconds = 30): void {
   const lifecycle = container.ifSet('lifecycle');
   for (const hook of [lifecycle?.ifSet('postStart'), lifecycle?.ifSet('preStop')])
     if (hook !== undefined) checkHandler(hook, graceSeconds);
@@ -36,7 +36,7 @@ export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): 
   }
 }
 
-function checkHandler(handler: Cursor<Handler>, graceSeconds: number): void {
+function checkHandler(handler: FieldCursor<Handler>, graceSeconds: number): void {
   const [type, ...extraTypes] = handlerTypes.filter((name) => handler.fields[name] !== undefined);
   if (type === undefined) handler.required('must specify a handler type');
   else if (type === 'exec') handler.at(type).requireField('command');
@@ -50,7 +50,7 @@ function checkHandler(handler: Cursor<Handler>, graceSeconds: number): void {
     handler.at(extraType).forbidden('may not specify more than 1 handler type');
 }
 
-function checkHttpGet(action: Cursor<HTTPGetAction>): void {
+function checkHttpGet(action: FieldCursor<HTTPGetAction>): void {
   action.requireField('path');
   checkPort(action.at('port'));
   action.at('scheme').oneOf(['HTTP', 'HTTPS']);

@@ -7,7 +7,7 @@ import type {
   Toleration,
   TopologySpreadConstraint,
 } from '../../generated/types.js';
-import { type Cursor, wasSeenBefore } from '../cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { anyText, dnsLabel, labelValue, qualifiedName, withJoinedErrors } from '../formats.js';
 import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js';
 
@@ -17,7 +17,7 @@ export const taintEffects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 export const taintValueFormat = withJoinedErrors(labelValue, ';');
 const weightText = 'must be in the range 1-100';
 
-export function checkAffinity(affinity: Cursor<Affinity>): void {
+export function checkAffinity(affinity: FieldCursor<Affinity>): void {
   const nodeAffinity = affinity.at('nodeAffinity');
   nodeAffinity.ifSet(requiredTermsField)?.check(checkNodeSelector);
   for (const term of nodeAffinity.itemsAt(preferredTermsField)) {
@@ -33,7 +33,7 @@ export function checkAffinity(affinity: Cursor<Affinity>): void {
   }
 }
 
-function checkPodAffinityTerm(term: Cursor<PodAffinityTerm>): void {
+function checkPodAffinityTerm(term: FieldCursor<PodAffinityTerm>): void {
   checkSelector(term.at('labelSelector'));
   checkSelector(term.at('namespaceSelector'));
   for (const name of term.itemsAt('namespaces')) name.reportedAt(term, '.namespace').checkFormat(dnsLabel);
@@ -46,7 +46,7 @@ function checkPodAffinityTerm(term: Cursor<PodAffinityTerm>): void {
  * The apiserver has already added one selector requirement for each of a pod's matchLabelKeys. So a key is an
  * error only if the selector has it twice.
  */
-function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
+function checkLabelKeys(term: FieldCursor<PodAffinityTerm>): void {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys } = term.fields;
   for (const name of ['matchLabelKeys', 'mismatchLabelKeys'] as const)
     if (labelSelector === undefined)
@@ -64,8 +64,8 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
     if (mismatchKeys.has(key.text)) key.invalid('exists in both matchLabelKeys and mismatchLabelKeys');
 }
 
-export function checkTopologySpread(list: Cursor<TopologySpreadConstraint[]>): void {
-  const constraintKeyOf = ({ fields }: Cursor<TopologySpreadConstraint>) =>
+export function checkTopologySpread(list: FieldCursor<TopologySpreadConstraint[]>): void {
+  const constraintKeyOf = ({ fields }: FieldCursor<TopologySpreadConstraint>) =>
     `{${fields.topologyKey}, ${fields.whenUnsatisfiable}}`;
   const constraints = list.items();
   const lastByKey = new Map(constraints.map((constraint) => [constraintKeyOf(constraint), constraint]));
@@ -88,7 +88,7 @@ export function checkTopologySpread(list: Cursor<TopologySpreadConstraint[]>): v
   }
 }
 
-export function checkToleration(toleration: Cursor<Toleration>): void {
+export function checkToleration(toleration: FieldCursor<Toleration>): void {
   const { key, value, effect, tolerationSeconds } = toleration.fields;
   const operator = toleration.at('operator');
   toleration.ifSet('key')?.checkFormat(qualifiedName);

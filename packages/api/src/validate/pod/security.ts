@@ -5,7 +5,7 @@ import type {
   SecurityContext,
   Sysctl,
 } from '../../generated/types.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { descendingPath } from '../formats.js';
 import { checkWindowsOptions } from './windows.js';
 
@@ -16,11 +16,11 @@ const ipcSysctlRegex =
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 
 /** Checks a user or group ID. */
-export function checkUserOrGroupId(id: Cursor<number>): void {
+export function checkUserOrGroupId(id: FieldCursor<number>): void {
   id.between(0, 2 ** 31 - 1);
 }
 
-export function checkPodSecurity(spec: Cursor<PodSpec>): void {
+export function checkPodSecurity(spec: FieldCursor<PodSpec>): void {
   const context = spec.at('securityContext');
   for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const)
     context.ifSet(name)?.check(checkUserOrGroupId);
@@ -38,7 +38,7 @@ export function checkPodSecurity(spec: Cursor<PodSpec>): void {
   context.ifSet('seLinuxChangePolicy')?.oneOf(['Recursive']);
 }
 
-function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Partial<PodSpec>): void {
+function checkSysctls(sysctls: FieldCursor<Sysctl[]>, { hostNetwork, hostIPC }: Partial<PodSpec>): void {
   const seenNames = new Set();
   for (const sysctl of sysctls.items()) {
     const name = sysctl.requireField('name');
@@ -52,7 +52,7 @@ function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Parti
   }
 }
 
-function checkSeccomp(profile: Cursor<SeccompProfile>): void {
+function checkSeccomp(profile: FieldCursor<SeccompProfile>): void {
   profile.requireField('type', 'type is required when seccompProfile is set')?.oneOf(profileTypes);
   const path = profile.ifSet('localhostProfile');
   if (profile.fields.type !== 'Localhost')
@@ -62,7 +62,7 @@ function checkSeccomp(profile: Cursor<SeccompProfile>): void {
   else path.checkFormat(descendingPath);
 }
 
-function checkAppArmor(profile: Cursor<AppArmorProfile>): void {
+function checkAppArmor(profile: FieldCursor<AppArmorProfile>): void {
   if (!profile.requireField('type', 'type is required when appArmorProfile is set')?.oneOf(profileTypes))
     return;
   if (profile.fields.type !== 'Localhost') {
@@ -75,7 +75,7 @@ function checkAppArmor(profile: Cursor<AppArmorProfile>): void {
 }
 
 export function checkContainerSecurity(
-  context: Cursor<SecurityContext>,
+  context: FieldCursor<SecurityContext>,
   { hostUsers }: Partial<PodSpec>,
 ): void {
   const { procMount, allowPrivilegeEscalation, privileged, capabilities } = context.fields;

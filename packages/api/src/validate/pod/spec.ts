@@ -8,7 +8,7 @@ import type {
 import { getField } from '../../json/json.js';
 import { containerResources, isPodLevelResource } from '../../shared/quota.js';
 import { compareQuantities } from '../../values/quantity.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName, searchDomain } from '../formats.js';
 import { checkLabels, checkLabelsAndAnnotations } from '../metadata.js';
 import { checkIp } from '../network/addresses.js';
@@ -22,7 +22,7 @@ import { checkHostProcesses, checkOperatingSystem } from './windows.js';
 
 export const preemptionPolicies = ['PreemptLowerPriority', 'Never'];
 
-export function checkPodTemplate(template: Cursor<PodTemplateSpec>): void {
+export function checkPodTemplate(template: FieldCursor<PodTemplateSpec>): void {
   const [metadata, spec] = [template.at('metadata').reportedAt(template), template.at('spec')];
   checkLabelsAndAnnotations(metadata);
   checkPodAnnotations(metadata, spec);
@@ -32,7 +32,7 @@ export function checkPodTemplate(template: Cursor<PodTemplateSpec>): void {
 }
 
 /** Validates the spec of a pod or pod template. `podName` is undefined for a template. */
-export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
+export function checkPodSpec(spec: FieldCursor<PodSpec>, podName?: string): void {
   const volumes = checkVolumes(spec.at('volumes'), podName);
   const containers = allContainers(spec);
   spec.ifSet('resourceClaims')?.check(checkPodClaims);
@@ -70,7 +70,7 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   if (spec.fields.os !== undefined) checkOperatingSystem(spec, containers);
 }
 
-function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
+function checkPodClaims(claims: FieldCursor<PodResourceClaim[]>): void {
   const seenNames = new Set();
   for (const claim of claims.items()) {
     if (claim.requireField('name')?.unique(seenNames)) claim.at('name').checkFormat(dnsLabel);
@@ -91,7 +91,7 @@ function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
  * Pod-level resources must be large enough for all containers, because quotas and the scheduler use the
  * pod-level amounts (KEP-2837).
  */
-function checkPodResources(spec: Cursor<PodSpec>): void {
+function checkPodResources(spec: FieldCursor<PodSpec>): void {
   const resources = spec.at('resources');
   if (spec.fields.os?.name === 'windows') {
     resources.forbidden('may not be set for a windows pod');
@@ -122,14 +122,14 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
     }
 }
 
-function checkHostNetwork(spec: Cursor<PodSpec>): void {
+function checkHostNetwork(spec: FieldCursor<PodSpec>): void {
   for (const port of spec.itemsAt('containers').flatMap((container) => container.itemsAt('ports')))
     port
       .ifSet('hostPort')
       ?.immutable(port.fields.containerPort, 'must match `containerPort` when `hostNetwork` is true');
 }
 
-function checkDns(spec: Cursor<PodSpec>): void {
+function checkDns(spec: FieldCursor<PodSpec>): void {
   if (spec.fields.dnsPolicy === 'None') {
     const servers = spec
       .requireField('dnsConfig', 'must provide `dnsConfig` when `dnsPolicy` is None')
@@ -150,7 +150,7 @@ function checkDns(spec: Cursor<PodSpec>): void {
     if (!option.fields.name) option.required('must not be empty');
 }
 
-function checkSchedulingGates(gates: Cursor<PodSchedulingGate[]>): void {
+function checkSchedulingGates(gates: FieldCursor<PodSchedulingGate[]>): void {
   const seenNames = new Set();
   for (const gate of gates.items()) {
     const name = gate.at('name').reportedAt(gate);
@@ -160,7 +160,7 @@ function checkSchedulingGates(gates: Cursor<PodSchedulingGate[]>): void {
 }
 
 /** A pod with a user namespace shares no other namespace with its node. */
-function checkUserNamespace(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
+function checkUserNamespace(spec: FieldCursor<PodSpec>, containers: readonly FieldCursor<Container>[]): void {
   const forbiddenFields = [
     spec.ifSet('hostNetwork'),
     spec.ifSet('hostPID')?.reportedAt(spec, '.HostPID'),

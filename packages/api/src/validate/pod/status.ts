@@ -1,7 +1,7 @@
 import { qosClass } from '../../defaults.js';
 import type { Pod, PodIP, PodResourceClaimStatus, PodStatus } from '../../generated/types.js';
 import { fieldErrors } from '../../status-errors.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsSubdomain, qualifiedName } from '../formats.js';
 import { checkIp, isDualStack } from '../network/addresses.js';
 import { checkUserOrGroupId } from './security.js';
@@ -9,10 +9,10 @@ import { checkUserOrGroupId } from './security.js';
 const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;
 
 /**
- * Validates an update of a pod's status. A `Cursor` is a value with its field path, and its methods report
+ * Validates an update of a pod's status. A `FieldCursor` is a value with its field path, and its methods report
  * errors at that path.
  */
-export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
+export function checkPodStatus(status: FieldCursor<PodStatus>, old: Pod): void {
   for (const condition of status.itemsAt('conditions')) {
     condition.at('type').reportedAt(condition, '.Type').checkFormat(qualifiedName);
     condition.ifSet('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
@@ -38,7 +38,7 @@ export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
 }
 
 /** A terminated container must stay terminated, unless its restart policy or a failed probe restarts it. */
-function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
+function checkRestarts(status: FieldCursor<PodStatus>, old: Pod): void {
   const terminatedStatuses =
     old.status?.containerStatuses?.filter(({ state }) => state?.terminated !== undefined) ?? [];
   if (terminatedStatuses.length === 0) return;
@@ -64,7 +64,7 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
   }
 }
 
-function checkClaimStatuses(claims: Cursor<PodResourceClaimStatus[]>, { spec }: Pod): void {
+function checkClaimStatuses(claims: FieldCursor<PodResourceClaimStatus[]>, { spec }: Pod): void {
   const [claimNames, seenNames] = [new Set(spec?.resourceClaims?.map(({ name }) => name)), new Set()];
   for (const claim of claims.items()) {
     const name = claim.at('name');
@@ -74,7 +74,7 @@ function checkClaimStatuses(claims: Cursor<PodResourceClaimStatus[]>, { spec }: 
   }
 }
 
-function checkPodAddresses(list: Cursor<PodIP[]>): void {
+function checkPodAddresses(list: FieldCursor<PodIP[]>): void {
   const addresses = list.items().map((item) => item.at('ip').reportedAt(item));
   const malformedIndex = addresses.map(checkIp).indexOf(false);
   if (addresses.length < 2) return;

@@ -1,4 +1,4 @@
-// Validates pod volumes. A `Cursor` is a value with its field path, and its methods report errors at that
+// Validates pod volumes. A `FieldCursor` is a value with its field path, and its methods report errors at that
 // path. A format, such as `dnsSubdomain`, is a function that returns a string's error messages.
 
 import type {
@@ -10,7 +10,7 @@ import type {
   Volume,
 } from '../../generated/types.js';
 import { checkBundleSource, checkCertificateSource } from '../cluster/pod-certificates.js';
-import { type Cursor, wasSeenBefore } from '../cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { descendingPath, dnsLabel, dnsSubdomain, type Format } from '../formats.js';
 import { checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
@@ -96,7 +96,7 @@ const checkSource = createSourceUnionCheck(sourceChecks);
 /**
  * Validates a pod's volumes. Returns those without errors, so that volume mounts can be checked against them.
  */
-export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined): Volumes {
+export function checkVolumes(list: FieldCursor<Volume[]>, podName: string | undefined): Volumes {
   const validVolumes = new Map<string, Volume>();
   const ephemeralPvcName = (name: string) => `${podName}-${name}`;
   const ephemeralClaims = new Set(
@@ -121,27 +121,27 @@ export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined
   return validVolumes;
 }
 
-function checkMode(mode: Cursor<number>): void {
+function checkMode(mode: FieldCursor<number>): void {
   mode.between(0, 0o777, 'must be a number between 0 and 0777 (octal), both inclusive');
 }
 
-function checkFilePath(path: Cursor<string>): void {
+function checkFilePath(path: FieldCursor<string>): void {
   if (path.text === '') path.required();
   else path.checkFormat(filePathFormat);
 }
 
-function checkKeyItems(source: Cursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
+function checkKeyItems(source: FieldCursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
   source.ifSet('defaultMode')?.check(checkMode);
   source.itemsAt('items').forEach(checkKeyFile);
 }
 
-function checkKeyFile(file: Cursor<KeyToPath>): void {
+function checkKeyFile(file: FieldCursor<KeyToPath>): void {
   file.requireField('key');
   checkFilePath(file.at('path'));
   file.ifSet('mode')?.check(checkMode);
 }
 
-function checkDownwardFile(file: Cursor<DownwardAPIVolumeFile>): void {
+function checkDownwardFile(file: FieldCursor<DownwardAPIVolumeFile>): void {
   checkFilePath(file.at('path'));
   const [fieldRef, resourceRef] = [file.ifSet('fieldRef'), file.ifSet('resourceFieldRef')];
   if (fieldRef !== undefined) {
@@ -155,7 +155,7 @@ function checkDownwardFile(file: Cursor<DownwardAPIVolumeFile>): void {
 
 const certificatePathFields = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const;
 
-function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
+function checkProjected(projected: FieldCursor<ProjectedVolumeSource>): void {
   projected.ifSet('defaultMode')?.check(checkMode);
   const seenPaths = new Set<string>();
   const checkUniquePath = ({ path = '' }, printedValue = path) => {
@@ -196,12 +196,12 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   }
 }
 
-export function checkTokenLifetime(seconds: Cursor<number>): void {
+export function checkTokenLifetime(seconds: FieldCursor<number>): void {
   seconds.atLeast(600, 'may not specify a duration less than 10 minutes');
   seconds.atMost(2 ** 32, 'may not specify a duration larger than 2^32 seconds');
 }
 
-function checkClaimTemplate(template: Cursor<PersistentVolumeClaimTemplate>): void {
+function checkClaimTemplate(template: FieldCursor<PersistentVolumeClaimTemplate>): void {
   checkTemplateMetadata(template.at('metadata'));
   checkClaimSpec(template.at('spec'));
 }

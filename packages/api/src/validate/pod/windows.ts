@@ -1,4 +1,4 @@
-// Validates `spec.os` and the Windows options of a pod. A `Cursor` is a value with its field path, and its
+// Validates `spec.os` and the Windows options of a pod. A `FieldCursor` is a value with its field path, and its
 // methods report errors at that path.
 
 import type {
@@ -7,7 +7,7 @@ import type {
   PodSpec,
   WindowsSecurityContextOptions,
 } from '../../generated/types.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsSubdomain, type Format } from '../formats.js';
 
 const netBiosPattern = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
@@ -32,7 +32,7 @@ const windowsUserFormat: Format = (name) => {
   return rules.filter(([isViolated]) => isViolated).map(([, text]) => `runAsUserName's ${text}`);
 };
 
-export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOptions>): void {
+export function checkWindowsOptions(options: FieldCursor<WindowsSecurityContextOptions>): void {
   options.ifSet('gmsaCredentialSpecName')?.checkFormat(dnsSubdomain);
   const credentials = options.at('gmsaCredentialSpec');
   if (credentials.value === '') credentials.invalid('gmsaCredentialSpec cannot be an empty string');
@@ -41,7 +41,7 @@ export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOption
   options.ifSet('runAsUserName')?.checkFormat(windowsUserFormat);
 }
 
-export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
+export function checkHostProcesses(spec: FieldCursor<PodSpec>, containers: readonly FieldCursor<Container>[]): void {
   const podHostProcess = spec.fields.securityContext?.windowsOptions?.hostProcess;
   let hostProcessCount = 0;
   for (const container of containers) {
@@ -78,7 +78,7 @@ const linuxFields = [
 ] as const;
 
 /** A Linux pod must not set Windows-only fields, and vice versa. */
-export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
+export function checkOperatingSystem(spec: FieldCursor<PodSpec>, containers: readonly FieldCursor<Container>[]): void {
   const [os, podContext] = [spec.at('os'), spec.at('securityContext')];
   const containerContexts = containers.map((container) => container.at('securityContext'));
   os.requireField('name')?.reportedAt(os).oneOf(['linux', 'windows']);

@@ -7,7 +7,7 @@ import { goDifference } from '../../go/difference.js';
 import { deepClone, deepEqual } from '../../json/json.js';
 import { compareQuantities, quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
 import { isNativeResource, positiveAmount } from '../resources.js';
 import { checkSelector } from '../selectors.js';
@@ -41,16 +41,16 @@ export const pvcValidator: Validator<PersistentVolumeClaim> = {
   },
 };
 
-function checkResourceName(name: Cursor<string>): boolean {
+function checkResourceName(name: FieldCursor<string>): boolean {
   return name.checkFormat(qualifiedName) && (!isNativeResource(name.text) || name.oneOf(['storage']));
 }
 
-export function checkStorageQuantity(amount: Cursor<string>): void {
+export function checkStorageQuantity(amount: FieldCursor<string>): void {
   if (amount.text.startsWith('-'))
     amount.invalid('must be a valid resource quantity', Math.floor(quantityValue(amount.text)));
 }
 
-export function checkAccessModes(list: Cursor<string[]>): void {
+export function checkAccessModes(list: FieldCursor<string[]>): void {
   // Without arguments, `oneOf` checks the value against the field's enum values.
   const modes = new Set(
     list
@@ -62,7 +62,7 @@ export function checkAccessModes(list: Cursor<string[]>): void {
     list.forbidden('may not use ReadWriteOncePod with other access modes');
 }
 
-export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
+export function checkClaimSpec(spec: FieldCursor<PersistentVolumeClaimSpec>): void {
   const { storageClassName, volumeAttributesClassName, dataSource, dataSourceRef } = spec.fields;
   spec.requireField('accessModes', 'at least 1 access mode is required');
   checkSelector(spec.at('selector'));
@@ -85,7 +85,7 @@ export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
   if (volumeAttributesClassName) spec.at('volumeAttributesClassName').checkFormat(dnsSubdomain);
 }
 
-function checkDataSource(source: Cursor<TypedObjectReference>): void {
+function checkDataSource(source: FieldCursor<TypedObjectReference>): void {
   const { apiGroup, kind = '', namespace } = source.fields;
   source.requireField('name');
   source.requireField('kind');
@@ -98,7 +98,7 @@ function checkDataSource(source: Cursor<TypedObjectReference>): void {
 /**
  * An update may set a PVC's volumeName and storageClassName if they were unset, and may expand a bound PVC.
  */
-function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
+function checkClaimChanges(claim: FieldCursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
   const spec = claim.at('spec');
   // The code below makes these copies agree in every field that may change, so any remaining difference is
   // forbidden.

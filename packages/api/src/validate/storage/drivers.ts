@@ -12,7 +12,7 @@ import type {
 } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
-import { type Cursor, wasSeenBefore } from '../cursor.js';
+import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { dnsSubdomain, qualifiedName } from '../formats.js';
 import { bytesOfEntries, type StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
@@ -50,18 +50,18 @@ export const attributesClassValidator: Validator<VolumeAttributesClass> = {
   },
 };
 
-function forbidChanges<T>(object: Cursor<T>, old: T, fieldNames: readonly (keyof T & string)[]): void {
+function forbidChanges<T>(object: FieldCursor<T>, old: T, fieldNames: readonly (keyof T & string)[]): void {
   for (const name of fieldNames)
     if (!deepEqual(object.fields[name], old[name]))
       object.at(name).forbidden(`updates to ${name} are forbidden.`);
 }
 
 /** A provisioner name must be a qualified name, ignoring case. */
-function checkProvisioner(name: Cursor<string>): void {
+function checkProvisioner(name: FieldCursor<string>): void {
   name.withValue(name.text.toLowerCase()).checkFormat(qualifiedName);
 }
 
-function checkParameters(parameters: Cursor<StringMap>): void {
+function checkParameters(parameters: FieldCursor<StringMap>): void {
   const keys = Object.keys(parameters.fields);
   // This limits the number of parameters. It uses maxBytes() to report the error as "Too long".
   if (!parameters.maxBytes(parametersMax, keys.length)) return;
@@ -70,7 +70,7 @@ function checkParameters(parameters: Cursor<StringMap>): void {
 }
 
 /** Rejects empty and duplicate terms, and duplicate keys or values within a term. */
-function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
+function checkTopologies(terms: FieldCursor<TopologySelectorTerm[]>): void {
   const seenTerms = new Set<string>();
   for (const term of terms.items()) {
     const [expressions, seenKeys] = [term.at('matchLabelExpressions'), new Set()];

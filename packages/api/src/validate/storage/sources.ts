@@ -1,10 +1,10 @@
 import type { ISCSIVolumeSource, Volume } from '../../generated/types.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, type Format, withoutBacksteps } from '../formats.js';
 
 /** A check for each member of a union of volume sources. */
 export type SourceChecks<T> = {
-  readonly [K in keyof T & string]?: (source: Cursor<NonNullable<T[K]>>, volume: Cursor<T>) => void;
+  readonly [K in keyof T & string]?: (source: FieldCursor<NonNullable<T[K]>>, volume: FieldCursor<T>) => void;
 };
 
 /** Kubernetes spells these source names differently in error paths, including the typo `downwarAPI`. */
@@ -14,7 +14,7 @@ const namesInErrors = new Map([
 ]);
 
 /** Returns a function that checks that a volume sets exactly one source, and then validates that source. */
-export function createSourceUnionCheck<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => void {
+export function createSourceUnionCheck<T>(checks: SourceChecks<T>): (volume: FieldCursor<T>) => void {
   const sourceOrder = Object.keys(checks);
   const isSource = (name: string): name is keyof T & string => Object.hasOwn(checks, name);
   return (volume) => {
@@ -39,7 +39,7 @@ export function createSourceUnionCheck<T>(checks: SourceChecks<T>): (volume: Cur
 /** Returns a function that reports each of the named fields that is missing. */
 export function requireFields<T>(
   ...fieldNames: readonly NoInfer<keyof T & string>[]
-): (source: Cursor<T>) => void {
+): (source: FieldCursor<T>) => void {
   return (source) => {
     for (const name of fieldNames) source.requireField(name);
   };
@@ -124,7 +124,7 @@ const iscsiNamePattern =
   /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/;
 
 /** `prefixText` is the error message for an iSCSI name with an unknown prefix. */
-export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string): void {
+export function checkIscsi(source: FieldCursor<ISCSIVolumeSource>, prefixText: string): void {
   const nameFormat: Format = (name) => {
     if (iscsiNamePattern.test(name)) return [];
     return [/^(iqn|eui|naa)/.test(name) ? 'must be valid format' : prefixText];
@@ -139,7 +139,7 @@ export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string
 /** The volume name and the target portal together form the iSCSI interface name, whose length is limited. */
 export function checkInitiator(
   source: ISCSIVolumeSource | undefined,
-  field: Cursor<string>,
+  field: FieldCursor<string>,
   volumeName = field.text,
 ): void {
   if (source?.initiatorName !== undefined && `${volumeName}:${source.targetPortal}`.length > 64)

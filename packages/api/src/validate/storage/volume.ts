@@ -4,7 +4,7 @@ import { toGoStruct } from '../../go/values.js';
 import { deepClone, deepEqual } from '../../json/json.js';
 import { betaLabels } from '../../values/beta-labels.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, withoutBacksteps } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
@@ -112,7 +112,7 @@ export const volumeValidator: Validator<PersistentVolume> = {
   },
 };
 
-function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
+function checkSources(spec: FieldCursor<PersistentVolumeSpec>): void {
   const sourceNames = Object.keys(sourceChecks);
   // Kubernetes accepts a flexVolume together with a source that it checks earlier.
   const hasEarlierSource = sourceNames
@@ -124,7 +124,7 @@ function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
   if (hasEarlierSource) spec.ifSet('flexVolume')?.check(sharedSourceChecks.flexVolume);
 }
 
-function checkCapacity(capacity: Cursor<StringMap>): void {
+function checkCapacity(capacity: FieldCursor<StringMap>): void {
   if (capacity.value === undefined) capacity.required();
   if (Object.keys(capacity.fields).join() !== 'storage') capacity.unsupported(['storage']);
   for (const [, amount] of capacity.entries()) {
@@ -133,13 +133,13 @@ function checkCapacity(capacity: Cursor<StringMap>): void {
   }
 }
 
-function checkAttributesClass(spec: Cursor<PersistentVolumeSpec>): void {
+function checkAttributesClass(spec: FieldCursor<PersistentVolumeSpec>): void {
   if (spec.fields.volumeAttributesClassName === undefined) return;
   spec.requireField('volumeAttributesClassName', 'an empty string is disallowed')?.checkFormat(dnsSubdomain);
   spec.requireField('csi', 'has to be specified when using volumeAttributesClassName');
 }
 
-function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentVolumeSpec): void {
+function checkVolumeChanges(spec: FieldCursor<PersistentVolumeSpec>, old: PersistentVolumeSpec): void {
   const newSpec = deepClone(spec.fields);
   // An update may add controllerExpandSecretRef, for volumes that were created before volume expansion
   // existed.
@@ -182,7 +182,7 @@ function withStableLabels(
 }
 
 /** Checks the volume in a VolumeAttachment. */
-export function checkInlineVolume(spec: Cursor<PersistentVolumeSpec>): void {
+export function checkInlineVolume(spec: FieldCursor<PersistentVolumeSpec>): void {
   const text = `may not be specified ${inlineText}`;
   spec.ifSet('claimRef')?.forbidden(text);
   spec.ifSet('capacity')?.forbidden(text);

@@ -8,7 +8,7 @@ import type {
 } from '../../generated/types.js';
 import { quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, pathSegment } from '../formats.js';
 import { groupVersionFormat } from '../names.js';
 import { containerResourceFormat, nonNegativeAmount } from '../resources.js';
@@ -36,7 +36,7 @@ export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
   checkStatus: (autoscaler) => autoscaler.at('status').nonNegative('currentReplicas', 'desiredReplicas'),
 };
 
-function checkReference(reference: Cursor<CrossVersionObjectReference>): void {
+function checkReference(reference: FieldCursor<CrossVersionObjectReference>): void {
   reference.requireField('kind')?.checkFormat(pathSegment);
   reference.requireField('name')?.checkFormat(pathSegment);
   reference.at('apiVersion').checkFormat(groupVersionFormat);
@@ -44,7 +44,7 @@ function checkReference(reference: Cursor<CrossVersionObjectReference>): void {
 
 const sourceNames = ['object', 'external', 'pods', 'resource', 'containerResource'] as const;
 
-function checkMetric(metric: Cursor<MetricSpec>): void {
+function checkMetric(metric: FieldCursor<MetricSpec>): void {
   metric.requireField('type', 'must specify a metric source type');
   const type = metric.at('type');
   // Without arguments, `oneOf` checks the value against the field's enum values. It returns whether the value
@@ -67,7 +67,7 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
         metric.at(sourceName).forbidden('must populate the given metric source only');
 }
 
-function checkResourceMetric(metric: Cursor<MetricSpec>, sourceName: 'resource' | 'containerResource'): void {
+function checkResourceMetric(metric: FieldCursor<MetricSpec>, sourceName: 'resource' | 'containerResource'): void {
   const resource = metric.at(sourceName).requireField('name', 'must specify a resource name');
   if (sourceName === 'containerResource') {
     resource?.checkFormat(containerResourceFormat);
@@ -87,7 +87,7 @@ const missingTargetMessages = {
   pods: 'must specify a positive target averageValue',
 };
 
-function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof missingTargetMessages): void {
+function checkCustomMetric(metric: FieldCursor<MetricSpec>, sourceName: keyof typeof missingTargetMessages): void {
   if (sourceName === 'object') checkReference(metric.at(sourceName).at('describedObject'));
   metric
     .at(sourceName)
@@ -102,7 +102,7 @@ function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof 
     target.ifSet('value')?.forbidden('may not set both a target value for metric and a per-pod target');
 }
 
-function checkTarget(target: Cursor<MetricTarget>): void {
+function checkTarget(target: FieldCursor<MetricTarget>): void {
   target.requireField('type', 'must specify a metric target type');
   if (!['Utilization', 'Value', 'AverageValue'].includes(target.at('type').text))
     target.at('type').invalid('must be either Utilization, Value, or AverageValue');
@@ -111,7 +111,7 @@ function checkTarget(target: Cursor<MetricTarget>): void {
   target.ifSet('averageUtilization')?.atLeast(1, 'must be greater than 0');
 }
 
-function checkScalingRules(rules: Cursor<HPAScalingRules>): void {
+function checkScalingRules(rules: FieldCursor<HPAScalingRules>): void {
   rules.at('stabilizationWindowSeconds').atLeast(0, 'must be greater than or equal to zero');
   rules.at('stabilizationWindowSeconds').atMost(3_600);
   rules.ifSet('selectPolicy')?.oneOf();

@@ -1,6 +1,6 @@
 import type { JobSpec, PodFailurePolicyOnExitCodesRequirement, PodSpec } from '../../generated/types.js';
 import { omittedValue } from '../../status-errors.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
 import { allContainers } from '../pod/containers.js';
 import { checkIndexes } from './job-indexes.js';
@@ -8,7 +8,7 @@ import { checkIndexes } from './job-indexes.js';
 const rulesMax = 20;
 
 /** Validates a Job's podFailurePolicy (KEP-3329). */
-export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
+export function checkFailurePolicy(spec: FieldCursor<JobSpec>): void {
   const rules = spec.at('podFailurePolicy').at('rules');
   if (!rules.maxItems(rulesMax)) return;
   for (const rule of rules.items()) {
@@ -32,8 +32,8 @@ export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
 }
 
 function checkExitCodes(
-  requirement: Cursor<PodFailurePolicyOnExitCodesRequirement>,
-  pod: Cursor<PodSpec>,
+  requirement: FieldCursor<PodFailurePolicyOnExitCodesRequirement>,
+  pod: FieldCursor<PodSpec>,
 ): void {
   const { containerName, operator, values = [] } = requirement.fields;
   requirement.requireField('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
@@ -52,7 +52,7 @@ function checkExitCodes(
 }
 
 /** Validates a Job's successPolicy (KEP-3998). */
-export function checkSuccessPolicy(spec: Cursor<JobSpec>): void {
+export function checkSuccessPolicy(spec: FieldCursor<JobSpec>): void {
   const { completions = 0 } = spec.fields;
   const rules = spec
     .ifSet('successPolicy')

@@ -1,6 +1,6 @@
 import type { Job, JobSpec, JobStatus } from '../../generated/types.js';
 import { omittedValue } from '../../status-errors.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { checkIndexes } from './job-indexes.js';
 
 function hasCondition(status: JobStatus | undefined, type: string, conditionStatus = 'True'): boolean {
@@ -9,12 +9,12 @@ function hasCondition(status: JobStatus | undefined, type: string, conditionStat
   );
 }
 
-function reportConditionError(status: Cursor<JobStatus>, text: string): void {
+function reportConditionError(status: FieldCursor<JobStatus>, text: string): void {
   status.at('conditions').invalid(`cannot ${text}`, omittedValue);
 }
 
 /** Checks a change of a Job's status, which controllers other than the built-in one may write (KEP-4368). */
-export function checkJobStatus(job: Cursor<Job>, old: Job): void {
+export function checkJobStatus(job: FieldCursor<Job>, old: Job): void {
   const [status, spec] = [job.at('status'), job.at('spec').fields];
   status.nonNegative('active', 'succeeded', 'failed', 'ready', 'terminating');
   const [uncountedPods, seenUids] = [status.at('uncountedTerminatedPods'), new Set()];
@@ -45,7 +45,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
 }
 
 /** A Job ends with SuccessCriteriaMet and Complete, or with FailureTarget and Failed. */
-function checkTerminalConditions(status: Cursor<JobStatus>): void {
+function checkTerminalConditions(status: FieldCursor<JobStatus>): void {
   const isTrue = (type: string) => hasCondition(status.value, type);
   const completionTime = status.ifSet('completionTime');
   if (isTrue('Complete')) {
@@ -61,7 +61,7 @@ function checkTerminalConditions(status: Cursor<JobStatus>): void {
     reportConditionError(status, 'set Complete=True condition without the SuccessCriteriaMet=true condition');
 }
 
-function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>): void {
+function checkFinishedIndexes(status: FieldCursor<JobStatus>, spec: Partial<JobSpec>): void {
   const { completionMode, backoffLimitPerIndex, completions } = spec;
   const intervals = (['completedIndexes', 'failedIndexes'] as const).flatMap((name) =>
     completions === undefined ? [] : checkIndexes(status, name, completions),
@@ -85,7 +85,7 @@ function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>)
       .invalid(`failedIndexes and completedIndexes overlap at index: ${overlapIndex}`);
 }
 
-function checkTransitions(status: Cursor<JobStatus>, { spec, status: oldStatus = {} }: Job): void {
+function checkTransitions(status: FieldCursor<JobStatus>, { spec, status: oldStatus = {} }: Job): void {
   const isCleared = (type: string) => hasCondition(oldStatus, type) && !hasCondition(status.value, type);
   for (const type of ['Failed', 'Complete', 'FailureTarget'].filter(isCleared))
     reportConditionError(status, `disable the terminal ${type}=True condition`);

@@ -6,7 +6,7 @@ import { matchesSelector } from '../../selectors/selectors.js';
 import { parseCron, ScheduleError } from '../../values/schedule.js';
 import { timeZoneError } from '../../values/time-zone.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 import { checkDomainPath } from '../names.js';
@@ -62,7 +62,7 @@ export function generatedJobLabels({ name = '', uid = '' }: Partial<ObjectMeta>)
 }
 
 function checkGeneratedSelector(
-  spec: Cursor<JobSpec>,
+  spec: FieldCursor<JobSpec>,
   metadata: Partial<ObjectMeta>,
   old: Job | undefined,
 ): void {
@@ -82,7 +82,7 @@ function checkGeneratedSelector(
     spec.at('selector').invalid('`selector` not auto-generated');
 }
 
-function checkJobSpec(spec: Cursor<JobSpec>): void {
+function checkJobSpec(spec: FieldCursor<JobSpec>): void {
   const { completionMode, podFailurePolicy, maxFailedIndexes } = spec.fields;
   const indexedText = 'requires indexed completion mode';
   spec.nonNegative(
@@ -118,7 +118,7 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
     restartPolicy.mustEqual('Never', 'only "Never" is supported when podFailurePolicy is specified');
 }
 
-function checkIndexedJob(spec: Cursor<JobSpec>): void {
+function checkIndexedJob(spec: FieldCursor<JobSpec>): void {
   const completions = spec.requireField('completions', 'when completion mode is Indexed');
   spec
     .at('parallelism')
@@ -136,7 +136,7 @@ function checkIndexedJob(spec: Cursor<JobSpec>): void {
     spec.at(name).atMost(largeJobFailuresMax, `${text} and used with backoff limit per index`);
 }
 
-function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): void {
+function checkJobChanges(spec: FieldCursor<JobSpec>, { spec: old, status }: Job): void {
   const completions = spec.at('completions');
   // An indexed Job can be scaled if completions and parallelism change together (KEP-3715).
   if (spec.fields.completionMode !== 'Indexed') completions.immutable(old?.completions);
@@ -165,7 +165,7 @@ function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): voi
 }
 
 /** Leaves out the fields that can change while a suspended Job has no pods (KEP-2926, KEP-5440). */
-function immutablePart(template: Cursor<PodTemplateSpec>): object {
+function immutablePart(template: FieldCursor<PodTemplateSpec>): object {
   const { metadata, spec } = template.fields;
   const immutableFieldsOf = (container: Container) =>
     hasFeature(template, 'MutablePodResourcesForSuspendedJobs')

@@ -1,4 +1,4 @@
-// Validates Deployments, ReplicaSets and ReplicationControllers. A `Cursor` is a value with its field path,
+// Validates Deployments, ReplicaSets and ReplicationControllers. A `FieldCursor` is a value with its field path,
 // and its methods report errors at that path. `old` is the stored object in an update.
 
 import type {
@@ -10,7 +10,7 @@ import type {
   ReplicationController,
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
 import {
@@ -52,7 +52,7 @@ export const deploymentValidator: Validator<Deployment> = {
   },
 };
 
-function checkSelectorAndTemplate(spec: Cursor<ReplicaSetSpec>): void {
+function checkSelectorAndTemplate(spec: FieldCursor<ReplicaSetSpec>): void {
   const [selector, template] = [spec.at('selector'), spec.at('template')];
   spec.requireField('selector');
   checkSelectorNotEmpty(selector, 'deployment');
@@ -65,7 +65,7 @@ function checkSelectorAndTemplate(spec: Cursor<ReplicaSetSpec>): void {
   checkLongRunningTemplate(template, 'ReplicaSet');
 }
 
-function checkStrategy(strategy: Cursor<DeploymentStrategy>): void {
+function checkStrategy(strategy: FieldCursor<DeploymentStrategy>): void {
   const { type } = strategy.fields;
   if (type === 'Recreate')
     strategy.ifSet('rollingUpdate')?.forbidden("may not be specified when strategy `type` is 'Recreate'");
@@ -108,7 +108,7 @@ export const replicationControllerValidator: Validator<ReplicationController> = 
   checkStatus: (controller) => checkReplicaSetStatus(controller.at('status')),
 };
 
-function checkReplicaSetStatus(status: Cursor<ReplicaSetStatus>): void {
+function checkReplicaSetStatus(status: FieldCursor<ReplicaSetStatus>): void {
   const countFields = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
   status.nonNegative('replicas', ...countFields, 'observedGeneration');
   checkReplicaCounts(status, countFields);

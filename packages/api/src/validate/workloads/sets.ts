@@ -11,7 +11,7 @@ import type {
 } from '../../generated/types.js';
 import { deepEqual, isObject } from '../../json/json.js';
 import type { Validator } from '../contract.js';
-import type { Cursor } from '../cursor.js';
+import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, pathSegment } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { checkPodTemplate } from '../pod/spec.js';
@@ -62,7 +62,7 @@ export const daemonSetValidator: Validator<DaemonSet> = {
   },
 };
 
-function checkDaemonRollout(rollingUpdate: Cursor<RollingUpdateDaemonSet>): void {
+function checkDaemonRollout(rollingUpdate: FieldCursor<RollingUpdateDaemonSet>): void {
   const [maxUnavailable, maxSurge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
   [maxUnavailable, maxSurge].forEach(checkIntOrPercent);
   [maxUnavailable, maxSurge].forEach(checkAtMost100Percent);
@@ -106,7 +106,7 @@ export const statefulSetValidator: Validator<StatefulSet> = {
   },
 };
 
-function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void {
+function checkStatefulRollout(strategy: FieldCursor<StatefulSetUpdateStrategy>): void {
   const rollingUpdate = strategy.ifSet('rollingUpdate');
   if (strategy.fields.type === 'OnDelete')
     rollingUpdate?.invalid("only allowed for updateStrategy 'RollingUpdate'");
@@ -124,7 +124,7 @@ function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void
  * Checks the template as the controller uses it: with a volume for each volumeClaimTemplate, and without the
  * hostname and subdomain, which the controller overwrites.
  */
-function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
+function checkStatefulTemplate(spec: FieldCursor<StatefulSetSpec>): void {
   const [selector, template] = [spec.at('selector'), spec.at('template')];
   spec.requireField('selector');
   checkSelectorNotEmpty(selector, 'statefulset');

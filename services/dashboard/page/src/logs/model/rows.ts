@@ -15,7 +15,7 @@ export class LogRows {
   #firstNumber = 0;
   /** Gaps that precede the first line. They are held back until older lines are loaded. */
   #earlierGaps: readonly Gap[] = [];
-  #cursor: string | undefined;
+  #olderCursor: string | undefined;
   #hasEvictedRows = false;
 
   constructor(rowsMax: number, firstResponse: LogResponse) {
@@ -33,7 +33,7 @@ export class LogRows {
   }
 
   get hasOlder(): boolean {
-    return this.#cursor !== undefined || this.#hasEvictedRows;
+    return this.#olderCursor !== undefined || this.#hasEvictedRows;
   }
 
   /**
@@ -41,7 +41,7 @@ export class LogRows {
    * reached.
    */
   get olderCursor(): string | undefined {
-    return this.#hasEvictedRows || this.#rows.length >= this.#rowsMax ? undefined : this.#cursor;
+    return this.#hasEvictedRows || this.#rows.length >= this.#rowsMax ? undefined : this.#olderCursor;
   }
 
   get firstLineMs(): number | undefined {
@@ -60,7 +60,7 @@ export class LogRows {
     this.#earlierGaps = pendingGaps.filter(({ timeMs }) => timeMs < fromMs);
     this.#rows = [...newRows, ...this.#rows];
     this.#firstNumber -= newRows.length;
-    this.#cursor = older;
+    this.#olderCursor = older;
   }
 
   /** Returns whether there are new rows. */

@@ -45,7 +45,7 @@ function setUp(target: KnownCluster) {
         () => recordLine(`${command} done`),
         (error: Error) => recordLine(error.message),
       ),
-    run: (work: () => Promise<unknown>) =>
+    runSimulation: (work: () => Promise<unknown>) =>
       Promise.all([
         context.world.disk.makeDirectory('/data').then(work),
         simulation.run({ untilMs: 60_000 }),
@@ -57,8 +57,8 @@ const inUseMessage = "the cluster is in use by 'kubelab backup'. Try again when 
 
 for (const [name, cluster] of Object.entries({ processes, containers }))
   t.test(`with ${name}, a second command waits for the lock or is refused`, async (t) => {
-    const { lines, sleep, startSupervisor, command, run } = setUp(cluster);
-    await run(async () => {
+    const { lines, sleep, startSupervisor, command, runSimulation } = setUp(cluster);
+    await runSimulation(async () => {
       await startSupervisor();
       const runningBackup = command('backup', 0, () => sleep(5_000));
       await sleep(1_000);
@@ -69,8 +69,8 @@ for (const [name, cluster] of Object.entries({ processes, containers }))
   });
 
 t.test('a command starts without a supervisor, and keeps the lock across supervisor restarts', async (t) => {
-  const { lines, sleep, startSupervisor, command, run } = setUp(containers);
-  await run(async () => {
+  const { lines, sleep, startSupervisor, command, runSimulation } = setUp(containers);
+  await runSimulation(async () => {
     await command('backup', 0, async () => {
       for (let starts = 0; starts < 2; starts += 1) {
         const server = await startSupervisor();

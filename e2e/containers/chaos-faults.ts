@@ -12,7 +12,7 @@ import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
-import { untilEchoRuns, untilVerdictIsClean } from './recovery-checks.js';
+import { untilEchoPodsReady, untilVerdictIsClean } from './recovery-checks.js';
 
 /** All kinds of faults, with the expected description of each. */
 const faultCases: readonly {
@@ -73,7 +73,7 @@ const commandTests = selectedFaults.map(
       );
       if (needsHealing) t.match(await kubelab('chaos', 'heal', id), /healed/);
       await cluster.untilReady();
-      await untilEchoRuns(cluster);
+      await untilEchoPodsReady(cluster);
       const tryWrite = async () => {
         await kubectl.result(['create', 'configmap', `after-${id}`]);
         return (await listNames(kubectl, 'configmaps')).has(`after-${id}`);
@@ -118,7 +118,7 @@ const faultObjectsTest: ClusterTest = {
     await until('all faults are injected or healed', areInjected, { timeoutMs: waitTimeoutMs, everyMs: 500 });
     await kubectl('delete', 'faults', '--all', '--timeout=90s');
     await cluster.untilReady();
-    await untilEchoRuns(cluster);
+    await untilEchoPodsReady(cluster);
     await untilVerdictIsClean(cluster);
   },
 };

@@ -33,7 +33,7 @@ import { failoverTests } from './failover.js';
 import { nodeTests } from './nodes.js';
 import { blockUpstreamDns, takeTourWithDashboard } from './offline-tour.js';
 import { reconfigureTests, replaceMemberTest } from './reconfigure.js';
-import { untilEchoRuns } from './recovery-checks.js';
+import { untilEchoPodsReady } from './recovery-checks.js';
 import { restartTests } from './restarts.js';
 import { serviceTests } from './services.js';
 import { createWindowsCheckout } from './windows-checkout.js';
@@ -215,7 +215,7 @@ t.test('the state is the same after all containers have exited and started', asy
     await cluster.compose(...(startCommand as [string]));
     await cluster.untilReady();
     t.strictSame(await listNames(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${stopCommand}`);
-    await untilEchoRuns(cluster);
+    await untilEchoPodsReady(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort responds', responds, { timeoutMs: waitTimeoutMs });
     const readLossRecords = () => readNodeLossRecords(cluster, nodeLoss?.id ?? 0);

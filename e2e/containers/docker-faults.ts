@@ -9,7 +9,7 @@ import { isBrief } from '../src/brief.js';
 import { type Load, listNames, measureOutageMs, startHttpLoad, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
-import { untilEchoRuns, untilVerdictIsClean } from './recovery-checks.js';
+import { untilEchoPodsReady, untilVerdictIsClean } from './recovery-checks.js';
 
 /** The pause between two client requests. It is long, so that the containers get enough CPU time. */
 const loadPauseMs = 150;
@@ -214,7 +214,7 @@ const perKindTests = victimGroups.map(
         [],
         `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`,
       );
-      await untilEchoRuns(cluster);
+      await untilEchoPodsReady(cluster);
       // The consistency checker runs in chaos-0, so it must be restarted if chaos-0 was hit.
       if (isTargeted('chaos-0')) await cluster.kubelab('verdict', 'start');
       await untilVerdictIsClean(cluster);
@@ -242,7 +242,7 @@ const longPartitionTest: ClusterTest = {
     t.match(await kubectl('get', 'node', 'node-2'), ' NotReady ');
     await docker('network', 'connect', '--ip', `${subnetPrefix}.102`, network, machine);
     await kubectl('wait', '--for=condition=Ready', 'node/node-2', `--timeout=${waitTimeoutMs}ms`);
-    await untilEchoRuns(cluster);
+    await untilEchoPodsReady(cluster);
     await untilVerdictIsClean(cluster);
   },
 };

@@ -6,7 +6,7 @@ import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { startLoad } from './docker-faults.js';
-import { untilEchoRuns, untilVerdictIsClean } from './recovery-checks.js';
+import { untilEchoPodsReady, untilVerdictIsClean } from './recovery-checks.js';
 
 /** Runs `./kubelab`, and checks that it succeeds and prints `expectedLine`. */
 async function expectChange(
@@ -96,7 +96,7 @@ const resizeTest: ClusterTest = {
       [],
       'no acknowledged write is lost',
     );
-    await untilEchoRuns(cluster);
+    await untilEchoPodsReady(cluster);
     await untilVerdictIsClean(cluster);
   },
 };
@@ -133,7 +133,7 @@ const restoreTest: ClusterTest = {
     );
     t.notOk(storedNames.has('after-backup'));
     await kubelab('verdict', 'start');
-    await untilEchoRuns(cluster);
+    await untilEchoPodsReady(cluster);
     await untilVerdictIsClean(cluster);
   },
 };

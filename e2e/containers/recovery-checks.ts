@@ -2,7 +2,7 @@ import { until } from '../src/run.js';
 import { type ComposeCluster, waitTimeoutMs } from './compose-cluster.js';
 
 /** Waits until the three pods of examples/echo.yaml are ready. */
-export async function untilEchoRuns({ kubectl }: ComposeCluster): Promise<void> {
+export async function untilEchoPodsReady({ kubectl }: ComposeCluster): Promise<void> {
   const areReady = async () => {
     const pods = (await kubectl.json('get', 'pods', '-l', 'app=echo')).items();
     const readyPods = pods.filter(

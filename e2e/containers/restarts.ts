@@ -6,7 +6,7 @@ import { isBrief } from '../src/brief.js';
 import { curl } from '../src/http.js';
 import { mustRun, until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, waitTimeoutMs } from './compose-cluster.js';
-import { untilEchoRuns } from './recovery-checks.js';
+import { untilEchoPodsReady } from './recovery-checks.js';
 
 const recreateCommand = 'docker compose up -d --force-recreate';
 
@@ -18,7 +18,7 @@ async function untilRecovered(cluster: ComposeCluster): Promise<void> {
   const responds = async () =>
     (await curl(`http://127.0.0.1:${cluster.publishedPort(30_080)}/`)).code === 200;
   await until('the NodePort responds', responds, { timeoutMs: waitTimeoutMs });
-  await untilEchoRuns(cluster);
+  await untilEchoPodsReady(cluster);
 }
 
 const recoveryTest = (command: string): ClusterTest => ({

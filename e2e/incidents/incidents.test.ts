@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
 import { createComposeCluster, waitTimeoutMs } from '../containers/compose-cluster.js';
-import { untilEchoRuns } from '../containers/recovery-checks.js';
+import { untilEchoPodsReady } from '../containers/recovery-checks.js';
 import { root } from '../src/cluster.js';
 import { compareWithClient } from '../src/incident-judge.js';
 import { sleep, until } from '../src/run.js';
@@ -42,7 +42,7 @@ t.test('the cluster serves examples/echo.yaml', { bail: true }, async (t) => {
   await cluster.compose('up', '--detach', '--no-build');
   await cluster.untilReady();
   await cluster.kubectl('apply', '-f', join(root, 'examples/echo.yaml'));
-  await t.resolves(untilEchoRuns(cluster));
+  await t.resolves(untilEchoPodsReady(cluster));
 });
 
 for (const row of selectedRows) t.test(row.name, (t) => runRow(t, row));
@@ -57,7 +57,7 @@ async function runRow(t: Test, row: MatrixRow): Promise<void> {
   await sleep(faultDurationMs);
   await heal();
   await cluster.untilReady();
-  await untilEchoRuns(cluster);
+  await untilEchoPodsReady(cluster);
   await untilServed(clients);
   const period = { fromMs, toMs: Date.now() };
   await sleep(settleMs);
@@ -86,7 +86,7 @@ async function spreadPods(): Promise<void> {
     if (pods.length !== 3) return false;
     if (new Set(pods.map((pod) => pod.at('spec.nodeName'))).size > 1) return true;
     await cluster.kubectl('delete', 'pod', String(pods[0]?.at('metadata.name')));
-    await untilEchoRuns(cluster);
+    await untilEchoPodsReady(cluster);
     return false;
   };
   await until('both nodes run a pod', isSpread, { timeoutMs: waitTimeoutMs });

@@ -54,7 +54,7 @@ export class ClusterUnderTest {
   }
 
   /** Starts examples/echo.yaml without its NodePort. */
-  async runEcho(): Promise<void> {
+  async deployEchoExample(): Promise<void> {
     await this.#cluster.kubectl()('apply', '-f', writeClusterIpEcho(this.#cluster.dataDirectory));
     await this.#cluster.kubectl()('rollout', 'status', 'deployment/echo', '--timeout=60s');
   }

@@ -37,7 +37,7 @@ t.test('the cluster starts, the API has Fault objects, and the consistency check
   await cluster.kubelab('verdict', 'start');
   t.match(await cluster.kubectl()('get', 'crd'), /faults\.chaos\.kubelab\.dev/);
   t.match(await cluster.kubectl()('explain', 'fault.spec.duration'), /heals\s+after\s+this\s+time/);
-  await inspector.runEcho();
+  await inspector.deployEchoExample();
 });
 
 t.test('a pod partition reports in its status that no pod matches', async (t) => {

@@ -37,7 +37,7 @@ const listEchoPods = async () =>
 t.test('the cluster and the consistency checker start', async () => {
   await cluster.up();
   await cluster.kubelab('verdict', 'start');
-  await inspector.runEcho();
+  await inspector.deployEchoExample();
 });
 
 t.test('process faults kill, restart, pause and stop components', async () => {

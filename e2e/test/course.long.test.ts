@@ -1,11 +1,11 @@
-import { runShell, startRun } from '@kubelab/tab/testing';
+import { runShell, startSimulation } from '@kubelab/tab/testing';
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { runChapterInTab } from '../src/chapters.js';
 import { chapterFiles, mustRunLine, type RunLine, readCourseFile, testExercises } from '../src/course.js';
 
 /** Runs the course's exercises and chapters against the simulated browser cluster, in virtual time. */
-const simulation = await startRun();
+const simulation = await startSimulation();
 const runCommand: RunLine = (line) => runShell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 

@@ -1,5 +1,5 @@
 import type { ExerciseList } from '@kubelab/chaos';
-import { runShell, startRun } from '@kubelab/tab/testing';
+import { runShell, startSimulation } from '@kubelab/tab/testing';
 import t from 'tap';
 import { mustRunLine, type RunLine, readCourseFile, testRepairs } from '../src/course.js';
 
@@ -8,7 +8,7 @@ import { mustRunLine, type RunLine, readCourseFile, testRepairs } from '../src/c
  * cleanup, permissions and custom exercise files. chaos-0 is the component that sets up and checks exercises.
  * `runsInTab` marks exercises that work in the browser.
  */
-const simulation = await startRun();
+const simulation = await startSimulation();
 const runCommand: RunLine = (line) => runShell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const options = { timeout: 300_000 };

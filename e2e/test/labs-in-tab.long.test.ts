@@ -5,7 +5,7 @@ import {
   callComponent,
   runShell,
   runUntilSettled,
-  startRun,
+  startSimulation,
 } from '@kubelab/tab/testing';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
@@ -18,7 +18,7 @@ import { expectDocumentedResult, expectNoLabLeftovers, promptPattern, stepThroug
  * it gets temporary permissions through the role `kubelab:scenario-loan`. The step `store: leave 0 MiB`
  * exhausts etcd's quota.
  */
-const simulation = await startRun();
+const simulation = await startSimulation();
 const runCommand: RunLine = (line) => runShell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const { labs } = await callComponent<{ labs: LabSummary[] }>(simulation, 'chaos-0', 'lab.list');

@@ -2,7 +2,7 @@
 // a simulation. A link that is created in Node.js must replay to the same state in Chromium and Firefox.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { advanceTime, callComponent, linkOf, runShell, startRun } from '@kubelab/tab/testing';
+import { advanceTime, callComponent, linkOf, runShell, startSimulation } from '@kubelab/tab/testing';
 import type { Page } from 'playwright-core';
 import t from 'tap';
 import { launchChromium } from '../src/browser.js';
@@ -31,7 +31,7 @@ const site = await serveSite({
  */
 async function recordRunInNodeJs(): Promise<string> {
   const [, siteJson] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
-  const simulation = await startRun(11, JSON.parse(String(siteJson)));
+  const simulation = await startSimulation(11, JSON.parse(String(siteJson)));
   const commands = [
     'kubectl create deployment web --image=nginx --replicas=3',
     'kubectl expose deployment web --port=80',

@@ -42,7 +42,7 @@ function startWriting(store: SimulatedStore) {
   return async () => {
     timer.cancel();
     const expectedKeys = [...acknowledgedKeys];
-    const { kvs } = await store.run(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
+    const { kvs } = await store.runUntilSettled(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
     const storedKeys = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
     return {
       writeCount: expectedKeys.length,
@@ -68,7 +68,7 @@ t.test(
         removeMember(2),
         replaceMember(4),
       ]) {
-        await store.run(store.reconfigurer.accept(change));
+        await store.runUntilSettled(store.reconfigurer.accept(change));
         // Mix short and long delays, so that kills happen both during steps (milliseconds) and between them
         // (up to a second).
         for (let kills = 0; kills < 3; kills += 1) {
@@ -101,29 +101,29 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
   const optionsBefore = store.storedOptions;
   for (const change of [removeMember(0), replaceMember(0)])
     await t.rejects(
-      store.run(store.reconfigurer.accept(change)),
+      store.runUntilSettled(store.reconfigurer.accept(change)),
       /need 2 of 2 members, and etcd-raft-2 is down/,
     );
   t.equal(store.storedOptions, optionsBefore);
   for (const change of [removeMember(2), removeMember(0)]) {
-    await store.run(store.reconfigurer.accept(change));
+    await store.runUntilSettled(store.reconfigurer.accept(change));
     await store.waitForChanges();
   }
   t.strictSame(await store.listMembers(), memberNames(1));
-  await t.rejects(store.run(store.reconfigurer.accept(removeMember(1))), /etcd-raft-1 is the last member/);
-  await store.run(store.reconfigurer.accept(addMember));
+  await t.rejects(store.runUntilSettled(store.reconfigurer.accept(removeMember(1))), /etcd-raft-1 is the last member/);
+  await store.runUntilSettled(store.reconfigurer.accept(addMember));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1));
 });
 
 t.test('a removal waits if a member fails after it was accepted', async (t) => {
   const store = await startStore(2);
-  await store.run(store.reconfigurer.accept(removeMember(0)));
+  await store.runUntilSettled(store.reconfigurer.accept(removeMember(0)));
   store.kill('etcd-raft-1');
   await store.advanceTime(10_000);
   t.match(store.reconfigurer.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
   t.strictSame(await store.listMembers(), memberNames(0, 1, 2));
-  await store.run(store.reconfigurer.accept(replaceMember(1)));
+  await store.runUntilSettled(store.reconfigurer.accept(replaceMember(1)));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(1, 2));
 });
@@ -133,17 +133,17 @@ t.test('without a quorum, all membership changes are refused', async (t) => {
   for (const name of memberNames(1, 2)) store.kill(name);
   await store.advanceTime(5_000);
   for (const change of [addMember, removeMember(1), replaceMember(1)])
-    await t.rejects(store.run(store.reconfigurer.accept(change)), /change only while there is a quorum/);
+    await t.rejects(store.runUntilSettled(store.reconfigurer.accept(change)), /change only while there is a quorum/);
 });
 
 t.test('a member that cannot start stays a learner, blocks further joins, and can be removed', async (t) => {
   const store = await startStore(4);
   store.brokenMembers.add('etcd-raft-3');
-  await store.run(store.reconfigurer.accept(addMember));
+  await store.runUntilSettled(store.reconfigurer.accept(addMember));
   await store.advanceTime(10_000);
   t.strictSame(await store.listMembers(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
-  await t.rejects(store.run(store.reconfigurer.accept(addMember)), /etcd-raft-3 is still joining/);
-  await store.run(store.reconfigurer.accept(removeMember(3)));
+  await t.rejects(store.runUntilSettled(store.reconfigurer.accept(addMember)), /etcd-raft-3 is still joining/);
+  await store.runUntilSettled(store.reconfigurer.accept(removeMember(3)));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1, 2));
 });

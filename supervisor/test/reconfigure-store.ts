@@ -53,7 +53,7 @@ export class SimulatedStore {
   }
 
   /** Advances virtual time until `work` settles. */
-  async run<T>(work: Promise<T>): Promise<T> {
+  async runUntilSettled<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const markDone = () => {
       isDone = true;
@@ -153,7 +153,7 @@ export class SimulatedStore {
   async listMembers(): Promise<string[]> {
     const addresses = this.memberNames.map((name) => ({ name, listen: addressOf(name) }));
     const client = connectMembers(this.#createContext('reader'), operatorTls, addresses);
-    const members = await this.run(client.list().finally(() => client.close()));
+    const members = await this.runUntilSettled(client.list().finally(() => client.close()));
     return members.map(({ name, isLearner }) => `${name}${isLearner ? '?' : ''}`).sort();
   }
 

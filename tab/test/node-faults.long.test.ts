@@ -1,10 +1,10 @@
 // Tests `kubelab chaos` faults for nodes and pods in the cluster that is simulated in a browser.
 
 import t from 'tap';
-import { advanceTime, runShell, startRun } from './support.js';
+import { advanceTime, runShell, startSimulation } from './support.js';
 
-const run = await startRun();
-const sh = async (line: string) => (await runShell(run, line)).output;
+const simulation = await startSimulation();
+const sh = async (line: string) => (await runShell(simulation, line)).output;
 const pinToNodeFlag = (nodeName: string) =>
   `--overrides='${JSON.stringify({ spec: { nodeName, tolerations: [{ operator: 'Exists' }] } })}'`;
 
@@ -14,7 +14,7 @@ await sh(
 await sh(
   `kubectl run client --image=busybox ${pinToNodeFlag('node-2')} -- sh -c 'while true; do echo tick; sleep 1; done'`,
 );
-await advanceTime(run, 4_000);
+await advanceTime(simulation, 4_000);
 const podIp = (await sh('kubectl get pod web -o jsonpath={.status.podIP}')).trim();
 const fetchFromClient = (host: string) => sh(`kubectl exec client -- wget -qO- -T 1 ${host}`);
 
@@ -30,17 +30,17 @@ for (const [command, makesNodeNotReady] of [
     t.match(await sh(`kubelab chaos inject ${command}`), /^f\d+: /);
     for (const host of ['web', podIp]) t.match(await fetchFromClient(host), /timed out/, host);
     if (makesNodeNotReady) {
-      await advanceTime(run, 20_000);
+      await advanceTime(simulation, 20_000);
       t.match(
         await sh('kubectl get node node-1'),
         ' Ready',
         'the node stays Ready until the heartbeat timeout',
       );
-      await advanceTime(run, 25_000);
+      await advanceTime(simulation, 25_000);
       t.match(await sh('kubectl get node node-1'), 'NotReady');
     }
-    t.match(await runShell(run, 'kubelab chaos heal'), { code: 0 });
-    await advanceTime(run, makesNodeNotReady ? 12_000 : 500);
+    t.match(await runShell(simulation, 'kubelab chaos heal'), { code: 0 });
+    await advanceTime(simulation, makesNodeNotReady ? 12_000 : 500);
     for (const host of ['web', podIp]) t.match(await fetchFromClient(host), 'Welcome to nginx', host);
   });
 }
@@ -48,7 +48,7 @@ for (const [command, makesNodeNotReady] of [
 t.test('a frozen program makes no progress, and a killed one restarts in place', async (t) => {
   await sh('kubelab chaos inject pause pod/client');
   const logsBefore = await sh('kubectl logs client');
-  await advanceTime(run, 2_000);
+  await advanceTime(simulation, 2_000);
   t.equal(await sh('kubectl logs client'), logsBefore);
   await sh('kubelab chaos heal; sleep 1');
   t.ok((await sh('kubectl logs client')).length > logsBefore.length);
@@ -94,7 +94,7 @@ t.test('a fault can target a zone, and reports flags that do not apply', async (
     await sh('kubelab chaos inject disk node-2 --fsync-delay 1ms --whole-node'),
     /--whole-node does not apply[\s\S]*do not reach pod volumes/,
   );
-  t.match(await runShell(run, 'kubelab chaos inject isolate node-2 --loss 5%'), {
+  t.match(await runShell(simulation, 'kubelab chaos inject isolate node-2 --loss 5%'), {
     code: 2,
     output: '--loss does not apply',
   });

@@ -3,12 +3,12 @@
 
 import t from 'tap';
 import { breakOtherKinds, deployApplication, outageCases } from './outage-cases.js';
-import { advanceTime, runShell, startRun } from './support.js';
+import { advanceTime, runShell, startSimulation } from './support.js';
 
-const run = await startRun();
+const simulation = await startSimulation();
 /** Runs a command in the simulated cluster's terminal. `K` stands for `kubectl -n NAMESPACE`. */
 const sh = async (line: string, namespace = 'default') =>
-  (await runShell(run, line.replaceAll('K ', `kubectl -n ${namespace} `))).output;
+  (await runShell(simulation, line.replaceAll('K ', `kubectl -n ${namespace} `))).output;
 /** The later tests need these cases. `KUBELAB_OUTAGES=all` runs every case of outage-cases.ts. */
 const defaultCases = ['selector', 'port', 'image', 'webhook', 'good', 'deletion'];
 const cases = Object.entries(outageCases).filter(
@@ -39,9 +39,9 @@ t.test(
           name,
         );
     }
-    await advanceTime(run, 3_000);
+    await advanceTime(simulation, 3_000);
     for (const [name, { change }] of cases) await sh(change, name);
-    await advanceTime(run, cases.length > defaultCases.length ? 18_000 : 7_000);
+    await advanceTime(simulation, cases.length > defaultCases.length ? 18_000 : 7_000);
     for (const [name, { expectedTexts, whyTarget = 'service/web' }] of cases) {
       const whyOutput = await sh(`kubelab why ${whyTarget} -n ${name}`);
       const report = await readReports(name);
@@ -85,7 +85,7 @@ t.test('an incident is resolved when its cause is fixed, even after history-0 re
     'selector',
   );
   await sh('K delete service,deployment web', 'webhook');
-  await advanceTime(run, 6_000);
+  await advanceTime(simulation, 6_000);
   for (const [name, state] of Object.entries({
     selector: 'resolved',
     webhook: 'resolved',
@@ -141,7 +141,7 @@ t.test('in an exercise, only `why` reveals the cause', async (t) => {
 });
 
 t.test('`kubelab status` shows Services without endpoints, and whether the API serves', async (t) => {
-  t.match(await runShell(run, 'kubelab status'), {
+  t.match(await runShell(simulation, 'kubelab status'), {
     code: 0,
     output: /Service image\/web has no ready endpoint/,
   });

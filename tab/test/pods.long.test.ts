@@ -3,10 +3,10 @@
 import { wireAddressOf } from '@kubelab/sim/control-plane';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { runShell, runUntilSettled, startRun } from './support.js';
+import { runShell, runUntilSettled, startSimulation } from './support.js';
 
-const run = await startRun();
-const sh = async (line: string) => (await runShell(run, line)).output;
+const simulation = await startSimulation();
+const sh = async (line: string) => (await runShell(simulation, line)).output;
 const apply = (object: object) => sh(`kubectl apply -f - <<'END'\n${JSON.stringify(object)}\nEND`);
 
 function createPod(name: string, container: object, spec: object = {}): Promise<string> {
@@ -153,10 +153,10 @@ t.test('the images of tutorials respond, and report their usage', async (t) => {
   );
   await sh('k run text --image=hashicorp/http-echo -- -text=blue; sleep 21');
   t.match(await sh('k top pod busy'), /busy +300m +100Mi/);
-  const { wire, tls } = run.cluster.user;
+  const { wire, tls } = simulation.cluster.user;
   const historyClient = dialWire(wire, { addresses: [wireAddressOf('history-0')], tls, to: 'history-0' });
   const query = { head: { scope: 'pods', name: 'busy' }, payload: noBytes };
-  const { payload } = await runUntilSettled(run, historyClient.request('history.usage', query));
+  const { payload } = await runUntilSettled(simulation, historyClient.request('history.usage', query));
   // The history service has a memory sample of about 100 MiB (104,857,600 bytes).
   t.match(Buffer.from(payload).toString(), /"memory":\[[^\]]*10[45]\d{6}/);
   t.match(await sh('k top nodes --sort-by=cpu --no-headers'), /^node-\d +30\dm +7%/);

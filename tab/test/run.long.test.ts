@@ -5,78 +5,78 @@ import type { PendingMessage } from '@kubelab/dashboard/tab';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';
-import { advanceTime, runShell, startRun } from './support.js';
+import { advanceTime, runShell, startSimulation } from './support.js';
 
-const run = await startRun(3);
-const currentLeaders = () => run.cluster.processes.filter((member) => member.status().role === 'leader');
+const simulation = await startSimulation(3);
+const currentLeaders = () => simulation.cluster.processes.filter((member) => member.status().role === 'leader');
 
 async function stepUntilPending(kind: string): Promise<PendingMessage> {
   for (;;) {
-    const [nextMessage] = (await run.step('election')).pending;
+    const [nextMessage] = (await simulation.step('election')).pending;
     if (nextMessage === undefined) throw new Error(`no ${kind} was sent`);
     if (nextMessage.kind === kind) return nextMessage;
   }
 }
 
 t.test('an election advances message by message, and a dropped vote forces another term', async (t) => {
-  await advanceTime(run, 3_000);
+  await advanceTime(simulation, 3_000);
   const fault = { kind: 'pause', target: 'leader' };
-  await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
+  await simulation.apply({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
   const vote = await stepUntilPending('RequestVoteReply');
   t.match(vote, { isDatagram: true, raft: { rejected: false } });
   t.equal(currentLeaders().length, 0);
-  const momentBefore = run.moment();
-  await run.apply({ type: 'drop', message: vote.id });
+  const momentBefore = simulation.moment();
+  await simulation.apply({ type: 'drop', message: vote.id });
   const nextVote = await stepUntilPending('RequestVoteReply');
   t.equal(nextVote.raft?.term, Number(vote.raft?.term) + 1);
-  const { delivered, pending } = await run.step('election');
+  const { delivered, pending } = await simulation.step('election');
   t.match(delivered, [{ id: nextVote.id }]);
   t.match(pending[0], { from: nextVote.to, kind: 'AppendEntries' });
   t.strictSame(
     currentLeaders().map(({ definition }) => definition.name),
     [nextVote.to],
   );
-  await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
-  await advanceTime(run, 3_000);
+  await simulation.apply({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
+  await advanceTime(simulation, 3_000);
 
-  const rewoundRun = await startRun(3);
-  await rewoundRun.replay(decodeMoment(encodeMoment(run.momentAt(momentBefore.atUs))));
+  const rewoundRun = await startSimulation(3);
+  await rewoundRun.replay(decodeMoment(encodeMoment(simulation.momentAt(momentBefore.atUs))));
   t.strictSame(rewoundRun.moment(), momentBefore, 'a rewind reaches the state before the drop');
-  t.ok(rewoundRun.isPrefixOf(run.moment()));
-  t.notOk(rewoundRun.isPrefixOf({ ...run.moment(), seed: momentBefore.seed + 1 }));
+  t.ok(rewoundRun.isPrefixOf(simulation.moment()));
+  t.notOk(rewoundRun.isPrefixOf({ ...simulation.moment(), seed: momentBefore.seed + 1 }));
   t.notOk(
-    rewoundRun.isPrefixOf(run.momentAt(momentBefore.atUs - 1)),
+    rewoundRun.isPrefixOf(simulation.momentAt(momentBefore.atUs - 1)),
     'a run is not a prefix of an earlier replay point',
   );
   t.notOk(
-    run.isPrefixOf({ ...run.moment(), inputs: momentBefore.inputs }),
+    simulation.isPrefixOf({ ...simulation.moment(), inputs: momentBefore.inputs }),
     'a run is not a prefix of a replay point that lacks one of its inputs',
   );
-  await rewoundRun.replay(run.moment());
-  t.strictSame(rewoundRun.moment(), run.moment(), 'a replay without single-stepping reaches the same hash');
+  await rewoundRun.replay(simulation.moment());
+  t.strictSame(rewoundRun.moment(), simulation.moment(), 'a replay without single-stepping reaches the same hash');
 });
 
 t.test('a dropped request breaks its connection, and never arrives', async (t) => {
   const body = JSON.stringify({ metadata: { name: 'lost' } });
   const replies: unknown[] = [];
-  await runShell(run, 'kubectl get namespaces');
-  await run.apply(
+  await runShell(simulation, 'kubectl get namespaces');
+  await simulation.apply(
     { type: 'request', method: 'POST', url: '/api/v1/namespaces', headers: {}, body },
     (reply) => void replies.push(reply),
   );
-  const request = run.messages.pending('all').find(({ from }) => from === 'kubectl');
+  const request = simulation.messages.pending('all').find(({ from }) => from === 'kubectl');
   t.match(request, { kind: 'POST', key: '/api/v1/namespaces', isDatagram: false });
-  await run.apply({ type: 'drop', message: request?.id ?? 0 });
-  await advanceTime(run, 500);
+  await simulation.apply({ type: 'drop', message: request?.id ?? 0 });
+  await advanceTime(simulation, 500);
   t.match(replies[0], { status: 503 });
-  t.match(await runShell(run, 'kubectl get namespace lost'), { code: 1, output: 'NotFound' });
+  t.match(await runShell(simulation, 'kubectl get namespace lost'), { code: 1, output: 'NotFound' });
 });
 
 t.test('an input that is too large for a link is refused', async (t) => {
-  const momentBefore = run.moment();
+  const momentBefore = simulation.moment();
   await t.rejects(
-    run.apply({ type: 'file', name: 'large', text: 'x'.repeat(runLimits.inputBytesMax) }),
+    simulation.apply({ type: 'file', name: 'large', text: 'x'.repeat(runLimits.inputBytesMax) }),
     /512 KiB/,
   );
-  t.strictSame(run.moment(), momentBefore);
+  t.strictSame(simulation.moment(), momentBefore);
 });

@@ -1,10 +1,10 @@
 // Tests the browser terminal against a simulated cluster. In commands, `k` stands for kubectl.
 
 import t from 'tap';
-import { advanceTime, runShell, runUntilSettled, startRun } from './support.js';
+import { advanceTime, runShell, runUntilSettled, startSimulation } from './support.js';
 
-const run = await startRun();
-const sh = async (line: string) => (await runShell(run, line)).output;
+const simulation = await startSimulation();
+const sh = async (line: string) => (await runShell(simulation, line)).output;
 
 /**
  * Starts a command in the browser terminal without waiting for it. Each time the command opens the editor,
@@ -15,11 +15,11 @@ function startCommand(line: string, edits: ((text: string) => string)[] = []) {
   const outputChunks: string[] = [];
   const write = (text: string) => void outputChunks.push(text);
   const edit = async (_name: string, text: string) => edits.shift()?.(text);
-  const exitCode = run.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
+  const exitCode = simulation.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
   return {
     interrupt,
     output: () => outputChunks.join(''),
-    waitForExit: () => runUntilSettled(run, exitCode),
+    waitForExit: () => runUntilSettled(simulation, exitCode),
   };
 }
 
@@ -31,14 +31,14 @@ t.test('a Deployment responds through its Service', async (t) => {
   t.match(await sh('curl web'), /Welcome to nginx/);
   t.match(await sh('k logs deploy/web | tail -1'), /"GET \/ HTTP\/1.1" 200/);
   t.match(await sh('nslookup web'), /Name:\tweb.default.svc.cluster.local/);
-  t.strictSame(await runShell(run, 'curl nope'), {
+  t.strictSame(await runShell(simulation, 'curl nope'), {
     code: 6,
     output: 'curl: (6) Could not resolve host: nope\n',
   });
 });
 
 t.test('`kubectl exec` passes input and the exit code, and needs permission', async (t) => {
-  t.match(await runShell(run, "echo grün | k exec -i deploy/web -- sh -c 'cat; exit 3'"), {
+  t.match(await runShell(simulation, "echo grün | k exec -i deploy/web -- sh -c 'cat; exit 3'"), {
     code: 3,
     output: /^grün\n/,
   });
@@ -97,19 +97,19 @@ t.test('completion offers commands, flags, objects and files', async (t) => {
     'kubelab kill sch': ['scheduler-0', 'scheduler-1'],
   };
   for (const [line, words] of Object.entries(completionsByLine))
-    t.strictSame(await runUntilSettled(run, run.shell.complete(line, run.cluster.user.api)), words, line);
+    t.strictSame(await runUntilSettled(simulation, simulation.shell.complete(line, simulation.cluster.user.api)), words, line);
 });
 
 t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", async (t) => {
   const steps = '[{ fault: { kind: pause, target: dns-0 } }, { expect: writes go on for 60s }]';
   await startCommand('edit mine.yaml', [() => `title: Mine\nsteps: ${steps}\n`]).waitForExit();
   const scenario = startCommand('kubelab scenario run ./mine.yaml');
-  await advanceTime(run, 1_000);
+  await advanceTime(simulation, 1_000);
   t.match(await sh('kubelab status | grep dns-0'), /paused/);
   scenario.interrupt.abort();
   t.equal(await scenario.waitForExit(), 130);
   t.match(await sh('sleep 1; kubelab status | grep dns-0'), /running/);
-  t.match(await runShell(run, 'kubelab backup'), { code: 2, output: /need a real cluster/ });
+  t.match(await runShell(simulation, 'kubelab backup'), { code: 2, output: /need a real cluster/ });
 });
 
 t.test('--request-timeout ends a request that gets no response', async (t) => {

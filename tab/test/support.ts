@@ -1,4 +1,4 @@
-// Helpers for tests that drive the browser's simulated cluster (a `Run`) in virtual time.
+// Helpers for tests that drive the browser's simulated cluster (a `SimulationRun`) in virtual time.
 
 import { fileURLToPath } from 'node:url';
 import { readSiteFiles } from '@kubelab/cli/site';
@@ -6,7 +6,7 @@ import type { ShellEvent, Site } from '@kubelab/dashboard/tab';
 import { createRealWorld } from '@kubelab/world';
 import type { Input } from '../src/run/inputs.js';
 import { encodeMoment } from '../src/run/moment.js';
-import { Run } from '../src/run/run.js';
+import { SimulationRun } from '../src/run/run.js';
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 const waitUsMax = 600e6;
@@ -21,21 +21,21 @@ export async function createTestSite(): Promise<Site> {
 }
 
 /** Returns a simulation whose cluster is ready. It has no real timers, so it needs no teardown. */
-export async function startRun(seed = 1, site?: Site): Promise<Run> {
-  const run = new Run(site ?? (await createTestSite()), seed);
+export async function startSimulation(seed = 1, site?: Site): Promise<SimulationRun> {
+  const run = new SimulationRun(site ?? (await createTestSite()), seed);
   await run.start();
   return run;
 }
 
-export function linkOf(run: Run): string {
+export function linkOf(run: SimulationRun): string {
   return encodeMoment(run.moment());
 }
 
-export async function advanceTime(run: Run, durationMs: number): Promise<void> {
+export async function advanceTime(run: SimulationRun, durationMs: number): Promise<void> {
   await run.advanceTo(run.nowUs + durationMs * 1_000);
 }
 
-export async function advanceUntil(run: Run, condition: () => boolean): Promise<void> {
+export async function advanceUntil(run: SimulationRun, condition: () => boolean): Promise<void> {
   if (!(await run.advanceTo(run.nowUs + waitUsMax, condition))) throw new Error(`timed out: ${condition}`);
 }
 
@@ -43,7 +43,7 @@ export async function advanceUntil(run: Run, condition: () => boolean): Promise<
  * Advances virtual time until work within the simulation has finished, such as a request of
  * `run.cluster.user.api`.
  */
-export async function runUntilSettled<T>(run: Run, work: Promise<T>): Promise<T> {
+export async function runUntilSettled<T>(run: SimulationRun, work: Promise<T>): Promise<T> {
   let isSettled = false;
   void Promise.allSettled([work]).then(() => {
     isSettled = true;
@@ -53,7 +53,7 @@ export async function runUntilSettled<T>(run: Run, work: Promise<T>): Promise<T>
 }
 
 /** Sends an API request or an RPC as the dashboard would, and returns the texts of its response. */
-export async function sendInput(run: Run, input: Input): Promise<string[]> {
+export async function sendInput(run: SimulationRun, input: Input): Promise<string[]> {
   const texts: string[] = [];
   let status = 200;
   let hasEnded = false;
@@ -68,7 +68,7 @@ export async function sendInput(run: Run, input: Input): Promise<string[]> {
 }
 
 export async function callComponent<T>(
-  run: Run,
+  run: SimulationRun,
   component: string,
   method: string,
   head: object = {},
@@ -77,7 +77,7 @@ export async function callComponent<T>(
 }
 
 /** Runs a shell command until it exits. `output` combines stdout and stderr. */
-export async function runShell(run: Run, line: string): Promise<{ code: number; output: string }> {
+export async function runShell(run: SimulationRun, line: string): Promise<{ code: number; output: string }> {
   const events: ShellEvent[] = [];
   const listener = (event: ShellEvent) => void events.push(event);
   run.shellListeners.add(listener);

@@ -5,27 +5,27 @@ import type { TraceList } from '@kubelab/history/changes';
 import type { OpenedMessage } from '@kubelab/telemetry/contents';
 import { noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { advanceTime, runShell, runUntilSettled, startRun } from './support.js';
+import { advanceTime, runShell, runUntilSettled, startSimulation } from './support.js';
 
-const run = await startRun();
-const sh = async (line: string) => (await runShell(run, line)).output;
+const simulation = await startSimulation();
+const sh = async (line: string) => (await runShell(simulation, line)).output;
 
 /** Returns the output of `kubelab trace FLAGS` while `work` runs. */
 async function captureTrace(flags: string, work: () => Promise<unknown>): Promise<string> {
   const interrupt = new AbortController();
   const outputChunks: string[] = [];
   const stdout = (text: string) => void outputChunks.push(text);
-  const traceExit = run.shell.run(`kubelab trace ${flags}`, {
+  const traceExit = simulation.shell.run(`kubelab trace ${flags}`, {
     stdout,
     stderr: () => {},
     signal: interrupt.signal,
     edit: async () => undefined,
   });
-  await advanceTime(run, 200);
+  await advanceTime(simulation, 200);
   await work();
-  await advanceTime(run, 2_000);
+  await advanceTime(simulation, 2_000);
   interrupt.abort();
-  await runUntilSettled(run, traceExit);
+  await runUntilSettled(simulation, traceExit);
   return outputChunks.join('');
 }
 
@@ -44,8 +44,8 @@ t.test('a traced binding request shows its purpose, body, response and pod chang
     /POST {2}\S+\/binding.*\n {2}The scheduler binds.*kind: Binding.*Response after \d+ ms\n +code: 201/s,
   );
   t.match(output, /Changes to Pod default\/web-\S+, revision \d+\n.*spec.nodeName = node-\d/s);
-  await advanceTime(run, 200);
-  t.equal(run.cluster.telemetryOf('apiserver-0')?.messages.isCapturing(), false, 'the capture has ended');
+  await advanceTime(simulation, 200);
+  t.equal(simulation.cluster.telemetryOf('apiserver-0')?.messages.isCapturing(), false, 'the capture has ended');
   t.notMatch(
     await sh('kubelab trace --kind POST -o json'),
     /"(content|body)"/,
@@ -136,24 +136,24 @@ t.test('no traced message reveals a Secret value, in any encoding', async (t) =>
 });
 
 t.test('an apply and the history of an object are traced', async (t) => {
-  t.match(await runShell(run, 'kubelab trace apply -f examples/echo.yaml'), {
+  t.match(await runShell(simulation, 'kubelab trace apply -f examples/echo.yaml'), {
     code: 0,
     output: /scheduling cycle.*container start/s,
   });
   t.match(await sh('kubelab trace deployment/web'), 'spec.replicas 1 -> 2');
-  t.match(await runShell(run, 'kubelab trace record file'), { code: 2, output: 'Rewind' });
+  t.match(await runShell(simulation, 'kubelab trace record file'), { code: 2, output: 'Rewind' });
 });
 
 t.test('traces are named after their requests, and can be searched', async (t) => {
   await sh(
     'kubectl create deployment web --image=nginx; kubectl --as jane delete pod user; k run bad --image=nope; sleep 3',
   );
-  const { wire, tls, components } = run.cluster.user;
+  const { wire, tls, components } = simulation.cluster.user;
   const clients = createComponentClients(wire, tls, components);
   const searchTraces = async (head: object) => {
     const response = clients.client('history-0')?.request('history.traces', { head, payload: noBytes });
     const { traces }: TraceList = JSON.parse(
-      new TextDecoder().decode(response && (await runUntilSettled(run, response)).payload),
+      new TextDecoder().decode(response && (await runUntilSettled(simulation, response)).payload),
     );
     return traces.map(
       ({ request }) => `${request?.action} ${request?.object} ${request?.user} ${request?.code}`,
@@ -181,7 +181,7 @@ t.test('elections and the last messages of a component can still be traced after
   const leader = (await sh('kubelab which leader')).trim();
   const firstElection = await readTraceLines('--kind RequestVote');
   await sh(`kubectl create configmap last; kubelab stop ${leader}`);
-  await advanceTime(run, 3_000);
+  await advanceTime(simulation, 3_000);
   const elections = await readTraceLines('--kind RequestVote');
   t.strictSame(elections.slice(0, firstElection.length), firstElection);
   t.match(elections[firstElection.length], / RequestVote {2}term/, 'the new election begins with a request');
@@ -189,7 +189,7 @@ t.test('elections and the last messages of a component can still be traced after
   const lastMessage = await readTraceLines(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`);
   t.match(lastMessage[0], `${leader} > etcd-raft`);
   await sh('kubelab stop etcd-raft apiserver');
-  await advanceTime(run, 1_000);
+  await advanceTime(simulation, 1_000);
   t.strictSame((await readTraceLines('--kind RequestVote')).slice(0, elections.length), elections);
   t.strictSame(
     await readTraceLines(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`),

@@ -3,16 +3,16 @@
 
 import t from 'tap';
 import { exampleUrls } from '../src/shell/documented-examples.js';
-import { advanceTime, advanceUntil, runShell, startRun } from './support.js';
+import { advanceTime, advanceUntil, runShell, startSimulation } from './support.js';
 
-const run = await startRun();
+const simulation = await startSimulation();
 let terminalOutput = '';
-run.shellListeners.add((event) => {
+simulation.shellListeners.add((event) => {
   if (event.type === 'output') terminalOutput += event.text;
 });
 
 async function sh(line: string): Promise<string> {
-  const { code, output } = await runShell(run, line);
+  const { code, output } = await runShell(simulation, line);
   if (code !== 0) throw new Error(`${line}: ${output}`);
   return output;
 }
@@ -23,14 +23,14 @@ async function sh(line: string): Promise<string> {
  */
 async function runInteractive(line: string, inputLines: readonly string[]): Promise<string> {
   const outputStart = terminalOutput.length;
-  const commandId = await run.apply({ type: 'command', line });
+  const commandId = await simulation.apply({ type: 'command', line });
   for (const text of [...inputLines.map((entry) => `${entry}\n`), '\x04']) {
-    await advanceUntil(run, () => /[#>] $/.test(terminalOutput.slice(outputStart)));
-    await run.apply({ type: 'typed', of: commandId, text });
-    await advanceTime(run, 50);
-    if (text.startsWith('sleep')) await run.apply({ type: 'cancel', of: commandId });
+    await advanceUntil(simulation, () => /[#>] $/.test(terminalOutput.slice(outputStart)));
+    await simulation.apply({ type: 'typed', of: commandId, text });
+    await advanceTime(simulation, 50);
+    if (text.startsWith('sleep')) await simulation.apply({ type: 'cancel', of: commandId });
   }
-  await advanceUntil(run, () => !run.user.isRunning(commandId));
+  await advanceUntil(simulation, () => !simulation.user.isRunning(commandId));
   return terminalOutput.slice(outputStart);
 }
 
@@ -40,9 +40,9 @@ t.test('a shell in a pod keeps its state, survives Ctrl+C, and is replayed exact
     await runInteractive('kubectl run box -it --rm --image=busybox --restart=Never -- sh', inputLines),
     '> do jq -n $a+1; done\n2\nroot@box:/tmp# sleep 999\n^C\nroot@box:/tmp# echo $? $a\n130 1\nroot@box:/tmp# \npod "box" deleted',
   );
-  const replayedRun = await startRun();
-  await replayedRun.replay(run.moment());
-  t.equal(replayedRun.messages.hash, run.messages.hash);
+  const replayedRun = await startSimulation();
+  await replayedRun.replay(simulation.moment());
+  t.equal(replayedRun.messages.hash, simulation.messages.hash);
 });
 
 t.test("the steps of Kubernetes' basic tutorial work", async (t) => {
@@ -78,7 +78,7 @@ t.test("the steps of Kubernetes' basic tutorial work", async (t) => {
     /ImagePull/,
   );
   t.match(await sh(`kubectl rollout undo ${app} && ${waitForRollout} && ${curlApp}`), /v=2/);
-  t.match(await runShell(run, 'kill %1; curl localhost:8001'), { code: 7 });
+  t.match(await runShell(simulation, 'kill %1; curl localhost:8001'), { code: 7 });
 });
 
 t.test(
@@ -104,7 +104,7 @@ t.test('port-forward is authorized as the user of the kubeconfig context', async
   );
   await sh('k config set-credentials ann --token=$(k create token ann)');
   t.match(await sh('k config set-context ann --user=ann && k config get-contexts'), /ann\s+\*\s+kubelab/);
-  t.match(await runShell(run, 'k --context ann port-forward web 80'), {
+  t.match(await runShell(simulation, 'k --context ann port-forward web 80'), {
     code: 1,
     output: /pods\/portforward/,
   });
@@ -112,5 +112,5 @@ t.test('port-forward is authorized as the user of the kubeconfig context', async
 
 t.test('the built-in k8s.io examples are valid, and other URLs fail with a workaround', async (t) => {
   t.notMatch(await sh(`k create --dry-run=server -f ${exampleUrls()}`), /Warning/);
-  t.match(await runShell(run, 'k apply -f https://a.example/a.yaml'), { code: 1, output: /edit app.yaml/ });
+  t.match(await runShell(simulation, 'k apply -f https://a.example/a.yaml'), { code: 1, output: /edit app.yaml/ });
 });

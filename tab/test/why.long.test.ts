@@ -1,13 +1,13 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
 import { applyCommand } from './outage-cases.js';
-import { advanceTime, runShell, startRun } from './support.js';
+import { advanceTime, runShell, startSimulation } from './support.js';
 import { callChainSetUp, serverSetUp, whyCases } from './why-cases.js';
 
-const run = await startRun();
+const simulation = await startSimulation();
 /** Runs a command in the simulated cluster's terminal. `K` stands for `kubectl -n NAMESPACE`. */
 const sh = (line: string, namespace = 'default') =>
-  runShell(run, line.replaceAll('K ', `kubectl -n ${namespace} `));
+  runShell(simulation, line.replaceAll('K ', `kubectl -n ${namespace} `));
 
 async function runOrThrow(line: string, namespace?: string): Promise<string> {
   const { code, output } = await sh(line, namespace);
@@ -46,11 +46,11 @@ t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
 
 /** Runs `why` in the namespace `chain`, and checks its duration in simulated time. */
 async function runWhyWithinSecond(t: Test, whyArgs: string): Promise<{ code: number; output: string }> {
-  const startedAtUs = run.nowUs;
+  const startedAtUs = simulation.nowUs;
   const result = await sh(`kubelab why ${whyArgs} -n chain`);
   t.ok(
-    run.nowUs - startedAtUs < 1e6,
-    `why ${whyArgs} takes ${Math.round((run.nowUs - startedAtUs) / 1e3)} ms`,
+    simulation.nowUs - startedAtUs < 1e6,
+    `why ${whyArgs} takes ${Math.round((simulation.nowUs - startedAtUs) / 1e3)} ms`,
   );
   return result;
 }
@@ -99,9 +99,9 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
   const cases = Object.entries(whyCases);
   for (const [name, { setUp }] of cases)
     await runOrThrow([`kubectl create namespace ${name}`, 'sleep 0.1', ...setUp].join(' && '), name);
-  await advanceTime(run, 13_000);
+  await advanceTime(simulation, 13_000);
   for (const [name, { change = ['true'] }] of cases) await runOrThrow(change.join(' && '), name);
-  await advanceTime(run, 20_000);
+  await advanceTime(simulation, 20_000);
   for (const [
     name,
     { whyArgs = 'service/web', expectedOutput, forbiddenOutput, incident, isHealthy },
@@ -127,7 +127,7 @@ async function testRecoveryNeedsTraffic(t: Test): Promise<void> {
     `kubectl delete namespace --wait=false ${otherNamespaces.join(' ')}; K delete pod client --now`,
     'refusing',
   );
-  await advanceTime(run, 35_000);
+  await advanceTime(simulation, 35_000);
   t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /last observed connection/ });
   await runOrThrow('K set env deployment/web PORT-; sleep 10', 'refusing');
   t.strictSame(await incidentStates(), ['ongoing']);
@@ -174,7 +174,7 @@ t.test('`kubelab why` names the failed node behind a Service, with or without a 
     ].join(' && '),
   );
   for (const waitMs of [1_000, 15_000]) {
-    await advanceTime(run, waitMs);
+    await advanceTime(simulation, waitMs);
     for (const name of ['primary', 'manual']) {
       const result = await sh(`kubelab why service/${name}`);
       t.match(result, { code: 1, output: `because Node ${node}` }, name);

@@ -44,13 +44,13 @@ async function setUpCache(t: Test) {
     registry,
     layer,
     open: openTestCache,
-    run: pullIntoNewStore,
+    pullIntoNewStore: pullIntoNewStore,
     downloads: layerDownloadCount,
   };
 }
 
 t.test('a later pull reuses cached layers, but notices a moved tag or revoked credentials', async (t) => {
-  const { registry, layer, run: pullIntoNewStore, downloads: layerDownloadCount } = await setUpCache(t);
+  const { registry, layer, pullIntoNewStore: pullIntoNewStore, downloads: layerDownloadCount } = await setUpCache(t);
   await pullIntoNewStore();
   const { digest } = registry.addImage('app', 'latest', [layer, randomBytes(10)]);
   const { image, store, warning } = await pullIntoNewStore();
@@ -62,7 +62,7 @@ t.test('a later pull reuses cached layers, but notices a moved tag or revoked cr
 });
 
 t.test('a damaged blob is reported and replaced', async (t) => {
-  const { root, layer, run: pullIntoNewStore, downloads: layerDownloadCount } = await setUpCache(t);
+  const { root, layer, pullIntoNewStore: pullIntoNewStore, downloads: layerDownloadCount } = await setUpCache(t);
   await pullIntoNewStore();
   writeFileSync(`${root}/downloaded/${digestOf(layer).slice(7)}/blob`, randomBytes(layer.length));
   const { store, warning } = await pullIntoNewStore();
@@ -72,7 +72,7 @@ t.test('a damaged blob is reported and replaced', async (t) => {
 });
 
 t.test('concurrent pulls share entries, and emptying the cache does not affect their stores', async (t) => {
-  const { directory, root, layer, run: pullIntoNewStore, open: openTestCache } = await setUpCache(t);
+  const { directory, root, layer, pullIntoNewStore: pullIntoNewStore, open: openTestCache } = await setUpCache(t);
   const runs = await Promise.all([pullIntoNewStore(), pullIntoNewStore(), pullIntoNewStore()]);
   // The layer has 1,000 bytes, and the image configuration, "{}", has 2.
   t.strictSame(await cacheUsage(directory), { downloadedBytes: 1_002, unpackedBytes: 0 });

@@ -125,7 +125,7 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
 ];
 for (const [title, rollingUpdate, pods, expected] of cases)
   t.test(title, async (t) => {
-    const writes = await createFixture({ updateStrategy: { rollingUpdate } }, ...pods).run();
+    const writes = await createFixture({ updateStrategy: { rollingUpdate } }, ...pods).collectWrites();
     t.equal(writes.join(' ').replaceAll('DELETE pods/', '').replaceAll('POST pods', 'create'), expected);
   });
 
@@ -136,7 +136,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
     makeDaemonPod('b-new', 'Running'),
     makeDaemonPod('t-new'),
   );
-  t.strictSame(await fixture.run(), ['DELETE controllerrevisions/unused']);
+  t.strictSame(await fixture.collectWrites(), ['DELETE controllerrevisions/unused']);
   t.strictSame(fixture.status, {
     desiredNumberScheduled: 2,
     currentNumberScheduled: 2,
@@ -147,7 +147,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
     numberUnavailable: 1,
     observedGeneration: 1,
   });
-  await fixture.put({ ...baseObject('Node', 'a'), status: { phase: 'Running' } }).run();
+  await fixture.put({ ...baseObject('Node', 'a'), status: { phase: 'Running' } }).collectWrites();
   t.equal(fixture.status, undefined, 'a node status change triggers no reconciliation');
 });
 
@@ -156,19 +156,19 @@ t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the 
   const fixture = createFixture({}, failedPod, newPodOnB);
   const expectedDeletion = ['DELETE pods/a-new'];
   const failAgain = async (pod = failedPod) => {
-    await fixture.remove(failedPod).run();
+    await fixture.remove(failedPod).collectWrites();
     fixture.put(pod);
   };
-  t.strictSame(await fixture.run(), expectedDeletion);
+  t.strictSame(await fixture.collectWrites(), expectedDeletion);
   for (const waitMs of [1_000, 2_000, 4_000]) {
     await failAgain();
-    t.strictSame([await fixture.run(waitMs - 100), await fixture.run(110)], [[], expectedDeletion]);
+    t.strictSame([await fixture.collectWrites(waitMs - 100), await fixture.collectWrites(110)], [[], expectedDeletion]);
   }
   await failAgain(makeDaemonPod('a-new', 'Succeeded'));
-  t.strictSame(await fixture.run(), expectedDeletion);
+  t.strictSame(await fixture.collectWrites(), expectedDeletion);
   await failAgain();
   t.strictSame(
-    await fixture.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(),
+    await fixture.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).collectWrites(),
     expectedDeletion,
   );
   t.match(fixture.events, [
@@ -218,7 +218,7 @@ t.test('a node with two pods is counted by its older pod, and the name breaks a 
       surgePod,
       makeDaemonPod('b-old'),
     );
-    await fixture.run();
+    await fixture.collectWrites();
     t.match(fixture.status, { numberReady, numberUnavailable: 2 - numberReady });
   }
 });

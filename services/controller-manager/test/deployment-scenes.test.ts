@@ -244,13 +244,13 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
     podInState('Failed', 'ended', ownedBy(old)),
     podInState('Ready', 'foreign'),
   );
-  t.strictSame([await fixture.run(), await fixture.remove(terminatingPod).run()], [[], ['POST replicasets']]);
+  t.strictSame([await fixture.collectWrites(), await fixture.remove(terminatingPod).collectWrites()], [[], ['POST replicasets']]);
   t.hasStrict(fixture.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
   t.strictSame(
     await new ControllerFixture(deploymentController, makeDeployment(recreateStrategy), {
       ...old,
       status: { replicas: 1 },
-    }).run(),
+    }).collectWrites(),
     [],
   );
 });
@@ -266,11 +266,11 @@ t.test('the oldest revisions are deleted, if they are known to have no pods', as
     makeReplicaSet('new', 5, 1),
   ];
   const spec = { paused: true, revisionHistoryLimit: 1 };
-  t.strictSame(await new ControllerFixture(deploymentController, makeDeployment(spec), ...sets).run(), [
+  t.strictSame(await new ControllerFixture(deploymentController, makeDeployment(spec), ...sets).collectWrites(), [
     'DELETE replicasets/empty',
   ]);
   t.strictSame(
-    await new ControllerFixture(deploymentController, makeDeployment(spec, {}, deletionMetadata), ...sets).run(),
+    await new ControllerFixture(deploymentController, makeDeployment(spec, {}, deletionMetadata), ...sets).collectWrites(),
     [],
   );
 });
@@ -278,10 +278,10 @@ t.test('the oldest revisions are deleted, if they are known to have no pods', as
 t.test('a failed ReplicaSet creation records an Event; creating an empty set does not', async (t) => {
   const fixture = new ControllerFixture(deploymentController, makeDeployment({ replicas: 0 }));
   fixture.writeErrors.set('POST', apiError('Forbidden', 'quota'));
-  await fixture.run();
+  await fixture.collectWrites();
   t.hasStrict(fixture.status, { conditions: [{ status: 'False', reason: 'ReplicaSetCreateError' }] });
   fixture.writeErrors.clear();
-  t.strictSame(await fixture.run(10), ['POST replicasets']);
+  t.strictSame(await fixture.collectWrites(10), ['POST replicasets']);
   t.match(fixture.events.join('\n'), /^ReplicaSetCreateError: .*quota$/);
 });
 
@@ -300,7 +300,7 @@ t.test('an annotation rolls a Deployment back', async (t) => {
       firstSet,
       latestSet,
     );
-    t.strictSame(await fixture.run(), ['PUT deployments/web']);
+    t.strictSame(await fixture.collectWrites(), ['PUT deployments/web']);
     t.match(fixture.lastWrite('deployments/web'), { spec: { template: templateWithImage(image) } });
     t.strictSame(fixture.lastWrite('deployments/web')?.metadata.annotations, {});
     t.match(fixture.events, [event]);

@@ -36,14 +36,14 @@ t.test("namespace deletion waits for an aggregated API, then deletes that API's 
     ...baseObject('Namespace', 'default', deletionMetadata),
     spec: { finalizers: ['kubernetes'] },
   });
-  t.strictSame(await fixture.run(), ['PUT status']);
+  t.strictSame(await fixture.collectWrites(), ['PUT status']);
   const failureCondition = {
     type: 'NamespaceDeletionDiscoveryFailure',
     status: 'True',
     message: 'stale GroupVersion discovery: a.io/v1',
   };
   t.match(fixture.lastWrite('status'), { status: { conditions: [failureCondition] } });
-  t.strictSame(await fixture.put(makeApiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
+  t.strictSame(await fixture.put(makeApiService('True')).collectWrites(600), ['DELETE widgets/a', 'PUT status']);
 });
 
 t.test('garbage collection includes an aggregated API once that API is available', async (t) => {
@@ -51,8 +51,8 @@ t.test('garbage collection includes an aggregated API once that API is available
     garbageCollector,
     baseObject('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),
   );
-  t.strictSame(await fixture.run(), []);
-  t.strictSame((await fixture.put(makeApiService('True')).run()).sort(), [
+  t.strictSame(await fixture.collectWrites(), []);
+  t.strictSame((await fixture.put(makeApiService('True')).collectWrites()).sort(), [
     'DELETE secrets/b',
     'DELETE widgets/a',
   ]);

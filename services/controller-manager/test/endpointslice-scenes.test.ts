@@ -66,16 +66,16 @@ t.test('a slice is reused only if the Service owns it and the type of address is
     [[makeSlice('s')], 'DELETE'],
     [[makeSlice('s', { ownerReferences: undefined })], ''],
   ] as const) {
-    const writes = await new ControllerFixture(endpointSliceController, node, podInState('Ready', 'x'), ...objects).run();
+    const writes = await new ControllerFixture(endpointSliceController, node, podInState('Ready', 'x'), ...objects).collectWrites();
     t.equal(writes.map((write) => write.split(' ')[0]).join(' '), expected);
   }
 });
 
 t.test('the controller waits up to two seconds for its last write to appear in the cache', async (t) => {
   const fixture = new ControllerFixture(endpointSliceController, service, node);
-  await fixture.run();
+  await fixture.collectWrites();
   t.strictSame(
-    [await fixture.put(podInState('Ready', 'x')).run(1_900), await fixture.run(100)],
+    [await fixture.put(podInState('Ready', 'x')).collectWrites(1_900), await fixture.collectWrites(100)],
     [[], ['POST endpointslices']],
   );
   t.hasStrict(fixture.lastWrite('POST'), { endpoints: [{ nodeName: 'a', zone: 'east' }] });
@@ -88,10 +88,10 @@ t.test('a pod is left out and reported until its Node exists', async (t) => {
     podInState('Ready', 'x'),
     podInState('Failed', 'ended'),
   );
-  await fixture.run();
+  await fixture.collectWrites();
   t.strictSame(fixture.lastWrite('POST')?.endpoints, []);
   t.match(fixture.events, [/default\/web: skipping Pod x for Service default\/web: Node a Not Found$/]);
-  await fixture.put(node).run(2_100);
+  await fixture.put(node).collectWrites(2_100);
   t.hasStrict(fixture.lastWrite('POST'), { endpoints: [{ targetRef: { name: 'x' } }] });
 });
 
@@ -103,7 +103,7 @@ t.test('a refused write causes an Event, and a conflict does not', async (t) => 
   ] as const) {
     const fixture = new ControllerFixture(endpointSliceController, service, ...slices);
     for (const method of ['POST', 'PUT']) fixture.writeErrors.set(method, apiError(reason, 'no'));
-    await fixture.run();
+    await fixture.collectWrites();
     t.match(fixture.events.join(), expected);
   }
 });
@@ -117,7 +117,7 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
     podInState('Running', 'y'),
     podInState('Ready', 'z'),
   );
-  await fixture.run();
+  await fixture.collectWrites();
   t.match(fixture.steps, [
     {
       kind: 'endpoint.removed',
@@ -132,6 +132,6 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
 t.test('publishNotReadyAddresses also publishes a pod without a Node', async (t) => {
   const spec = { publishNotReadyAddresses: true, ...service.spec };
   const fixture = new ControllerFixture(endpointSliceController, { ...service, spec }, podInState('Running', 'x'));
-  await fixture.run();
+  await fixture.collectWrites();
   t.hasStrict(fixture.lastWrite('POST'), { endpoints: [{ conditions: { ready: true, serving: false } }] });
 });

@@ -76,7 +76,7 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
 for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {
     const fixture = new ControllerFixture(garbageCollector, makeSecret('x', metadata), ...otherObjects);
-    t.strictSame([...new Set(await fixture.run())], policy === undefined ? [] : ['DELETE secrets/x']);
+    t.strictSame([...new Set(await fixture.collectWrites())], policy === undefined ? [] : ['DELETE secrets/x']);
     t.equal(fixture.lastWrite('DELETE')?.propagationPolicy, policy);
   });
 
@@ -87,8 +87,8 @@ t.test('a foreground deletion deletes all dependents, but waits only for blockin
     makeSecret('loose', ownedBy(owner)),
     makeSecret('slow', { ...blockingReference, ...deletionMetadata }),
   );
-  await fixture.run();
-  t.strictSame(await fixture.put(foregroundDeletingOwner).run(), ['DELETE secrets/loose']);
-  t.strictSame(await fixture.put(makeSecret('slow', deletionMetadata)).run(), ['PATCH secrets/owner']);
+  await fixture.collectWrites();
+  t.strictSame(await fixture.put(foregroundDeletingOwner).collectWrites(), ['DELETE secrets/loose']);
+  t.strictSame(await fixture.put(makeSecret('slow', deletionMetadata)).collectWrites(), ['PATCH secrets/owner']);
   t.strictSame(fixture.lastWrite('PATCH')?.metadata.finalizers, ['other']);
 });

@@ -236,7 +236,7 @@ t.test(
         makePod('Ready', 'kept', indexMetadata(0)),
         makePod('Running', 'x', indexMetadata(index)),
       );
-      t.strictSame(await fixture.run(), ['PATCH pods/x', 'DELETE pods/x']);
+      t.strictSame(await fixture.collectWrites(), ['PATCH pods/x', 'DELETE pods/x']);
       t.hasStrict(fixture.status, { active: 1, ready: 1, terminating: 1, failed: 0 });
     }
   },
@@ -253,7 +253,7 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
       expiredJob,
       makePod(state, 'x', { finalizers: [], ...deletionMetadata }),
     );
-    t.strictSame(await fixture.run(), []);
+    t.strictSame(await fixture.collectWrites(), []);
     t.hasStrict(fixture.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
     // The Event about the failure is recorded only once no pod is terminating.
     t.equal(fixture.events.length, 1 - terminating);
@@ -262,7 +262,7 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
 
 t.test("a Job is not reconciled while the cache lacks the controller's last status update", async (t) => {
   const fixture = new ControllerFixture(jobController, makeJob(), makePod('Succeeded'));
-  t.strictSame([await fixture.run(), await fixture.remove(makePod('Succeeded')).run()], [['PATCH pods/x'], []]);
+  t.strictSame([await fixture.collectWrites(), await fixture.remove(makePod('Succeeded')).collectWrites()], [['PATCH pods/x'], []]);
 });
 
 t.test('the finalizer is removed from pods that no running job will count', async (t) => {
@@ -281,7 +281,7 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
     makePod('Failed', 'counted', { finalizers: [] }),
     ...pods,
   );
-  t.strictSame((await fixture.run()).sort(), ['PATCH pods/earlier', 'PATCH pods/orphan', 'PATCH pods/own']);
+  t.strictSame((await fixture.collectWrites()).sort(), ['PATCH pods/earlier', 'PATCH pods/orphan', 'PATCH pods/own']);
   t.strictSame(
     ['orphan', 'own'].map((name) => fixture.lastWrite(name)?.metadata.resourceVersion !== undefined),
     [true, false],
@@ -307,7 +307,7 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
 
 t.test('the pods of a job without indexes have neither an index nor a hostname', async (t) => {
   const fixture = new ControllerFixture(jobController, makeJob());
-  await fixture.run();
+  await fixture.collectWrites();
   const createdPod = fixture.lastWrite('POST pods');
   t.strictSame(
     [createdPod?.metadata.generateName, createdPod?.metadata.annotations, createdPod?.spec],
@@ -327,5 +327,5 @@ t.test("an index's failed pod keeps its finalizer until its successor exists", a
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {
-  t.strictSame(await new ControllerFixture(jobController, makePod('Pending')).run(), ['PATCH pods/x']);
+  t.strictSame(await new ControllerFixture(jobController, makePod('Pending')).collectWrites(), ['PATCH pods/x']);
 });

@@ -194,6 +194,6 @@ t.test('a PodCertificateRequest is deleted after 15 minutes', async (t) => {
     baseObject('PodCertificateRequest', 'a'),
   );
   // The request is already 100 s old when the test starts.
-  t.strictSame(await fixture.run(799_000), []);
-  t.strictSame(await fixture.run(2_000), ['DELETE podcertificaterequests/a']);
+  t.strictSame(await fixture.collectWrites(799_000), []);
+  t.strictSame(await fixture.collectWrites(2_000), ['DELETE podcertificaterequests/a']);
 });

@@ -30,9 +30,9 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
   );
   const unrelatedLease = baseObject('Lease', 'a');
   fixture.writeErrors.set('PATCH pods', apiError('NotFound', 'gone'));
-  await fixture.run(39_500);
-  t.strictSame(await fixture.put(unrelatedLease, makeNode('a'), makeNode('b', 'True', {}, 39)).run(5_000), []);
-  t.strictSame(await fixture.put(unrelatedLease).run(1_000), ['PATCH nodes/a']);
+  await fixture.collectWrites(39_500);
+  t.strictSame(await fixture.put(unrelatedLease, makeNode('a'), makeNode('b', 'True', {}, 39)).collectWrites(5_000), []);
+  t.strictSame(await fixture.put(unrelatedLease).collectWrites(1_000), ['PATCH nodes/a']);
   t.hasStrict(fixture.status, {
     conditions: [
       { status: 'True' },
@@ -53,8 +53,8 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
         46,
       ),
     )
-    .run();
-  await fixture.remove(makeNode('b')).run();
+    .collectWrites();
+  await fixture.remove(makeNode('b')).collectWrites();
   t.equal(
     fixture.events.map((event) => event.split(':')[0]).join(),
     'RegisteredNode,RegisteredNode,NodeNotReady,NodeNotReady,RemovingNode',
@@ -69,10 +69,10 @@ t.test('at most one node is tainted NoExecute per ten seconds, and none if no no
   const [noSchedule, noExecute] = [makeTaint('not-ready', 'NoSchedule'), makeTaint('not-ready', 'NoExecute')];
   const makeUnreadyNode = (name: string, taints = [noSchedule]) => makeNode(name, 'False', { taints });
   const fixture = new ControllerFixture(nodeLifecycleController, makeUnreadyNode('a'), makeUnreadyNode('b'), makeNode('c'));
-  t.strictSame(await fixture.run(), ['PATCH nodes/a']);
+  t.strictSame(await fixture.collectWrites(), ['PATCH nodes/a']);
   fixture.put(makeUnreadyNode('a', [noSchedule, noExecute]));
-  t.strictSame([await fixture.run(9_900), await fixture.run(200)], [[], ['PATCH nodes/b']]);
-  await fixture.put(makeUnreadyNode('c')).run(1_000);
+  t.strictSame([await fixture.collectWrites(9_900), await fixture.collectWrites(200)], [[], ['PATCH nodes/b']]);
+  await fixture.put(makeUnreadyNode('c')).collectWrites(1_000);
   t.strictSame(fixture.lastWrite('nodes/a')?.spec, { taints: [noSchedule] });
 });
 
@@ -118,7 +118,7 @@ t.test('user-defined taints are preserved, and beta labels are synced with stabl
     'beta.kubernetes.io/arch': 'arm',
   };
   const fixture = new ControllerFixture(nodeLifecycleController, baseObject('Node', 'a', { labels }));
-  await fixture.run();
+  await fixture.collectWrites();
   t.strictSame(fixture.lastWrite('PATCH')?.metadata.labels, { 'beta.kubernetes.io/os': 'linux' });
 });
 

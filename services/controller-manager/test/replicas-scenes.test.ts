@@ -37,12 +37,12 @@ for (const [kind, controller, availableField] of [
 
   t.test(`${kind}: a pod that the watch does not report is created again only after 30 s`, async (t) => {
     const fixture = createFixture();
-    t.strictSame(await fixture.run(), ['POST pods']);
+    t.strictSame(await fixture.collectWrites(), ['POST pods']);
     // Store the written status, because the Job controller does not continue until it observes that status.
-    t.strictSame(await fixture.put({ ...owner, status: fixture.status }).run(29_000), []);
-    t.strictSame(await fixture.run(1_100), ['POST pods']);
-    await fixture.remove(owner).run();
-    t.strictSame(await fixture.put(owner).run(), ['POST pods'], 'a new owner with the same name does not wait');
+    t.strictSame(await fixture.put({ ...owner, status: fixture.status }).collectWrites(29_000), []);
+    t.strictSame(await fixture.collectWrites(1_100), ['POST pods']);
+    await fixture.remove(owner).collectWrites();
+    t.strictSame(await fixture.put(owner).collectWrites(), ['POST pods'], 'a new owner with the same name does not wait');
   });
 
   t.test(`${kind}: refused creations and deletions are reported and retried`, async (t) => {
@@ -53,25 +53,25 @@ for (const [kind, controller, availableField] of [
       const ownerWithoutDelay = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
       const fixture = createFixture(ownerWithoutDelay).put(...pods);
       fixture.writeErrors.set(rejectedWrite, apiError('Forbidden', 'no'));
-      await fixture.run();
-      await fixture.put({ ...ownerWithoutDelay, status: fixture.status }).run();
-      t.ok((await fixture.run(100)).some((target) => target.startsWith(rejectedWrite)));
+      await fixture.collectWrites();
+      await fixture.put({ ...ownerWithoutDelay, status: fixture.status }).collectWrites();
+      t.ok((await fixture.collectWrites(100)).some((target) => target.startsWith(rejectedWrite)));
       t.ok(fixture.events.some((event) => reason.test(event)));
     }
   });
 
   t.test(`${kind}: no pod is created while the owner is being deleted`, async (t) => {
-    t.strictSame(await createFixture(makeOwner(deletionMetadata)).run(), []);
+    t.strictSame(await createFixture(makeOwner(deletionMetadata)).collectWrites(), []);
   });
 
   if (availableField !== undefined)
     t.test(`${kind}: the status is written only if it changes, as after minReadySeconds`, async (t) => {
       const fixture = createFixture().put(makePod('web-0'));
-      await fixture.run();
+      await fixture.collectWrites();
       t.hasStrict(fixture.status, { observedGeneration: 1, [availableField]: 0 });
-      await fixture.put({ ...owner, status: fixture.status }).run(4_900);
+      await fixture.put({ ...owner, status: fixture.status }).collectWrites(4_900);
       t.equal(fixture.status, undefined);
-      await fixture.run(200);
+      await fixture.collectWrites(200);
       t.hasStrict(fixture.status, { [availableField]: 1 });
     });
 }
@@ -108,7 +108,7 @@ t.test(
         podInState('Ready', 'x', { annotations, ...ownedBy(set) }),
         ...otherPods,
       );
-      t.strictSame([await fixture.run(), await fixture.put(set).run()], [[`DELETE pods/${deletedPod}`], []]);
+      t.strictSame([await fixture.collectWrites(), await fixture.put(set).collectWrites()], [[`DELETE pods/${deletedPod}`], []]);
     }
   },
 );
@@ -118,7 +118,7 @@ t.test("a ReplicaSet's status reports missing labels and a failed deletion", asy
   const set = { ...baseObject('ReplicaSet', 'web'), spec: { ...workloadSpec, template, replicas: 0 } };
   const fixture = new ControllerFixture(replicaSetController, set, podInState('Running', 'x', ownedBy(set)));
   fixture.writeErrors.set('DELETE', apiError('Forbidden', 'no'));
-  await fixture.run();
+  await fixture.collectWrites();
   t.hasStrict(fixture.status, {
     replicas: 1,
     fullyLabeledReplicas: 0,

@@ -68,7 +68,7 @@ export class ControllerFixture {
    * Advances virtual time and returns the writes made meanwhile, such as `DELETE pods/a`. Omits status
    * updates.
    */
-  async run(durationMs = 1): Promise<string[]> {
+  async collectWrites(durationMs = 1): Promise<string[]> {
     this.#writes = [];
     await Promise.all([
       this.#world.timers.sleep(durationMs),

@@ -78,7 +78,7 @@ const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
 for (const [title, spec, pods, ordinals] of deletionCases)
   t.test(title, async (t) => {
     t.strictSame(
-      await createFixture(spec, pods).run(),
+      await createFixture(spec, pods).collectWrites(),
       ordinals.map((ordinal) => `DELETE pods/web-${ordinal}`),
     );
   });
@@ -90,7 +90,7 @@ t.test('a pod below the partition is recreated with the old template', async (t)
     [{ updateStrategy: { type: 'OnDelete' } }, 'new'],
   ] as const) {
     const fixture = createFixture({ replicas: 2, ...spec }, '- Ready:old');
-    await fixture.run();
+    await fixture.collectWrites();
     t.hasStrict(fixture.lastWrite('POST pods'), {
       metadata: revisionLabels(image),
       spec: { containers: [{ image }] },
@@ -105,15 +105,15 @@ t.test('the update becomes the current revision when all pods have it and are re
     ['Ready:old Terminating', 'old', 1, 0, 2],
   ] as const) {
     const fixture = createFixture({ replicas: 2, revisionHistoryLimit: 0 }, pods);
-    t.strictSame(await fixture.run(), ['DELETE controllerrevisions/unused']);
+    t.strictSame(await fixture.collectWrites(), ['DELETE controllerrevisions/unused']);
     t.hasStrict(fixture.status, { currentRevision, currentReplicas, updatedReplicas, readyReplicas });
   }
 });
 
 t.test('missing pod-name and pod-index labels are restored', async (t) => {
   const fixture = createFixture({}, 'Ready');
-  await fixture.run();
-  await fixture.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...revisionLabels('new') })).run();
+  await fixture.collectWrites();
+  await fixture.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...revisionLabels('new') })).collectWrites();
   t.strictSame(fixture.lastWrite('PATCH pods/web-0')?.metadata.labels, {
     'statefulset.kubernetes.io/pod-name': 'web-0',
     'apps.kubernetes.io/pod-index': '0',
@@ -141,8 +141,8 @@ t.test('a pod waits until a PVC that is about to be deleted is gone', async (t) 
       persistentVolumeClaimRetentionPolicy: { whenScaled },
     };
     const fixture = new ControllerFixture(statefulSetController, { spec, ...owner }, claim);
-    t.equal((await fixture.run()).includes('POST pods'), !shouldWait);
-    if (shouldWait) await fixture.remove(claim).run();
+    t.equal((await fixture.collectWrites()).includes('POST pods'), !shouldWait);
+    if (shouldWait) await fixture.remove(claim).collectWrites();
     t.hasStrict(fixture.lastWrite('POST pods'), {
       spec: { volumes: [{ persistentVolumeClaim: { claimName: 'data-web-0' } }, { name: 'tmp' }] },
     });
@@ -156,6 +156,6 @@ t.test('an error caused by a stale cache records no Event', async (t) => {
   ] as const) {
     const fixture = createFixture({}, pods);
     fixture.writeErrors.set(rejectedMethod, apiError(reason, 'stale'));
-    t.strictSame([(await fixture.run()).length, fixture.events], [1, []]);
+    t.strictSame([(await fixture.collectWrites()).length, fixture.events], [1, []]);
   }
 });

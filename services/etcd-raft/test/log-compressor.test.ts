@@ -1,7 +1,7 @@
 import { PackedBytes } from '@kubelab/component';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { makeEntries, toEncodedRuns } from '../src/raft/entries.js';
+import { makeEntries, toEncodedBuffers } from '../src/raft/entries.js';
 import { RaftLog } from '../src/raft/log.js';
 import type { Entry } from '../src/raft/types.js';
 import { LogCompressor } from '../src/server/replication/log-compressor.js';
@@ -38,7 +38,7 @@ t.test('recovered entries are compressed block by block, until none refers to th
   t.strictSame([0, 0, 0, 0].map(appendAndCompress), [512, 1_024, 1_030, 1_030]);
   const entries = log.entriesBetween(1, log.lastIndex);
   t.notOk(entries.some(({ data }) => data.buffer === recoveredEntries[0]?.data.buffer));
-  t.ok(Buffer.concat(toEncodedRuns(entries)).equals(Buffer.concat(toEncodedRuns(recoveredEntries))));
+  t.ok(Buffer.concat(toEncodedBuffers(entries)).equals(Buffer.concat(toEncodedBuffers(recoveredEntries))));
 });
 
 t.test('new entries are compressed once they fill a block, but not under load', async (t) => {
@@ -76,7 +76,7 @@ t.test('a compressed log returns the same results as an uncompressed log', async
     if (compressedLog.compressedIndex >= compressedLog.firstIndex) compressedSteps += 1;
     const resultsOf = (log: RaftLog) => {
       const encodedEntries = Buffer.concat(
-        toEncodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })),
+        toEncodedBuffers(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })),
       );
       return JSON.stringify([
         log,

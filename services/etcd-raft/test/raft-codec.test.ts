@@ -1,7 +1,7 @@
 import t from 'tap';
 import { decodeMessage, describeMessage, encodeMessage } from '../src/raft/codec.js';
 import type { MessageBody } from '../src/raft/core.js';
-import { decodeEntries, makeEntries, toEncodedRuns } from '../src/raft/entries.js';
+import { decodeEntries, makeEntries, toEncodedBuffers } from '../src/raft/entries.js';
 import { bytes } from './raft-group.js';
 
 const appendFields = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } as const;
@@ -48,13 +48,13 @@ t.test('adjacent entries are sent as one view of their buffer', async (t) => {
   );
   // Leaving out entry 18 splits the buffer into two views. The bytes of each entry are its type, index, term,
   // data length and data.
-  const runs = toEncodedRuns(entries.filter(({ index }) => index !== 18));
+  const views = toEncodedBuffers(entries.filter(({ index }) => index !== 18));
   t.strictSame(
-    runs.map((run) => run.join()),
+    views.map((view) => view.join()),
     ['0,17,3,1,120', '0,19,3,0'],
   );
   t.equal(
-    toEncodedRuns([...entries.slice(0, 1), ...makeBatch().slice(1)]).length,
+    toEncodedBuffers([...entries.slice(0, 1), ...makeBatch().slice(1)]).length,
     2,
     'entries from two buffers are sent as two views',
   );

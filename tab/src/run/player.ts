@@ -1,7 +1,7 @@
 import type { TimeState } from '@kubelab/dashboard/tab';
 import type { Timer, Timers, World } from '@kubelab/world';
 import { runLimits, TabError } from './inputs.js';
-import type { Run } from './run.js';
+import type { SimulationRun } from './run.js';
 
 /**
  * The real time between two ticks, each of which advances the simulation. Ticks are infrequent, because a
@@ -32,7 +32,7 @@ export interface PlayerListener {
  */
 export class Player {
   readonly #realWorld: Pick<World, 'clock' | 'timers'>;
-  readonly #run: Run;
+  readonly #run: SimulationRun;
   readonly #listener: PlayerListener;
   /** `hidden` is true while the browser tab is not visible. */
   #settings = { paused: true, hidden: false, speed: 1 };
@@ -42,7 +42,7 @@ export class Player {
   #timer: Timer | undefined;
   #queueTail: Promise<unknown> = Promise.resolve();
 
-  constructor(realWorld: Pick<World, 'clock' | 'timers'>, run: Run, listener: PlayerListener) {
+  constructor(realWorld: Pick<World, 'clock' | 'timers'>, run: SimulationRun, listener: PlayerListener) {
     this.#realWorld = realWorld;
     this.#run = run;
     this.#listener = listener;

@@ -1,15 +1,15 @@
 import { type Site, Transcript } from '@kubelab/dashboard/tab';
 import type { Moment } from './moment.js';
-import { Run } from './run.js';
+import { SimulationRun } from './run.js';
 
 /** A simulation run, with the terminal output of its commands. */
 export interface RunWithTranscript {
-  readonly run: Run;
+  readonly run: SimulationRun;
   readonly transcript: Transcript;
 }
 
 export async function startRunWithTranscript(site: Site, seed: number): Promise<RunWithTranscript> {
-  const run = new Run(site, seed);
+  const run = new SimulationRun(site, seed);
   const transcript = new Transcript();
   run.shellListeners.add((event) => transcript.add(event));
   await run.start();
@@ -28,7 +28,7 @@ export class Replayer {
   replayTo(
     site: Site,
     moment: Moment,
-    shouldContinue: (run: Run) => boolean = () => true,
+    shouldContinue: (run: SimulationRun) => boolean = () => true,
   ): Promise<RunWithTranscript> {
     this.#target = moment;
     this.#latestReplay = Promise.resolve(this.#latestReplay).then(async (previousReplay) => {

@@ -19,7 +19,7 @@ const labelLengthMax = 120;
  * seed, the inputs and the time, no matter in which steps the time was advanced. Callers must await each
  * method before they call the next.
  */
-export class Run {
+export class SimulationRun {
   readonly cluster: Cluster;
   readonly messages: MessageTracker;
   readonly shell: Shell;

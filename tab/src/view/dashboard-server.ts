@@ -4,7 +4,7 @@ import { runLimits, TabError } from '../run/inputs.js';
 import { decodeMoment, encodeMoment, type Moment } from '../run/moment.js';
 import { Player } from '../run/player.js';
 import { Replayer, type RunWithTranscript, startRunWithTranscript } from '../run/replayer.js';
-import type { Run } from '../run/run.js';
+import type { SimulationRun } from '../run/run.js';
 import { createWorkerCalls } from './calls.js';
 import { type ActiveRun, type Exchange, reloadReason, serveRequest, serveSocket } from './routes.js';
 import { startViewer } from './viewer.js';
@@ -155,7 +155,7 @@ export class DashboardServer {
   }
 
   /** Returns a notice if the result of a replay may differ from the run that the link recorded. */
-  #divergenceNotice(run: Run, moment: Moment): string | undefined {
+  #divergenceNotice(run: SimulationRun, moment: Moment): string | undefined {
     const { version, build, hash } = run.moment();
     if (build !== moment.build) {
       const outcome =

@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { TabError } from '../run/inputs.js';
 import type { Player } from '../run/player.js';
 import { type Replier, replyJson, replyToRead, splitUrl } from '../run/replies.js';
-import type { Run } from '../run/run.js';
+import type { SimulationRun } from '../run/run.js';
 import type { Viewer } from './viewer.js';
 
 /**
@@ -23,7 +23,7 @@ export const reloadReason = new TabError('The page was reloaded.');
 
 /** A simulation run, the player that advances its time, and the viewer that serves reads. */
 export interface ActiveRun {
-  readonly run: Run;
+  readonly run: SimulationRun;
   readonly player: Player;
   readonly viewer: Viewer;
 }

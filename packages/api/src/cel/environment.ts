@@ -137,15 +137,15 @@ export class CelProgram {
     variables: (name: string) => Value | undefined,
     { limit, budget = { remaining: limit } }: { readonly limit: number; readonly budget?: Budget },
   ): Value {
-    const run = new Evaluation(variables, Math.min(limit, budget.remaining));
+    const evaluation = new Evaluation(variables, Math.min(limit, budget.remaining));
     resetVisitedValues();
     try {
-      return this.#rootStep(run);
+      return this.#rootStep(evaluation);
     } catch (error) {
       if (error instanceof RangeError) throw new EvaluationError(error.message);
       throw error;
     } finally {
-      budget.remaining -= run.cost;
+      budget.remaining -= evaluation.cost;
     }
   }
 }

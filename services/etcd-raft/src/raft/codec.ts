@@ -1,7 +1,7 @@
 // The binary encoding of the Raft messages that etcd members exchange.
 
 import { ByteReader, BytesError, ByteWriter } from '@kubelab/store';
-import { decodeEntries, toEncodedRuns } from './entries.js';
+import { decodeEntries, toEncodedBuffers } from './entries.js';
 import type { RaftMessage } from './types.js';
 
 const messageTypes = [
@@ -51,7 +51,7 @@ export function encodeMessage(message: RaftMessage): EncodedMessage {
       break;
     case 'appendEntries':
       writer.uint(message.prevIndex).uint(message.prevTerm).uint(message.commit).uint(message.entries.length);
-      entries = concatBuffers(toEncodedRuns(message.entries));
+      entries = concatBuffers(toEncodedBuffers(message.entries));
       break;
     case 'appendReply':
       if (message.ok) writer.u8(1).uint(message.matchIndex);

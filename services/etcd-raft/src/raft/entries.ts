@@ -44,7 +44,7 @@ export function makeEntries(
  * Returns the encoded entries in as few views as possible: entries that are adjacent in a buffer share one
  * view.
  */
-export function toEncodedRuns(entries: readonly Entry[]): Uint8Array[] {
+export function toEncodedBuffers(entries: readonly Entry[]): Uint8Array[] {
   const runs: Uint8Array[] = [];
   let buffer: ArrayBufferLike | undefined;
   let start = 0;

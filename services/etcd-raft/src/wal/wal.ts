@@ -4,7 +4,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { type Disk, type DiskFile, NewerFormatError } from '@kubelab/world';
 import { lostDataRemedy } from '../backup/contract.js';
 import { readConfiguration, writeConfiguration } from '../raft/configuration.js';
-import { decodeEntries, toEncodedRuns } from '../raft/entries.js';
+import { decodeEntries, toEncodedBuffers } from '../raft/entries.js';
 import type { Entry, HardState, SnapshotMetadata } from '../raft/types.js';
 
 /**
@@ -269,7 +269,7 @@ function encodeRecord(record: WalRecord, isSegmentHead: boolean): Uint8Array[] {
   if (snapshot !== undefined)
     writeConfiguration(writer.uint(snapshot.index).uint(snapshot.term), snapshot.configuration);
   writer.uint(entries.length);
-  return [writer.finish(), ...toEncodedRuns(entries)];
+  return [writer.finish(), ...toEncodedBuffers(entries)];
 }
 
 /** Throws BytesError or NewerFormatError. */

@@ -30,15 +30,15 @@ const decisiveFields = /\]\.(image$|command|args|\w+Probe|resources|securityCont
 export async function explainProgramFailure(
   context: ContainerCase,
   symptom: Finding,
-  run: { readonly output: string; readonly sinceMs: number },
+  containerRun: { readonly output: string; readonly sinceMs: number },
 ): Promise<Finding> {
   const hasEvidence = (change: FieldChange) =>
-    decisiveFields.test(change.field) || mentionsChange(run.output, change);
+    decisiveFields.test(change.field) || mentionsChange(containerRun.output, change);
   // A change without such evidence is marked as circumstantial: only its timing points to it.
   const ratedSymptom = { ...symptom, changes: markCircumstantial(symptom.changes, hasEvidence) };
   const cause =
-    (await diagnoseServiceLink(context, run.output)) ??
-    (await diagnoseDependencies(context, run)) ??
+    (await diagnoseServiceLink(context, containerRun.output)) ??
+    (await diagnoseDependencies(context, containerRun)) ??
     (await diagnoseStaleConfig(context, ratedSymptom.changes));
   return cause === undefined ? ratedSymptom : appendProbableCause(ratedSymptom, cause);
 }

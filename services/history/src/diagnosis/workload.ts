@@ -178,8 +178,8 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   if (job === undefined)
     return createFinding('works', ref, `has no Job at the moment; its schedule is ${cronJob.spec?.schedule}`);
   const cause = await diagnoseWorkload(evidence, job);
-  const hasCondition = (run: Workload, type: string) => conditionOf(run, type)?.status === 'True';
-  const lastFinishedJob = jobs.find((run) => hasCondition(run, 'Complete') || hasCondition(run, 'Failed'));
+  const hasCondition = (candidateJob: Workload, type: string) => conditionOf(candidateJob, type)?.status === 'True';
+  const lastFinishedJob = jobs.find((candidateJob) => hasCondition(candidateJob, 'Complete') || hasCondition(candidateJob, 'Failed'));
   // With successfulJobsHistoryLimit 0, only the status remembers a later success.
   const hasSucceeded =
     timeOf(cronJob.status?.lastSuccessfulTime) >

@@ -83,7 +83,7 @@ export interface ContainerSyncState {
   };
   /** The image volumes that are ready for the next start. */
   pulledVolumes?: readonly string[] | undefined;
-  run?: ProbeRun | undefined;
+  probeRun?: ProbeRun | undefined;
   probeTicksMs?: ProberDependencies['lastAttemptTimesMs'];
   /** The resources that the container runs with (KEP-1287). */
   actuated?: Pick<ResourceRequirements, 'limits' | 'requests'>;
@@ -125,7 +125,7 @@ export function containerStatesFromStatus(pod: Pod): Map<string, ContainerSyncSt
     if (container === undefined || started !== true) continue;
     const id = containerID.replace('kubelab://', '');
     states.set(name, {
-      run: resumeProbes(id, container, ready && isPodReady ? ['startup', 'readiness'] : ['startup']),
+      probeRun: resumeProbes(id, container, ready && isPodReady ? ['startup', 'readiness'] : ['startup']),
     });
   }
   return states;

@@ -57,7 +57,7 @@ class FakeSources implements EnvSources {
  * Creates a pod directory and fake API objects. The returned `mount` sets up one volume of a pod and returns
  * its host path.
  */
-async function setUp(t: { teardown(run: () => unknown): void }) {
+async function setUp(t: { teardown(containerRun: () => unknown): void }) {
   const directory = await mkdtemp(`${tmpdir()}/kubelab-volumes-`);
   t.teardown(() => rm(directory, { recursive: true, force: true }));
   const sources = new FakeSources();
@@ -374,7 +374,7 @@ t.test(
     const sandbox = { ...baseSandbox, directory: `${directory}/pods/u` };
     const logPath = `${sandbox.directory}/log`;
     await mkdir(logPath, { recursive: true });
-    const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
+    const containerRun = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
     const collectorPod = shellPod('collector', '', {
       volumes: [{ name: 'v', hostPath: { path: '/var/log' } }],
     });
@@ -382,13 +382,13 @@ t.test(
     // A container's log is a directory of numbered files. Each rotation adds the next number.
     for (const logSegment of ['9', '10']) {
       await writeFile(`${logPath}/${logSegment}`, logSegment);
-      await logs.update([collectorPod], [sandbox], [run]);
+      await logs.update([collectorPod], [sandbox], [containerRun]);
       t.equal(await readFile(`${directory}/var/log/pods/default_web_u/main/3.log`, 'utf8'), logSegment);
     }
     t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
-    await new NodeLogs().update([], [sandbox], [run]);
+    await new NodeLogs().update([], [sandbox], [containerRun]);
     t.strictSame((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
-    const readVarLog = createVarLogReader(world, () => findNewestLogFiles([sandbox], [run]));
+    const readVarLog = createVarLogReader(world, () => findNewestLogFiles([sandbox], [containerRun]));
     t.strictSame(await readVarLog('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
     t.strictSame(await readVarLog(''), ['containers/', 'pods/']);
     t.equal(await readVarLog('pods/default_web'), undefined);

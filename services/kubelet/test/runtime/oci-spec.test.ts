@@ -191,7 +191,7 @@ t.test('the built-in runtime rejects features that need crun or runc, with an in
   mkdirSync(directory);
   t.teardown(() => rmSync(directory, { recursive: true }));
   const launcher = await Launcher.install(world, { architecture: 'amd64', directory });
-  const run = (spec: ReturnType<typeof makeOciSpec>) =>
+  const buildCommandFor = (spec: ReturnType<typeof makeOciSpec>) =>
     buildRunCommand(
       { world, launcher, withoutPivotRoot: false },
       { directory, spec, runtime: { name: 'built-in' }, cgroups: [] },
@@ -203,7 +203,7 @@ t.test('the built-in runtime rejects features that need crun or runc, with an in
     [makeOciSpec({ seccomp: { defaultAction: 'SCMP_ACT_NOTIFY' } }), 'the seccomp action SCMP_ACT_NOTIFY'],
     [makeOciSpec({ volumes: [meminfoMount] }), 'a mount at /proc/meminfo'],
   ] as const)
-    await t.rejects(run(spec), {
+    await t.rejects(buildCommandFor(spec), {
       reason: 'CreateContainerError',
       message: `support ${feature}; install crun or runc (Debian`,
     });

@@ -61,14 +61,14 @@ export function attributeServiceOutages(
     const failurePeriods = mergeSpans(failures.map(failedPeriod), sampleGapMs);
     const samplesByIncident = Multimap.of(failures, (sample) => {
       const period = failedPeriod(sample);
-      const run = failurePeriods.find((span) => overlapsOrAdjoins(span, period)) ?? period;
+      const failurePeriod = failurePeriods.find((span) => overlapsOrAdjoins(span, period)) ?? period;
       // Failures can outlast a pod outage: proxies learn of a new endpoint with a delay, and a pod without a
       // probe is ready before it listens.
       const attributedSpan =
         podOutages.find((span) => overlapsOrAdjoins(span, period)) ??
         riskPeriods.findLast((span) => overlapsOrAdjoins(span, period)) ??
         podOutages.findLast(
-          (span) => span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), run),
+          (span) => span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), failurePeriod),
         );
       return [attributedSpan?.graph];
     });
@@ -166,7 +166,7 @@ function computeImpact(
   const noPod = mergeSpans(
     podOutages.map((span) => {
       const precedingSpan = {
-        fromMs: (failing.find((run) => covers(run, span.fromMs)) ?? span).fromMs,
+        fromMs: (failing.find((failurePeriod) => covers(failurePeriod, span.fromMs)) ?? span).fromMs,
         toMs: span.fromMs,
       };
       return successesIn(precedingSpan).length > 0 ? span : { fromMs: precedingSpan.fromMs, toMs: span.toMs };

@@ -175,8 +175,8 @@ function probeLastPassedAtMs(
   { containers }: PodSyncState,
   { tracer, clock }: { readonly tracer: Tracer; readonly clock: Clock },
 ): number | undefined {
-  const passTimesMs = [...containers.values()].flatMap(({ run }) => {
-    const { counter, passedMs = [] } = run?.counters.get('readiness') ?? {};
+  const passTimesMs = [...containers.values()].flatMap(({ probeRun }) => {
+    const { counter, passedMs = [] } = probeRun?.counters.get('readiness') ?? {};
     return counter?.verdict === false ? passedMs : [];
   });
   return passTimesMs.length === 0

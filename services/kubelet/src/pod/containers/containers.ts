@@ -214,7 +214,7 @@ export class ContainerManager {
     if (pullRetryMs !== undefined) return pullRetryMs;
     const span = this.#startSpan('container start', context);
     containerState.startMs = undefined;
-    containerState.run = undefined;
+    containerState.probeRun = undefined;
     try {
       const config = await this.#buildConfig(context, attempt);
       const id = await pendingOperations.run(() => runtime.CreateContainer(sandbox.id, config));
@@ -357,7 +357,7 @@ export class ContainerManager {
   async #evaluateProbes(context: ContainerContext, run: ContainerStatus): Promise<number> {
     const { queue, stopper } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
-    if (containerState.run?.id !== run.id) containerState.run = { id: run.id, counters: new Map() };
+    if (containerState.probeRun?.id !== run.id) containerState.probeRun = { id: run.id, counters: new Map() };
     containerState.probeTicksMs ??= new Map();
     const dependencies = {
       ...this.#dependencies,
@@ -370,7 +370,7 @@ export class ContainerManager {
     const outcome = runProbes(
       dependencies,
       { container, containerId: run.id, podIp: sandbox.ip },
-      containerState.run,
+      containerState.probeRun,
     );
     if (outcome.failed === undefined) return outcome.waitMs;
     const why = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;

@@ -180,8 +180,8 @@ function buildContainerView(
   const containerState = podState.containers.get(container.name);
   const probePasses = (kind: ProbeKind, probe: object | undefined) =>
     probe === undefined ||
-    (containerState?.run?.id === runs[0]?.id &&
-      containerState?.run?.counters.get(kind)?.counter.verdict === true);
+    (containerState?.probeRun?.id === runs[0]?.id &&
+      containerState?.probeRun?.counters.get(kind)?.counter.verdict === true);
   const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
   const started = isRunning && probePasses('startup', container.startupProbe);
   const needsResize =

@@ -14,7 +14,7 @@ import { makeFolder, systemCodeOf } from './volume-owner.adapter.js';
  *     containers/POD_NAMESPACE_CONTAINER-ID.log
  */
 
-type LoggedRun = Pick<ContainerStatus, 'id' | 'podSandboxId' | 'name' | 'attempt' | 'logPath'>;
+type LoggedContainer = Pick<ContainerStatus, 'id' | 'podSandboxId' | 'name' | 'attempt' | 'logPath'>;
 
 const varLog = '/var/log';
 export const podLogFolders = ['pods', 'containers'];
@@ -78,7 +78,7 @@ export class NodeLogs {
   async update(
     pods: readonly Pod[],
     sandboxes: readonly PodSandbox[],
-    containers: readonly LoggedRun[],
+    containers: readonly LoggedContainer[],
   ): Promise<void> {
     const [anySandbox] = sandboxes;
     if (anySandbox !== undefined) this.#root ??= varLogOf(anySandbox);
@@ -99,7 +99,7 @@ export class NodeLogs {
 /** Returns the newest file of each log, by its paths below the node's /var/log. */
 export async function findNewestLogFiles(
   sandboxes: readonly PodSandbox[],
-  containers: readonly LoggedRun[],
+  containers: readonly LoggedContainer[],
 ): Promise<Map<string, string>> {
   const files = new Map<string, string>();
   for (const container of containers) {
@@ -112,7 +112,7 @@ export async function findNewestLogFiles(
   return files;
 }
 
-function linkPathsOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt }: LoggedRun): string[] {
+function linkPathsOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt }: LoggedContainer): string[] {
   // Collectors expect an id of 64 hexadecimal digits. File names are truncated to 255 characters, as in
   // Kubernetes.
   const hexId = createHash('sha256').update(id).digest('hex');

@@ -19,7 +19,7 @@ const themes = ['light', 'dark'] as const;
 const waitOptions = { timeout: 600_000 };
 
 t.setTimeout(1_200_000);
-const site = await serveSite();
+const websiteServer = await serveSite();
 const browser = await launchChromium();
 const page = await browser.newPage({ viewport: screens.laptop, reducedMotion: 'reduce' });
 const pageErrors: string[] = [];
@@ -27,7 +27,7 @@ page.setDefaultTimeout(90_000);
 page.on('pageerror', ({ message }) => pageErrors.push(message));
 t.teardown(async () => {
   await browser.close();
-  site.close();
+  websiteServer.close();
 });
 
 const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
@@ -69,7 +69,7 @@ async function findLayoutProblems(name: string): Promise<string[]> {
 }
 
 t.test('repeated ConfigMap changes do not push a failure out of the topology view\'s activity list', waitOptions, async (t) => {
-  await page.goto(`${site.url}#/?seed=1`);
+  await page.goto(`${websiteServer.url}#/?seed=1`);
   await clickButton('Terminal');
   const deployCommand = (name: string, image: string) =>
     `kubectl create deployment ${name} --image=${image} --replicas=3; kubectl expose deployment ${name} --port=80`;

@@ -11,12 +11,12 @@ const waitOptions = { timeout: 240_000 };
 const messagesMax = 60;
 
 t.setTimeout(900_000);
-const site = await serveSite();
+const websiteServer = await serveSite();
 const browser = await launchChromium();
 const pageErrors: string[] = [];
 t.teardown(async () => {
   await browser.close();
-  site.close();
+  websiteServer.close();
 });
 
 /**
@@ -42,7 +42,7 @@ async function openPage(url: string, width = 1280): Promise<Page> {
   return newPage;
 }
 
-const page = await openPage(site.url);
+const page = await openPage(websiteServer.url);
 const prompt = page.getByLabel('Command', { exact: true });
 const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click();
 const outputOf = (command: string) =>
@@ -215,14 +215,14 @@ t.test(
   'a chapter opens its view and explains its terms, and an invalid link shows an error',
   waitOptions,
   async (t) => {
-    await page.goto(`${site.url}#/course/13-raft/3`);
+    await page.goto(`${websiteServer.url}#/course/13-raft/3`);
     await page.waitForURL(/#\/raft/);
     await clickButton('Kill the leader, and stop time');
     await page.locator('.stepper-words', { hasText: 'PreVote' }).waitFor();
-    await page.goto(`${site.url}#/course/03-store/3`);
+    await page.goto(`${websiteServer.url}#/course/03-store/3`);
     await page.locator('.term').first().click();
     t.match(await page.locator('.term-definition').textContent(), /\w+ \w+/);
-    const otherPage = await openPage(`${site.url}#/?moment=damaged`);
+    const otherPage = await openPage(`${websiteServer.url}#/?moment=damaged`);
     t.match(await otherPage.getByRole('alert').textContent(), /link/);
     t.strictSame(pageErrors, []);
   },

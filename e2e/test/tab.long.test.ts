@@ -18,7 +18,7 @@ const firstViewBytesMax = 1_000_000;
 const readReplayLinkScript = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
 // The Firefox test opens report.html, which embeds kubelab's static website and reports the replay link in a
 // request to this server.
-const site = await serveSite({
+const staticServer = await serveSite({
   'report.html': `<iframe></iframe><script>
     document.querySelector('iframe').src = './' + location.hash;
     setInterval(() => ${readReplayLinkScript} && fetch('reached?' + ${readReplayLinkScript}), 500);
@@ -30,8 +30,8 @@ const site = await serveSite({
  * replay link.
  */
 async function recordRunInNodeJs(): Promise<string> {
-  const [, siteJson] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
-  const simulation = await startSimulation(11, JSON.parse(String(siteJson)));
+  const [, bundledDataJson] = [...staticServer.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
+  const simulation = await startSimulation(11, JSON.parse(String(bundledDataJson)));
   const commands = [
     'kubectl create deployment web --image=nginx --replicas=3',
     'kubectl expose deployment web --port=80',
@@ -62,7 +62,7 @@ async function readReplayLink(page: Page): Promise<unknown> {
 }
 
 const replayLink = await recordRunInNodeJs();
-t.teardown(() => site.close());
+t.teardown(() => staticServer.close());
 
 t.test('Chromium replays a link, rewinds, and keeps the cluster across a reload', async (t) => {
   const browser = await launchChromium();
@@ -70,23 +70,23 @@ t.test('Chromium replays a link, rewinds, and keeps the cluster across a reload'
   const page = await browser.newPage({ reducedMotion: 'reduce' });
   page.setDefaultTimeout(waitTimeoutMs);
   const problems: string[] = [];
-  page.on('request', (request) => request.url().startsWith(site.url) || problems.push(request.url()));
+  page.on('request', (request) => request.url().startsWith(staticServer.url) || problems.push(request.url()));
   page.on('pageerror', (error) => problems.push(error.message));
   page.on('console', (message) => message.type() === 'error' && problems.push(message.text()));
 
-  await page.goto(site.url);
+  await page.goto(staticServer.url);
   await page.locator('.command:enabled').waitFor();
   // `.plane` is the control plane diagram.
   await page.locator('.plane').waitFor();
-  const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
+  const bytes = staticServer.requests.reduce((sum, request) => sum + request.bytes, 0);
   t.ok(bytes <= firstViewBytesMax, `the first view loads ${bytes} bytes`);
   t.strictSame(
-    site.requests.filter(({ url }) => /\/(texts|patterns|part)-[\w-]*[0-9a-f]{8}\./.test(url)),
+    staticServer.requests.filter(({ url }) => /\/(texts|patterns|part)-[\w-]*[0-9a-f]{8}\./.test(url)),
     [],
     'the first view requests no lazily loaded file',
   );
 
-  await page.goto(`${site.url}#/start?moment=${replayLink}`);
+  await page.goto(`${staticServer.url}#/start?moment=${replayLink}`);
   t.equal(await readReplayLink(page), replayLink, 'a link replays to the same hash as in Node.js');
   await page.getByRole('button', { name: 'Terminal', exact: true }).click();
   await page.getByText('kubectl logs deployment/web').first().waitFor();
@@ -101,7 +101,7 @@ t.test('Chromium replays a link, rewinds, and keeps the cluster across a reload'
   const rewoundLink = await readReplayLink(page);
   await page.getByText('deployment.apps/web created').waitFor();
   t.equal(await page.getByText('service/web exposed').count(), 0, 'a rewind forgets later commands');
-  const countWorkerStarts = () => site.requests.filter(({ url }) => url.includes('/worker-')).length;
+  const countWorkerStarts = () => staticServer.requests.filter(({ url }) => url.includes('/worker-')).length;
   const workerStartsBefore = countWorkerStarts();
   await page.reload();
   t.equal(await readReplayLink(page), rewoundLink, 'the cluster state survives a reload');
@@ -117,16 +117,16 @@ t.test('Chromium replays a link, rewinds, and keeps the cluster across a reload'
   );
   t.strictSame(problems, []);
   t.strictSame(
-    site.requests.filter((request) => request.bytes === 0),
+    staticServer.requests.filter((request) => request.bytes === 0),
     [],
   );
 });
 
 t.test('Firefox replays a link to the same hash as Node.js', async (t) => {
-  const firefox = await openInFirefox(`${site.url}report.html#/?moment=${replayLink}`);
+  const firefox = await openInFirefox(`${staticServer.url}report.html#/?moment=${replayLink}`);
   t.teardown(() => firefox.close());
   const findReportedLink = () =>
-    site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];
+    staticServer.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];
   const deadlineMs = Date.now() + waitTimeoutMs;
   while (findReportedLink() === undefined && Date.now() < deadlineMs) await sleep(200);
   t.equal(findReportedLink(), replayLink);

@@ -26,7 +26,7 @@ export async function startEmbeddedDashboard(
   );
   const dashboard = await startDashboard(options.world, {
     ...options.componentConfig('dashboard', componentName, tls),
-    site: options.siteDirectory,
+    staticFilesDir: options.siteDirectory,
     secureListen: { host, port: 0 },
     plainListen: `${host}:0`,
     apiservers: [{ host, port: Number(new URL(options.server).port || 443) }],

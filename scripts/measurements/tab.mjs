@@ -12,7 +12,7 @@ const replayedMinutes = 15;
 /** The length of a clock tick, the unit of CPU times in /proc. */
 const tickMs = 10;
 
-const site = await serveSite();
+const staticServer = await serveSite();
 const results = [];
 try {
   for (let round = 0; round < rounds; round += 1) {
@@ -20,7 +20,7 @@ try {
     results.push(await measure(browser).finally(() => browser.close()));
   }
 } finally {
-  site.close();
+  staticServer.close();
 }
 for (const name of Object.keys(results[0])) {
   const values = results.map((result) => result[name]).sort((a, b) => a - b);
@@ -29,11 +29,11 @@ for (const name of Object.keys(results[0])) {
 
 async function measure(browser) {
   const devtools = await browser.newBrowserCDPSession();
-  site.requests.length = 0;
-  const { page, readyMs } = await openSite(browser, '#/start?seed=1');
+  staticServer.requests.length = 0;
+  const { page, readyMs } = await openClusterTab(browser, '#/start?seed=1');
   const startupUsage = await readUsage(devtools);
   await page.waitForTimeout(settleMs);
-  const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
+  const bytes = staticServer.requests.reduce((sum, request) => sum + request.bytes, 0);
   const usageBefore = await readUsage(devtools);
   await page.waitForTimeout(idleMs);
   const usageAfter = await readUsage(devtools);
@@ -44,7 +44,7 @@ async function measure(browser) {
   await page.close();
   // Rewrites the saved replay position to a later time, in microseconds.
   const laterPosition = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
-  const replay = await openSite(browser, `#/?moment=${laterPosition.join('~')}`);
+  const replay = await openClusterTab(browser, `#/?moment=${laterPosition.join('~')}`);
   const replayUsage = await readUsage(devtools);
   const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, devtools);
   return {
@@ -94,9 +94,9 @@ async function undoAndReload(page, devtools) {
  * Opens the in-browser cluster and waits for the cluster to be ready, which is when the replay position
  * appears in sessionStorage. Animations are disabled, because this browser would render them without a GPU.
  */
-async function openSite(browser, hash) {
+async function openClusterTab(browser, hash) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce' });
-  await page.goto(site.url + hash);
+  await page.goto(staticServer.url + hash);
   const isReady = () => sessionStorage.getItem(`kubelab-moment:${location.pathname}`) && performance.now();
   const readyHandle = await page.waitForFunction(isReady, undefined, { polling: 50, timeout: 600_000 });
   return { page, readyMs: await readyHandle.jsonValue() };

@@ -16,7 +16,7 @@ const frameMsMin = 250;
 const recordingMsMax = 30_000;
 
 const frameFolder = mkdtempSync(join(tmpdir(), 'kubelab-film-'));
-const site = await serveSite();
+const staticServer = await serveSite();
 const browser = await launchChromium();
 const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, colorScheme: 'dark' });
 page.setDefaultTimeout(300_000);
@@ -25,7 +25,7 @@ const readyPodUids = () =>
   page.locator('.pod-ready').evaluateAll((pods) => pods.map((pod) => pod.dataset.pod));
 const frameArgs = [];
 try {
-  await page.goto(`${site.url}#/start/2?seed=1`);
+  await page.goto(`${staticServer.url}#/start/2?seed=1`);
   await page.locator('.command:enabled').first().waitFor();
   await clickButton('kubectl create');
   await page.locator('.pod-ready').nth(2).waitFor();
@@ -44,7 +44,7 @@ try {
   execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frameArgs.flat(), '-o', outputPath]);
 } finally {
   await browser.close();
-  site.close();
+  staticServer.close();
   rmSync(frameFolder, { recursive: true });
 }
 if (statSync(outputPath).size > bytesMax) throw new Error(`${outputPath} has more than ${bytesMax} bytes`);

@@ -145,7 +145,7 @@ const views = {
 const clickButton = (page, name) => page.getByRole('button', { name }).click();
 const tabViews = {
   exercise: async (page) => {
-    await page.goto(`${site.url}#/exercises/never-starts`);
+    await page.goto(`${staticServer.url}#/exercises/never-starts`);
     await clickButton(page, 'Start the exercise');
     await clickButton(page, 'Hint');
     await page.locator('.pod-failed').first().waitFor();
@@ -154,10 +154,10 @@ const tabViews = {
   },
   election: async (page) => {
     await page.goto('about:blank');
-    await page.goto(`${site.url}#/start/2?seed=1`);
+    await page.goto(`${staticServer.url}#/start/2?seed=1`);
     await clickButton(page, 'kubectl create');
     await page.locator('.pod-ready').nth(2).waitFor();
-    await page.goto(`${site.url}#/start/10`);
+    await page.goto(`${staticServer.url}#/start/10`);
     await clickButton(page, 'Kill the leader, and stop time');
     const nextStepLabel = page.locator('.stepper[aria-busy=false] .stepper-words');
     while (!(await nextStepLabel.textContent()).includes('RequestVote'))
@@ -169,8 +169,8 @@ const transientViews = ['topology'];
 
 const isSelected = (name) => selectedViews.length === 0 || selectedViews.includes(name);
 const needsCluster = Object.keys(views).some(isSelected);
-const site = await serveSite();
-const dashboardUrl = needsCluster ? runKubelab(['dashboard']) : site.url;
+const staticServer = await serveSite();
+const dashboardUrl = needsCluster ? runKubelab(['dashboard']) : staticServer.url;
 const { origin } = new URL(dashboardUrl);
 mkdirSync(imageFolder, { recursive: true });
 if (needsCluster)
@@ -210,5 +210,5 @@ for (const [name, prepareView] of Object.entries({ ...views, ...tabViews })) {
   }
 }
 await browser.close();
-site.close();
+staticServer.close();
 if (needsCluster) runKubelab(['chaos', 'heal']);

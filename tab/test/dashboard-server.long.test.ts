@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';
 import { eventually, FakeDashboard } from './fake-dashboard.js';
-import { createTestSite } from './support.js';
+import { createTestWebsite } from './support.js';
 
-const site = await createTestSite();
+const website = await createTestWebsite();
 const streamUrl = (method: string) => `/dashboard/stream?component=chaos-0&method=${method}`;
 const rpcRequest = (component: string, method: string, head = {}) =>
   ['/dashboard/call', { component, method, head }] as const;
@@ -20,7 +20,7 @@ const pod = {
 
 function openDashboard(t: Test, moment?: string): FakeDashboard {
   const dashboard = new FakeDashboard(
-    site,
+    website,
     moment === undefined ? { seed: 5 } : { moment, paused: true, speed: 1 },
   );
   t.teardown(() => dashboard.server.stop());
@@ -175,7 +175,7 @@ t.test('invalid inputs are refused by the cluster, and a wrong hash is reported'
   const timedInputs = inputs.map((input) => ({ atUs: 0, input }));
   const dashboard = openDashboard(
     t,
-    encodeMoment({ ...site, seed: 1, atUs: 3e6, hash: '00000000', inputs: timedInputs }),
+    encodeMoment({ ...website, seed: 1, atUs: 3e6, hash: '00000000', inputs: timedInputs }),
   );
   await dashboard.call('pause');
   t.match(dashboard.phases.at(-1), { type: 'ready', notice: /produced different messages/ });

@@ -5,7 +5,7 @@ import type {
   PageRequest,
   Phase,
   Reply,
-  Site,
+  WebsiteAssets,
   WorkerCalls,
 } from '@kubelab/dashboard/tab';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -26,8 +26,8 @@ export class FakeDashboard {
   output = '';
   readonly #repliesById: Reply[][] = [];
 
-  constructor(site: Site, initialState: InitialState) {
-    this.server = new DashboardServer(site, initialState, (message) => this.#receive(message));
+  constructor(website: WebsiteAssets, initialState: InitialState) {
+    this.server = new DashboardServer(website, initialState, (message) => this.#receive(message));
   }
 
   /** Simulates a page reload during which the Web Worker keeps running. */

@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { readSiteFiles } from '@kubelab/cli/site';
-import type { ShellEvent, Site } from '@kubelab/dashboard/tab';
+import type { ShellEvent, WebsiteAssets } from '@kubelab/dashboard/tab';
 import { createRealWorld } from '@kubelab/world';
 import type { Input } from '../src/run/inputs.js';
 import { encodeMoment } from '../src/run/moment.js';
@@ -12,7 +12,7 @@ export const root = fileURLToPath(new URL('../../..', import.meta.url));
 const waitUsMax = 600e6;
 
 /** Returns the version and the example files that the website would give to the simulation. */
-export async function createTestSite(): Promise<Site> {
+export async function createTestWebsite(): Promise<WebsiteAssets> {
   return {
     version: '0.0.0',
     build: 'test',
@@ -21,8 +21,8 @@ export async function createTestSite(): Promise<Site> {
 }
 
 /** Returns a simulation whose cluster is ready. It has no real timers, so it needs no teardown. */
-export async function startSimulation(seed = 1, site?: Site): Promise<SimulationRun> {
-  const run = new SimulationRun(site ?? (await createTestSite()), seed);
+export async function startSimulation(seed = 1, website?: WebsiteAssets): Promise<SimulationRun> {
+  const run = new SimulationRun(website ?? (await createTestWebsite()), seed);
   await run.start();
   return run;
 }

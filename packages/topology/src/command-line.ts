@@ -1,10 +1,10 @@
 // Builds the command-line flags of each component instance from its description and the cluster's layout.
 
-import type { Flags, Network, Peer, Settings, Site, Topology } from './contract.js';
+import type { Flags, Network, Peer, Settings, InstanceContext, Topology } from './contract.js';
 import { type Instance, instancesOf } from './instances.js';
 
 /**
- * A way to run a cluster: as processes, in docker compose, or in Swarm. The members are documented on `Site`
+ * A way to run a cluster: as processes, in docker compose, or in Swarm. The members are documented on `InstanceContext`
  * in contract.ts.
  */
 export interface ClusterLayout {
@@ -43,15 +43,15 @@ export function flagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
 function allFlagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
   const { name, description } = instance;
   const { peerFlagsMode = 'flags' } = layout;
-  const site = createSite(layout, instance);
+  const context = createInstanceContext(layout, instance);
   const flags: Flags = {
     name,
-    listen: site.listenAddress('wire'),
-    'ca-file': site.keyFile('ca.crt'),
-    'cert-file': site.keyFile(`${name}.crt`),
-    'key-file': site.keyFile(`${name}.key`),
-    'peers-file': peerFlagsMode === 'flags' ? undefined : site.keyFile(peersFileOf(name)),
-    ...description.flags(site),
+    listen: context.listenAddress('wire'),
+    'ca-file': context.keyFile('ca.crt'),
+    'cert-file': context.keyFile(`${name}.crt`),
+    'key-file': context.keyFile(`${name}.key`),
+    'peers-file': peerFlagsMode === 'flags' ? undefined : context.keyFile(peersFileOf(name)),
+    ...description.flags(context),
   };
   return Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : [[flag, value]]));
 }
@@ -87,7 +87,7 @@ export function programPathOf(kind: string): string {
   return `dist/${kind}.mjs`;
 }
 
-function createSite(layout: ClusterLayout, instance: Instance): Site {
+function createInstanceContext(layout: ClusterLayout, instance: Instance): InstanceContext {
   const { topology, network, settings } = layout;
   const instances = instancesOf(topology);
   const toPeer = (other: Instance, port: string): Peer => ({

@@ -39,7 +39,7 @@ export interface ComponentDescription<Kind extends string = string> {
    */
   readonly ports: { readonly wire: Port } & Readonly<Record<string, Port>>;
   /** The flags of an instance, without those that all components have. */
-  readonly flags: (site: Site) => Flags;
+  readonly flags: (context: InstanceContext) => Flags;
   /** Prometheus endpoints besides /metrics, by the name of their job. */
   readonly metrics?: Readonly<Record<string, string>>;
   readonly process?: ProcessSettings;
@@ -153,7 +153,7 @@ export type Flags = Readonly<Record<string, string | true | undefined>>;
  * passed on to flags, and never inspected, because in a generated file they may be expressions like
  * `${KUBELAB_NET}`.
  */
-export interface Site {
+export interface InstanceContext {
   readonly name: string;
   readonly index: number;
   readonly topology: Topology;
@@ -284,7 +284,7 @@ export interface Container {
    * instances with their own address. Default: 1.
    */
   readonly firstMachine?: number;
-  /** The container has a volume of the same name, for `Site.dataDirectory`. */
+  /** The container has a volume of the same name, for `InstanceContext.dataDirectory`. */
   readonly hasDataVolume?: true;
   /** Ports besides `ports` that docker compose publishes on 127.0.0.1, under the same port numbers. */
   readonly publishedPorts?: (topology: Topology) => readonly PortRange[];

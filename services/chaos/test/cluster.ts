@@ -178,13 +178,13 @@ export class SimulatedCluster {
       stateFile,
       processes: createSupervisorControl(context, { address: supervisorAddress, tls }),
       lookUp: async () => {
-        const site = fakeLookups({ sharesNetwork: false });
+        const lookups = fakeLookups({ sharesNetwork: false });
         const isResponsive = (node: string) =>
           this.processStates.get(node) === 'running' && this.components.has(node);
         return {
-          ...site,
+          ...lookups,
           nodeFacts: (node) =>
-            isResponsive(node) ? site.nodeFacts(node) : `${node} has to apply this fault`,
+            isResponsive(node) ? lookups.nodeFacts(node) : `${node} has to apply this fault`,
         };
       },
       killPods: async ({ namespace, name = '' }) => {

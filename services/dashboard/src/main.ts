@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { runComponent } from '@kubelab/component';
 import { startDashboard } from './start.js';
 
-const siteDir = join(dirname(fileURLToPath(import.meta.url)), '../site');
+const staticFilesDir = join(dirname(fileURLToPath(import.meta.url)), '../site');
 
 void runComponent({
   component: 'dashboard',
@@ -23,7 +23,7 @@ void runComponent({
   start: (world, config, flags) =>
     startDashboard(world, {
       ...config,
-      site: siteDir,
+      staticFilesDir: staticFilesDir,
       secureListen: flags['secure-listen'],
       plainListen: flags['plain-listen'],
       apiservers: flags.apiserver,

@@ -14,7 +14,7 @@ import { createSessions, sessionTtlMs } from './sessions.js';
 
 export interface DashboardConfig extends ComponentConfig {
   /** The directory of the dashboard's built static files. */
-  readonly site: string;
+  readonly staticFilesDir: string;
   readonly secureListen: Address;
   /** The HOST:PORT for plain HTTP, or '' to serve only HTTPS. */
   readonly plainListen: string;
@@ -52,7 +52,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     httpsAddress: config.secureListen,
     httpListen: parseHostPort(config.plainListen),
     tls,
-    assets: await loadAssets(world, config.site),
+    assets: await loadAssets(world, config.staticFilesDir),
     sessions,
     proxy: {
       ...proxy,

@@ -1,6 +1,6 @@
 import { newestVersion } from '@kubelab/api';
 import { connectApiserver } from '@kubelab/client';
-import type { Site } from '@kubelab/dashboard/tab';
+import type { WebsiteAssets } from '@kubelab/dashboard/tab';
 import { apiservers, tlsOf, wireAddressesOf, wireAddressOf } from '@kubelab/sim/control-plane';
 import { silentTelemetry, type Telemetry } from '@kubelab/telemetry';
 import { groups } from '@kubelab/topology';
@@ -36,12 +36,12 @@ export class Cluster implements ProcessEnvironment {
   readonly user: ShellContext;
   #lastPid = 100;
 
-  constructor(seed: number, site: Site) {
+  constructor(seed: number, website: WebsiteAssets) {
     this.simulation = new Simulation({ seed, independentLinks: true });
     const world = this.simulation.world(supervisorHost);
     this.supervisor = { world, telemetry: createHostTelemetry(world, supervisorHost), links: createLinks() };
     this.pods = new SimulatedPods(this.simulation, { dnsIp: '10.96.0.10' });
-    this.processes = defineComponents(this.storeMirror, this.pods, site).map(
+    this.processes = defineComponents(this.storeMirror, this.pods, website).map(
       (definition) => new SimulatedProcess(this, definition),
     );
     // Disks respond instantly, so that the dashboard can read lab exercises, logs and the history service's
@@ -50,7 +50,7 @@ export class Cluster implements ProcessEnvironment {
       if (definition.kind !== 'etcd-raft') this.simulation.makeDiskInstant(definition.name);
     this.user = this.#createUserMachine();
     // The user's shell starts with the example files that the website provides.
-    for (const [path, text] of site.files)
+    for (const [path, text] of website.files)
       if (/^examples\/(course\/)?[^/]+$/.test(path)) this.user.files.set(path, text);
   }
 

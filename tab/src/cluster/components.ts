@@ -2,7 +2,7 @@ import { statusErrors } from '@kubelab/api';
 import { type ApiserverConfig, defaultTokenConfig } from '@kubelab/apiserver';
 import { startChaos } from '@kubelab/chaos-engine';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import type { Site } from '@kubelab/dashboard/tab';
+import type { WebsiteAssets } from '@kubelab/dashboard/tab';
 import { startEtcdRaft } from '@kubelab/etcd-raft';
 import {
   apiservers,
@@ -58,7 +58,7 @@ export const apiserverSettings: Partial<ApiserverConfig> = {
 export function defineComponents(
   mirror: StoreMirror,
   pods: SimulatedPods,
-  site: Site,
+  website: WebsiteAssets,
 ): ComponentDefinition[] {
   const defineInstances = (
     kind: ComponentKind,
@@ -98,7 +98,7 @@ export function defineComponents(
       ),
     ),
     ...defineInstances('chaos', [chaosHost], (world, config) =>
-      startChaos(withLabFiles(world, site), {
+      startChaos(withLabFiles(world, website), {
         ...config,
         components: wireAddressesOf(namesExcept(chaosHost)),
         apiservers,

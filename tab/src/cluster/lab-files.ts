@@ -1,4 +1,4 @@
-import type { Site } from '@kubelab/dashboard/tab';
+import type { WebsiteAssets } from '@kubelab/dashboard/tab';
 import type { Disk, World } from '@kubelab/world';
 import { loadTexts } from '../substitutes/module.js';
 
@@ -9,11 +9,11 @@ const labPathPattern = /^\/(examples|own\/exercises)(\/|$)/;
  * Overlays a simulated disk with the lab and exercise files that the website provides. Loading them takes no
  * virtual time, so it does not affect the simulation.
  */
-export function withLabFiles(world: World, site: Site): World {
-  return { ...world, disk: createOverlayDisk(world.disk, site) };
+export function withLabFiles(world: World, website: WebsiteAssets): World {
+  return { ...world, disk: createOverlayDisk(world.disk, website) };
 }
 
-function createOverlayDisk(disk: Disk, { files, material }: Site): Disk {
+function createOverlayDisk(disk: Disk, { files, material }: WebsiteAssets): Disk {
   let cachedFiles: ReadonlyMap<string, string> | undefined;
   const getFiles = () => {
     // `files` are already loaded. `material` identifies further files, which are loaded on first use.

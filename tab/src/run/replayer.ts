@@ -1,4 +1,4 @@
-import { type Site, Transcript } from '@kubelab/dashboard/tab';
+import { type WebsiteAssets, Transcript } from '@kubelab/dashboard/tab';
 import type { Moment } from './moment.js';
 import { SimulationRun } from './run.js';
 
@@ -8,8 +8,8 @@ export interface RunWithTranscript {
   readonly transcript: Transcript;
 }
 
-export async function startRunWithTranscript(site: Site, seed: number): Promise<RunWithTranscript> {
-  const run = new SimulationRun(site, seed);
+export async function startRunWithTranscript(website: WebsiteAssets, seed: number): Promise<RunWithTranscript> {
+  const run = new SimulationRun(website, seed);
   const transcript = new Transcript();
   run.shellListeners.add((event) => transcript.add(event));
   await run.start();
@@ -26,7 +26,7 @@ export class Replayer {
 
   /** Stops early if `shouldContinue` returns false, or if a later call requests a different point. */
   replayTo(
-    site: Site,
+    website: WebsiteAssets,
     moment: Moment,
     shouldContinue: (run: SimulationRun) => boolean = () => true,
   ): Promise<RunWithTranscript> {
@@ -34,7 +34,7 @@ export class Replayer {
     this.#latestReplay = Promise.resolve(this.#latestReplay).then(async (previousReplay) => {
       const replay = previousReplay?.run.isPrefixOf(moment)
         ? previousReplay
-        : await startRunWithTranscript(site, moment.seed);
+        : await startRunWithTranscript(website, moment.seed);
       await replay.run.replay(moment, () => this.#target === moment && shouldContinue(replay.run));
       return replay;
     });

@@ -1,4 +1,4 @@
-import type { InputMark, MessageFilter, ShellEvent, Site, StepResult } from '@kubelab/dashboard/tab';
+import type { InputMark, MessageFilter, ShellEvent, WebsiteAssets, StepResult } from '@kubelab/dashboard/tab';
 import { Cluster } from '../cluster/cluster.js';
 import type { Shell } from '../contract.js';
 import { createShell } from '../shell/index.js';
@@ -26,19 +26,19 @@ export class SimulationRun {
   readonly user: User;
   readonly shellListeners = new Set<(event: ShellEvent) => void>();
   onInput: ((mark: InputMark) => void) | undefined;
-  readonly #site: Site;
+  readonly #website: WebsiteAssets;
   readonly #seed: number;
   #inputs: readonly TimedInput[] = [];
   #inputBytes = 0;
   #nowUs = 0;
   #readyAtUs = 0;
 
-  constructor(site: Site, seed: number) {
-    this.#site = site;
+  constructor(website: WebsiteAssets, seed: number) {
+    this.#website = website;
     this.#seed = seed;
-    this.cluster = new Cluster(seed, site);
+    this.cluster = new Cluster(seed, website);
     this.messages = new MessageTracker(this.cluster);
-    this.shell = createShell({ ...this.cluster.user, pods: this.cluster.pods, version: site.version });
+    this.shell = createShell({ ...this.cluster.user, pods: this.cluster.pods, version: website.version });
     this.user = new User(this.cluster.user, this.shell, (event) => {
       for (const listener of this.shellListeners) listener(event);
     });
@@ -144,7 +144,7 @@ export class SimulationRun {
   }
 
   moment(): Moment {
-    const { version, build } = this.#site;
+    const { version, build } = this.#website;
     return {
       version,
       build,

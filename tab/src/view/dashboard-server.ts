@@ -1,4 +1,4 @@
-import type { FromWorker, InitialState, Phase, Site, ToWorker } from '@kubelab/dashboard/tab';
+import type { FromWorker, InitialState, Phase, WebsiteAssets, ToWorker } from '@kubelab/dashboard/tab';
 import { realClock, realTimers } from '@kubelab/world';
 import { runLimits, TabError } from '../run/inputs.js';
 import { decodeMoment, encodeMoment, type Moment } from '../run/moment.js';
@@ -34,9 +34,9 @@ export class DashboardServer {
   #shouldContinueReplay = true;
   #unfollowTranscript = () => {};
 
-  constructor(site: Site, initialState: InitialState, post: PostToDashboard, replayer = new Replayer()) {
+  constructor(website: WebsiteAssets, initialState: InitialState, post: PostToDashboard, replayer = new Replayer()) {
     this.#post = post;
-    this.#activeRun = this.#startRun(site, initialState, replayer);
+    this.#activeRun = this.#startRun(website, initialState, replayer);
     this.#activeRun.catch((error: unknown) => this.#fail(error));
   }
 
@@ -112,14 +112,14 @@ export class DashboardServer {
   }
 
   async #startRun(
-    site: Site,
+    website: WebsiteAssets,
     initialState: InitialState,
     replayer: Replayer,
   ): Promise<ActiveRun & RunWithTranscript> {
     const { startedRun, notice } =
       'seed' in initialState
-        ? { startedRun: await startRunWithTranscript(site, initialState.seed), notice: undefined }
-        : await this.#replay(site, decodeMoment(initialState.moment), replayer);
+        ? { startedRun: await startRunWithTranscript(website, initialState.seed), notice: undefined }
+        : await this.#replay(website, decodeMoment(initialState.moment), replayer);
     const { run } = startedRun;
     this.#streamHistory(startedRun);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
@@ -142,9 +142,9 @@ export class DashboardServer {
     this.#unfollowTranscript = transcript.subscribe((event) => this.#post({ type: 'shell', event }));
   }
 
-  async #replay(site: Site, moment: Moment, replayer: Replayer) {
+  async #replay(website: WebsiteAssets, moment: Moment, replayer: Replayer) {
     let nextReportAtMs = 0;
-    const startedRun = await replayer.replayTo(site, moment, (run) => {
+    const startedRun = await replayer.replayTo(website, moment, (run) => {
       if (realClock.monotonicMs() >= nextReportAtMs) {
         nextReportAtMs = realClock.monotonicMs() + progressEveryMs;
         this.#setPhase({ type: 'replaying', doneMs: run.nowUs / 1_000, totalMs: moment.atUs / 1_000 });

@@ -1,12 +1,12 @@
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { RunInShell } from '@kubelab/chaos-engine';
-import type { FromWorker, Site, ToWorker } from '@kubelab/dashboard/tab';
+import type { FromWorker, WebsiteAssets, ToWorker } from '@kubelab/dashboard/tab';
 import { UsageError } from '@kubelab/terminal';
 
 /** The static website that `kubelab site` generates, which simulates a cluster in a browser tab. */
 export interface BuiltSite {
-  readonly site: Site;
+  readonly site: WebsiteAssets;
   readonly assets: ReadonlyMap<string, string | Uint8Array>;
 }
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
-import type { Site } from '@kubelab/dashboard/tab';
+import type { WebsiteAssets } from '@kubelab/dashboard/tab';
 import { UsageError } from '@kubelab/terminal';
 import { type Disk, readUserFile } from '@kubelab/world';
 import { type CustomFolders, readSiteFiles } from '../../features/site/site-files.js';
@@ -41,9 +41,9 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
     if (name !== licensesFile) bundleFiles.set(name, await disk.readFile(join(bundleFolder, name)));
   const hash = createHash('sha256').update(Buffer.concat([...bundleFiles.values()]));
   const build = hash.update(JSON.stringify(files)).digest('hex').slice(0, 8);
-  const isLabOrExercise = ([path]: Site['files'][number]) => /^\w+\/(labs|exercises)\//.test(path);
+  const isLabOrExercise = ([path]: WebsiteAssets['files'][number]) => /^\w+\/(labs|exercises)\//.test(path);
   const material = `material-${build}.json`;
-  const site: Site = {
+  const site: WebsiteAssets = {
     version: host.version,
     build,
     files: files.filter((file) => !isLabOrExercise(file)),

@@ -1,9 +1,9 @@
-import type { Flags, Site } from '../contract.js';
+import type { Flags, InstanceContext } from '../contract.js';
 import { addressList, defineComponent } from '../define-component.js';
 import { groups } from '../groups.js';
 import { exampleNodePort, ingressNodePorts, rangeText } from '../node-ports.js';
 
-function auditFlags({ settings: { auditPolicy, auditPolicyFile }, dataDirectory }: Site): Flags {
+function auditFlags({ settings: { auditPolicy, auditPolicyFile }, dataDirectory }: InstanceContext): Flags {
   if (auditPolicy === undefined && auditPolicyFile === undefined) return {};
   return {
     'audit-policy': auditPolicy,
@@ -17,7 +17,7 @@ function auditFlags({ settings: { auditPolicy, auditPolicyFile }, dataDirectory 
  * Returns the CIDRs that the apiserver cannot reach directly. In containers, only the nodes have routes to
  * pods and Services.
  */
-function unroutedCidrs({ network, settings: { clusterCidr } }: Site): string | undefined {
+function unroutedCidrs({ network, settings: { clusterCidr } }: InstanceContext): string | undefined {
   if (network.mode !== 'interface' || clusterCidr === undefined) return undefined;
   return [clusterCidr, network.serviceCidr, network.loadBalancerCidr].join(',');
 }
@@ -49,24 +49,24 @@ export const apiserver = defineComponent({
     wire: { offset: 11, container: 6444 },
     secure: { offset: 1, container: 6443 },
   },
-  flags: (site) => ({
-    'secure-listen': site.listenAddress('secure'),
-    'etcd-servers': addressList(site.peers('etcd-raft')),
-    timings: site.settings.timings,
-    strict: site.settings.strict,
-    'kubernetes-version': site.topology.kubernetesVersion,
-    'service-cluster-ip-range': site.network.serviceCidr,
-    'unrouted-cidrs': unroutedCidrs(site),
-    'preferred-node-ports': site.topology.nodePorts && rangeText(site.topology.nodePorts),
-    'reserved-node-ports': site.topology.nodePorts && [exampleNodePort, ...ingressNodePorts].join(','),
-    'advertise-address': site.advertisedAddress('secure'),
-    'service-account-signing-key-file': site.keyFile('sa.key'),
-    'service-account-key-file': site.keyFile('sa.pub'),
+  flags: (context) => ({
+    'secure-listen': context.listenAddress('secure'),
+    'etcd-servers': addressList(context.peers('etcd-raft')),
+    timings: context.settings.timings,
+    strict: context.settings.strict,
+    'kubernetes-version': context.topology.kubernetesVersion,
+    'service-cluster-ip-range': context.network.serviceCidr,
+    'unrouted-cidrs': unroutedCidrs(context),
+    'preferred-node-ports': context.topology.nodePorts && rangeText(context.topology.nodePorts),
+    'reserved-node-ports': context.topology.nodePorts && [exampleNodePort, ...ingressNodePorts].join(','),
+    'advertise-address': context.advertisedAddress('secure'),
+    'service-account-signing-key-file': context.keyFile('sa.key'),
+    'service-account-key-file': context.keyFile('sa.pub'),
     // With this certificate, apiservers identify themselves to aggregated APIs.
-    'requestheader-client-ca-file': site.keyFile('front-proxy-ca.crt'),
-    'proxy-client-cert-file': site.keyFile('front-proxy-client.crt'),
-    'proxy-client-key-file': site.keyFile('front-proxy-client.key'),
-    ...auditFlags(site),
+    'requestheader-client-ca-file': context.keyFile('front-proxy-ca.crt'),
+    'proxy-client-cert-file': context.keyFile('front-proxy-client.crt'),
+    'proxy-client-key-file': context.keyFile('front-proxy-client.key'),
+    ...auditFlags(context),
   }),
   process: {
     semiSpaceMiB: 4,

@@ -15,11 +15,11 @@ export const chaos = defineComponent({
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.operators] },
   ports: { wire: { offset: 54, container: 6500, envVariable: 'KUBELAB_CHAOS_PORT' } },
-  flags: (site) => ({
-    components: memberList(site.otherInstances().filter(({ kind }) => kind !== 'dashboard')),
-    apiserver: addressList(site.peers('apiserver')),
-    supervisor: site.settings.supervisor,
-    'data-dir': site.dataDirectory,
+  flags: (context) => ({
+    components: memberList(context.otherInstances().filter(({ kind }) => kind !== 'dashboard')),
+    apiserver: addressList(context.peers('apiserver')),
+    supervisor: context.settings.supervisor,
+    'data-dir': context.dataDirectory,
   }),
   container: { address: 60, firstMachine: 3, hasDataVolume: true },
   appearance: { zone: 'others', task: 'injects faults' },

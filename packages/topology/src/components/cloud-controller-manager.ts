@@ -16,21 +16,21 @@ export const cloudControllerManager = defineComponent({
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:cloud-controller-manager' },
   ports: { wire: { offset: 73, container: 10_258 } },
-  flags: (site) => {
-    const nodeNames = site.peers('kubelet').map(({ name }) => name);
+  flags: (context) => {
+    const nodeNames = context.peers('kubelet').map(({ name }) => name);
     return {
-      apiserver: addressList(site.peers('apiserver')),
-      'load-balancer-cidr': site.network.loadBalancerCidr,
+      apiserver: addressList(context.peers('apiserver')),
+      'load-balancer-cidr': context.network.loadBalancerCidr,
       nodes: nodeNames.length === 0 ? undefined : nodeNames.join(','),
-      'ingress-host': site.containerIp,
-      'ingress-node-ports': site.topology.nodePorts && ingressNodePorts.join(','),
-      'has-standby': site.peers('cloud-controller-manager').length > 1 || undefined,
-      timings: site.settings.timings,
-      strict: site.settings.strict,
-      'endpoint-delay': site.settings.endpointDelay,
-      'disk-dir': site.settings.diskDirectory,
-      network: site.network.mode,
-      'egress-socket': site.settings.egressSocket,
+      'ingress-host': context.containerIp,
+      'ingress-node-ports': context.topology.nodePorts && ingressNodePorts.join(','),
+      'has-standby': context.peers('cloud-controller-manager').length > 1 || undefined,
+      timings: context.settings.timings,
+      strict: context.settings.strict,
+      'endpoint-delay': context.settings.endpointDelay,
+      'disk-dir': context.settings.diskDirectory,
+      network: context.network.mode,
+      'egress-socket': context.settings.egressSocket,
     };
   },
   process: { semiSpaceMiB: 1 },

@@ -21,11 +21,11 @@ export const dashboard = defineComponent({
     // HTTP, for browsers on this machine.
     plain: { offset: 56, container: 8080, envVariable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
   },
-  flags: (site) => ({
-    'secure-listen': site.listenAddress('secure'),
-    'plain-listen': site.listenAddress('plain'),
-    apiserver: addressList(site.peers('apiserver', 'secure')),
-    components: memberList(site.otherInstances()),
+  flags: (context) => ({
+    'secure-listen': context.listenAddress('secure'),
+    'plain-listen': context.listenAddress('plain'),
+    apiserver: addressList(context.peers('apiserver', 'secure')),
+    components: memberList(context.otherInstances()),
   }),
   container: { address: 70 },
   appearance: { zone: 'others', task: 'serves the dashboard' },

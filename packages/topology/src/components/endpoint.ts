@@ -17,11 +17,11 @@ export const endpoint = defineComponent({
     wire: { offset: 51, container: 6495 },
     api: { offset: 0, container: 6443, isExposed: true, envVariable: 'KUBELAB_PORT' },
   },
-  flags: (site) => {
-    const peers = site.peers('apiserver', 'secure');
+  flags: (context) => {
+    const peers = context.peers('apiserver', 'secure');
     const apiserverAddresses = addressList(peers);
     const hostsAreNames = peers.every(({ name, address }) => address.startsWith(`${name}:`));
-    const listenAddresses = [site.listenAddress('api'), site.settings.advertisedApi ?? []].flat();
+    const listenAddresses = [context.listenAddress('api'), context.settings.advertisedApi ?? []].flat();
     return {
       forward: listenAddresses.map((address) => `${address}=${apiserverAddresses}`).join(';'),
       peers: hostsAreNames ? undefined : memberList(peers),

@@ -18,16 +18,16 @@ export const etcdRaft = defineComponent({
     // For etcdctl and other clients of etcd (gRPC).
     client: { offset: 61, container: 2379 },
   },
-  flags: (site) => ({
-    'data-dir': site.dataDirectory,
-    'initial-cluster': memberList(site.peers('etcd-raft')),
-    'initial-cluster-state': site.instanceSettings.joins && 'existing',
+  flags: (context) => ({
+    'data-dir': context.dataDirectory,
+    'initial-cluster': memberList(context.peers('etcd-raft')),
+    'initial-cluster-state': context.instanceSettings.joins && 'existing',
     'wait-for-members': true,
-    'remote-restore': site.topology.containers === true || undefined,
-    'listen-client': site.listenAddress('client'),
-    timings: site.settings.timings,
-    strict: site.settings.strict,
-    'elect-on-disconnect': site.settings.electOnDisconnect,
+    'remote-restore': context.topology.containers === true || undefined,
+    'listen-client': context.listenAddress('client'),
+    timings: context.settings.timings,
+    strict: context.settings.strict,
+    'elect-on-disconnect': context.settings.electOnDisconnect,
   }),
   process: {
     semiSpaceMiB: 4,

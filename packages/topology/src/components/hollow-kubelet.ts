@@ -14,12 +14,12 @@ export const hollowKubelet = defineComponent({
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.hollowNodes] },
   ports: { wire: { offset: 53, container: 6500 } },
-  flags: (site) => ({
-    apiserver: addressList(site.peers('apiserver')),
-    nodes: site.settings.hollowNodes,
-    'kubernetes-version': site.topology.kubernetesVersion,
+  flags: (context) => ({
+    apiserver: addressList(context.peers('apiserver')),
+    nodes: context.settings.hollowNodes,
+    'kubernetes-version': context.topology.kubernetesVersion,
     // If the cluster also has real nodes, hollow nodes are tainted, so pods must opt in to them.
-    taint: site.topology.nodes > 0 ? true : undefined,
+    taint: context.topology.nodes > 0 ? true : undefined,
   }),
   container: { address: 90 },
   appearance: { zone: 'machine', task: 'simulates nodes' },

@@ -12,7 +12,7 @@ export { Transcript } from './transcript.js';
  * The data files of the static website in which the cluster runs. The `kubelab site` command builds that
  * website and writes this object as JSON.
  */
-export interface Site {
+export interface WebsiteAssets {
   /** The version of kubelab. */
   readonly version: string;
   /** A hash of the worker's code and of `files`. A run replays identically on the same build. */
@@ -52,13 +52,13 @@ export type ToWorker =
    * Tells a spare worker to replay the run up to `atMs`, excluding inputs at that time, and to pause there,
    * ready for a rewind.
    */
-  | { readonly type: 'trail'; readonly site: Site; readonly moment: string; readonly atMs: number }
+  | { readonly type: 'trail'; readonly site: WebsiteAssets; readonly moment: string; readonly atMs: number }
   | { readonly type: 'end' }
   /**
    * Starts the cluster from the state in `beginning`. A worker that has outlived a reload ignores
    * `beginning`, and continues with its run.
    */
-  | { readonly type: 'begin'; readonly site: Site; readonly beginning: InitialState }
+  | { readonly type: 'begin'; readonly site: WebsiteAssets; readonly beginning: InitialState }
   | ({ readonly id: number } & (
       | { readonly type: 'call'; readonly name: keyof WorkerCalls; readonly args: readonly unknown[] }
       | { readonly type: 'request'; readonly request: PageRequest }

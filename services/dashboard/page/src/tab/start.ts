@@ -4,7 +4,7 @@ import { spareWorkerTimes } from '../model/spare-worker-times.js';
 import { route, setQuery } from '../router.js';
 import { replaceTransport } from '../transport.js';
 import { workersOutliveReloads } from './cluster-worker.js';
-import type { FromWorker, InitialState, InputMark, Phase, Site, TimeState } from './protocol.js';
+import type { FromWorker, InitialState, InputMark, Phase, WebsiteAssets, TimeState } from './protocol.js';
 import { buildShareUrl, chooseInitialState, saveHandover, saveState, startOver } from './saved-moment.js';
 import { announceRewind, type BrowserCluster, browserCluster } from './tab.js';
 import { Transcript } from './transcript.js';
@@ -23,11 +23,11 @@ let transcript = new Transcript();
 export function startTab(buildHash: string): Promise<void> {
   // After a page reload, `handover` names the running workers to reconnect to.
   const { initialState, handover } = chooseInitialState();
-  // A `Site` contains the labs, exercises and manifests that the worker needs before it can start.
+  // A `WebsiteAssets` contains the labs, exercises and manifests that the worker needs before it can start.
   const sitePromise = loadSite(buildHash).catch((error: unknown) =>
     markFailed(`The labs could not be loaded: ${String(error)}`),
   );
-  const withSite = (send: (loadedSite: Site) => void) =>
+  const withSite = (send: (loadedSite: WebsiteAssets) => void) =>
     void sitePromise.then((loadedSite) => loadedSite && send(loadedSite));
   const transport = new WorkerTransport((message) => withSite(() => workers.active.post(message)));
   const listener = (message: FromWorker) => {
@@ -87,7 +87,7 @@ function resetForRewind(transport: WorkerTransport, toMs: number): void {
   announceRewind();
 }
 
-async function loadSite(buildHash: string): Promise<Site> {
+async function loadSite(buildHash: string): Promise<WebsiteAssets> {
   const response = await fetch(`assets/site-${buildHash}.json`);
   if (!response.ok) throw new Error(`the server responded with ${response.status}`);
   return response.json();

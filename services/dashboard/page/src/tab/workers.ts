@@ -1,5 +1,5 @@
 import { type ClusterWorker, openWorker } from './cluster-worker.js';
-import type { FromWorker, Site } from './protocol.js';
+import type { FromWorker, WebsiteAssets } from './protocol.js';
 
 /** The worker names that are saved before a page reload, so that the reloaded page can reconnect. */
 export interface Handover {
@@ -42,7 +42,7 @@ export class Workers {
    * Has one spare worker pause at each of `timesMs`, and terminates unused spares. `moment` is the encoded
    * run to replay, and `site` contains the lab files that the run needs.
    */
-  positionSpares(site: Site, moment: string, timesMs: readonly number[]): void {
+  positionSpares(site: WebsiteAssets, moment: string, timesMs: readonly number[]): void {
     const newSpares = timesMs.map((atMs) => {
       const spare = this.#takeSpare(atMs);
       const worker = spare?.worker ?? this.#openWorker();

@@ -5,11 +5,11 @@ import { composeDeployment } from '../src/cluster/container-deployment.js';
 
 t.test('in docker compose, only the history service has the supervisor in its list of peer addresses', async (t) => {
   const deployment = composeDeployment(topologyOf({ nodes: 1 }));
-  const callers = instancesOf(deployment.topology).filter((instance) =>
+  const instancesWithSupervisorAddress = instancesOf(deployment.topology).filter((instance) =>
     JSON.stringify(peerFlagsOf(deployment, instance)).includes('supervisor=supervisor:'),
   );
   t.strictSame(
-    callers.map(({ name }) => name),
+    instancesWithSupervisorAddress.map(({ name }) => name),
     ['history-0'],
   );
 });

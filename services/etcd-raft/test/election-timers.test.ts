@@ -2,7 +2,7 @@ import { operatorsGroup } from '@kubelab/component';
 import { type RaftMemberStatus, silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { caller, EtcdCluster, put, txnOf } from './server/etcd-cluster.js';
+import { testCaller, EtcdCluster, put, txnOf } from './server/etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 1_000;
@@ -103,7 +103,7 @@ t.test(
       await cluster.wait(60);
       t.ok((await readAll()).some((member) => member.leader !== leader));
       await cluster.waitUntil(() => cluster.leaderName() !== undefined);
-      await cluster.leader().txn(txnOf(put('key', 'value')), caller());
+      await cluster.leader().txn(txnOf(put('key', 'value')), testCaller());
       const { terms = [], term } = await createStatusReader(cluster, cluster.leaderName() ?? '')();
       t.strictSame(terms.at(-1), {
         index: Math.max(...initialStatuses.map(({ lastIndex }) => lastIndex)) + 1,

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { caller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
+import { testCaller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
 
 t.test('a member with a full disk reports a failure, and the cluster keeps accepting writes', async (t) => {
   const cluster = new EtcdCluster(1);
@@ -12,10 +12,10 @@ t.test('a member with a full disk reports a failure, and the cluster keeps accep
       failure = error;
     });
     cluster.simulation.diskFaults(followerName).full = true;
-    await cluster.leader().txn(txnOf(put('k', 'v')), caller());
+    await cluster.leader().txn(txnOf(put('k', 'v')), testCaller());
     await cluster.waitUntil(() => failure !== undefined);
     t.match(failure, { name: 'RaftUnavailableError', message: /the disk failed/ });
-    await cluster.leader().txn(txnOf(put('k', 'w')), caller());
+    await cluster.leader().txn(txnOf(put('k', 'w')), testCaller());
   });
 });
 
@@ -26,7 +26,7 @@ t.test('while the disks of a majority stall, writes fail with a timeout', async 
     const leader = cluster.leader();
     for (const [name, { server }] of cluster.members)
       if (server !== leader) cluster.simulation.diskFaults(name).syncMsMax = 1e9;
-    const pendingWrite = leader.txn(txnOf(put('k', 'v')), caller());
+    const pendingWrite = leader.txn(txnOf(put('k', 'v')), testCaller());
     await t.rejects(pendingWrite, { code: 'timeout', mayHaveExecuted: true });
   });
 });

@@ -25,7 +25,7 @@ export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(te
 export const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 
 /** Builds the identity of a test request: a client certificate without groups, and an optional auth token. */
-export function caller(token?: string): Caller {
+export function testCaller(token?: string): Caller {
   const identity = { commonName: 'somebody', organizations: [] };
   return { identity, token, trace: undefined, signal: new AbortController().signal };
 }
@@ -203,7 +203,7 @@ export async function readValue(
   key: string,
   token?: string,
 ): Promise<string | undefined> {
-  const { kvs } = await server.range({ key: bytes(key) }, caller(token));
+  const { kvs } = await server.range({ key: bytes(key) }, testCaller(token));
   return kvs[0] === undefined ? undefined : text(kvs[0].value);
 }
 

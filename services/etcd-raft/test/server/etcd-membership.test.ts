@@ -3,7 +3,7 @@
 
 import t from 'tap';
 import { clientAddress } from '../../src/server/bootstrap/new-cluster.js';
-import { caller, EtcdCluster, put, readValue, rejectionMessage, txnOf } from './etcd-cluster.js';
+import { testCaller, EtcdCluster, put, readValue, rejectionMessage, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const peerUrlsOf = (host: string) => [`https://${host}:2380`];
@@ -13,7 +13,7 @@ async function startCluster(seed: number): Promise<EtcdCluster> {
   await cluster.run(async () => {
     await cluster.startAll(memberNames);
     await cluster.waitUntil(async () => {
-      const { members } = await cluster.leader().memberList({ linearizable: true }, caller());
+      const { members } = await cluster.leader().memberList({ linearizable: true }, testCaller());
       return members.every(({ clientUrls }) => clientUrls.length > 0);
     });
   });
@@ -21,7 +21,7 @@ async function startCluster(seed: number): Promise<EtcdCluster> {
 }
 
 async function listMembers(cluster: EtcdCluster, server = cluster.leader()) {
-  return (await server.memberList({ linearizable: true }, caller())).members;
+  return (await server.memberList({ linearizable: true }, testCaller())).members;
 }
 
 async function findMemberId(cluster: EtcdCluster, name: string): Promise<string> {
@@ -40,7 +40,7 @@ t.test('members publish their names, share one cluster id, and have distinct mem
       t.equal(clientUrls.length, 1);
     }
     const headers = await Promise.all(
-      memberNames.map(async (name) => (await cluster.server(name).status(caller())).header),
+      memberNames.map(async (name) => (await cluster.server(name).status(testCaller())).header),
     );
     t.equal(new Set(headers.map(({ clusterId }) => clusterId)).size, 1);
     t.equal(new Set(headers.map(({ memberId }) => memberId)).size, 3);
@@ -66,31 +66,31 @@ t.test("a wildcard listen address is advertised as the member's host", async (t)
 t.test('a new member joins as a learner and is promoted; then the old leader can be removed', async (t) => {
   const cluster = await startCluster(2);
   await cluster.run(async () => {
-    for (let i = 0; i < 100; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, 'x')), caller());
+    for (let i = 0; i < 100; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, 'x')), testCaller());
     const follower = cluster.follower();
     const { member, members } = await follower.memberAdd(
       { peerUrls: peerUrlsOf('d'), isLearner: true },
-      caller(),
+      testCaller(),
     );
     t.match(member, { name: '', isLearner: true });
     t.equal(members.length, 4);
     const duplicateMessage = 'etcdserver: Peer URLs already exists';
     t.equal(
-      await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, caller())),
+      await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, testCaller())),
       duplicateMessage,
     );
     t.equal(
-      await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: true }, caller())),
+      await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: true }, testCaller())),
       'etcdserver: too many learner members in cluster',
     );
     t.equal(
-      await rejectionMessage(follower.memberPromote(member.id, caller())),
+      await rejectionMessage(follower.memberPromote(member.id, testCaller())),
       'etcdserver: can only promote a learner member which is in sync with leader',
     );
     await cluster.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
     await cluster.waitUntil(
       async () =>
-        (await rejectionMessage(follower.memberPromote(member.id, caller()))) === 'it was not refused',
+        (await rejectionMessage(follower.memberPromote(member.id, testCaller()))) === 'it was not refused',
     );
     t.equal(await readValue(cluster.server('d'), 'k99'), 'x');
     t.equal(
@@ -99,17 +99,17 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     );
     await cluster.waitUntil(async () => (await listMembers(cluster)).some(({ name }) => name === 'd'));
     t.equal(
-      await rejectionMessage(follower.memberPromote(member.id, caller())),
+      await rejectionMessage(follower.memberPromote(member.id, testCaller())),
       'etcdserver: can only promote a learner member',
     );
 
     const oldLeader = cluster.leaderName() ?? '';
-    await cluster.server('d').memberRemove(await findMemberId(cluster, oldLeader), caller());
+    await cluster.server('d').memberRemove(await findMemberId(cluster, oldLeader), testCaller());
     cluster.crash(oldLeader);
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     t.equal((await listMembers(cluster)).length, 3);
     t.equal(
-      await rejectionMessage(cluster.server('d').txn(txnOf(put('after', '1')), caller())),
+      await rejectionMessage(cluster.server('d').txn(txnOf(put('after', '1')), testCaller())),
       'it was not refused',
     );
     cluster.crash('d');
@@ -124,33 +124,33 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
   await cluster.run(async () => {
     const server = cluster.follower();
     const unknownId = '1'.repeat(16);
-    t.equal(await rejectionMessage(server.memberRemove(unknownId, caller())), 'etcdserver: member not found');
+    t.equal(await rejectionMessage(server.memberRemove(unknownId, testCaller())), 'etcdserver: member not found');
     t.equal(
-      await rejectionMessage(server.memberPromote(unknownId, caller())),
+      await rejectionMessage(server.memberPromote(unknownId, testCaller())),
       'etcdserver: member not found',
     );
     t.equal(
-      await rejectionMessage(server.memberUpdate({ id: unknownId, peerUrls: peerUrlsOf('x') }, caller())),
+      await rejectionMessage(server.memberUpdate({ id: unknownId, peerUrls: peerUrlsOf('x') }, testCaller())),
       'etcdserver: member not found',
     );
     t.equal(
-      await rejectionMessage(server.memberAdd({ peerUrls: ['nonsense'], isLearner: false }, caller())),
+      await rejectionMessage(server.memberAdd({ peerUrls: ['nonsense'], isLearner: false }, testCaller())),
       'etcdserver: given member URLs are invalid',
     );
     // The voter d is added, but never started.
-    await server.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: false }, caller());
+    await server.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: false }, testCaller());
     t.equal(
-      await rejectionMessage(server.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: false }, caller())),
+      await rejectionMessage(server.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: false }, testCaller())),
       'etcdserver: unhealthy cluster',
     );
     const [firstName = '', secondName = ''] = memberNames.filter((name) => cluster.server(name) !== server);
-    await server.memberRemove(await findMemberId(cluster, firstName), caller());
+    await server.memberRemove(await findMemberId(cluster, firstName), testCaller());
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     t.equal(
-      await rejectionMessage(server.memberRemove(await findMemberId(cluster, secondName), caller())),
+      await rejectionMessage(server.memberRemove(await findMemberId(cluster, secondName), testCaller())),
       'etcdserver: re-configuration failed due to not enough started members',
     );
-    await server.memberRemove(await findMemberId(cluster, 'd'), caller());
+    await server.memberRemove(await findMemberId(cluster, 'd'), testCaller());
     t.equal((await listMembers(cluster)).length, 2);
   });
 });
@@ -165,14 +165,14 @@ t.test('while a member is down, no voter is added, and only that member can be r
     };
     cluster.crash(crashedName);
     const tryAddMember = (host: string, isLearner: boolean) =>
-      rejectionMessage(cluster.leader().memberAdd({ peerUrls: peerUrlsOf(host), isLearner }, caller()));
+      rejectionMessage(cluster.leader().memberAdd({ peerUrls: peerUrlsOf(host), isLearner }, testCaller()));
     // The leader notices an unresponsive member after two election timeouts.
     await cluster.wait(1_000);
     const unhealthyMessage = 'etcdserver: unhealthy cluster';
     t.equal(await tryAddMember('d', false), unhealthyMessage);
-    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.up, caller())), unhealthyMessage);
+    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.up, testCaller())), unhealthyMessage);
     t.equal(await tryAddMember('d', true), 'it was not refused');
-    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.down, caller())), 'it was not refused');
+    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.down, testCaller())), 'it was not refused');
     t.equal(await tryAddMember('e', false), 'it was not refused');
   });
 });
@@ -181,10 +181,10 @@ t.test('leadership is transferred to the named member', async (t) => {
   const cluster = await startCluster(4);
   await cluster.run(async () => {
     const transferee = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
-    await cluster.leader().moveLeader(await findMemberId(cluster, transferee), caller());
+    await cluster.leader().moveLeader(await findMemberId(cluster, transferee), testCaller());
     await cluster.waitUntil(() => cluster.leaderName() === transferee);
     t.equal(
-      await rejectionMessage(cluster.server(transferee).txn(txnOf(put('k', '1')), caller())),
+      await rejectionMessage(cluster.server(transferee).txn(txnOf(put('k', '1')), testCaller())),
       'it was not refused',
     );
   });
@@ -195,11 +195,11 @@ t.test('peer URLs can be updated, and replication resumes once they are correct 
   await cluster.run(async () => {
     const followerName = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
     const id = await findMemberId(cluster, followerName);
-    await cluster.leader().memberUpdate({ id, peerUrls: peerUrlsOf('elsewhere') }, caller());
+    await cluster.leader().memberUpdate({ id, peerUrls: peerUrlsOf('elsewhere') }, testCaller());
     const updatedMember = (await listMembers(cluster)).find((member) => member.id === id);
     t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [peerUrlsOf('elsewhere'), followerName]);
-    await cluster.leader().memberUpdate({ id, peerUrls: peerUrlsOf(followerName) }, caller());
-    await cluster.leader().txn(txnOf(put('k', '1')), caller());
+    await cluster.leader().memberUpdate({ id, peerUrls: peerUrlsOf(followerName) }, testCaller());
+    await cluster.leader().txn(txnOf(put('k', '1')), testCaller());
     t.equal(await readValue(cluster.server(followerName), 'k'), '1');
   });
 });

@@ -7,7 +7,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import type { EtcdServer, WatchSink } from '../../src/etcd-server.js';
 import { restoreSnapshot } from '../../src/server/bootstrap/restore-snapshot.js';
-import { bytes, caller, EtcdCluster, put, readValue, rejectionMessage, text, txnOf } from './etcd-cluster.js';
+import { bytes, testCaller, EtcdCluster, put, readValue, rejectionMessage, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
@@ -25,10 +25,10 @@ t.test('every member accepts writes, sees them at once, and serves linearizable 
   const cluster = await startCluster(1);
   await cluster.run(async () => {
     for (const name of memberNames) {
-      const { header, succeeded } = await cluster.server(name).txn(txnOf(put(name, 'x')), caller());
+      const { header, succeeded } = await cluster.server(name).txn(txnOf(put(name, 'x')), testCaller());
       t.equal(succeeded, true);
       const staleRead = { key: bytes(name), serializable: true };
-      const { kvs } = await cluster.server(name).range(staleRead, caller());
+      const { kvs } = await cluster.server(name).range(staleRead, testCaller());
       t.equal(kvs[0]?.modRevision, header.revision);
       for (const peerName of memberNames) t.equal(await readValue(cluster.server(peerName), name), 'x');
     }
@@ -42,40 +42,40 @@ t.test("invalid requests are refused with etcd's error messages", async (t) => {
     const server = cluster.follower();
     const errorOf = (work: Promise<unknown>) => rejectionMessage(work);
     t.equal(
-      await errorOf(server.txn(txnOf(put('k', 'x'.repeat(1_000))), caller())),
+      await errorOf(server.txn(txnOf(put('k', 'x'.repeat(1_000))), testCaller())),
       'etcdserver: request is too large',
     );
     t.equal(
-      await errorOf(server.txn(txnOf(put('k', '1'), put('k', '2')), caller())),
+      await errorOf(server.txn(txnOf(put('k', '1'), put('k', '2')), testCaller())),
       'etcdserver: duplicate key given in txn request',
     );
-    t.equal(await errorOf(server.txn(txnOf(put('', '1')), caller())), 'etcdserver: key is not provided');
+    t.equal(await errorOf(server.txn(txnOf(put('', '1')), testCaller())), 'etcdserver: key is not provided');
     t.equal(
-      await errorOf(server.range({ key: bytes('k'), revision: 99 }, caller())),
+      await errorOf(server.range({ key: bytes('k'), revision: 99 }, testCaller())),
       'etcdserver: mvcc: required revision is a future revision',
     );
     t.equal(
-      await errorOf(server.txn(txnOf(put('k', '1', 5n)), caller())),
+      await errorOf(server.txn(txnOf(put('k', '1', 5n)), testCaller())),
       'etcdserver: requested lease not found',
     );
-    t.match(await errorOf(server.txn(bytes('nonsense'), caller())), /^etcdserver: invalid request/);
-    for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
-    await server.compact({ revision: 3, physical: true }, caller());
+    t.match(await errorOf(server.txn(bytes('nonsense'), testCaller())), /^etcdserver: invalid request/);
+    for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), testCaller());
+    await server.compact({ revision: 3, physical: true }, testCaller());
     const compactedMessage = 'etcdserver: mvcc: required revision has been compacted';
-    t.equal(await errorOf(server.range({ key: bytes('k'), revision: 2 }, caller())), compactedMessage);
-    t.equal(await errorOf(server.compact({ revision: 3, physical: false }, caller())), compactedMessage);
+    t.equal(await errorOf(server.range({ key: bytes('k'), revision: 2 }, testCaller())), compactedMessage);
+    t.equal(await errorOf(server.compact({ revision: 3, physical: false }, testCaller())), compactedMessage);
     t.equal(
-      await errorOf(server.compact({ revision: 9, physical: false }, caller())),
+      await errorOf(server.compact({ revision: 9, physical: false }, testCaller())),
       'etcdserver: mvcc: required revision is a future revision',
     );
-    t.equal(await errorOf(server.leaseRevoke(77n, caller())), 'etcdserver: requested lease not found');
+    t.equal(await errorOf(server.leaseRevoke(77n, testCaller())), 'etcdserver: requested lease not found');
     t.equal(
-      await errorOf(server.leaseGrant({ id: 0n, ttl: 9_000_000_001 }, caller())),
+      await errorOf(server.leaseGrant({ id: 0n, ttl: 9_000_000_001 }, testCaller())),
       'etcdserver: too large lease TTL',
     );
-    t.equal(await errorOf(server.moveLeader('0'.repeat(16), caller())), 'etcdserver: not leader');
+    t.equal(await errorOf(server.moveLeader('0'.repeat(16), testCaller())), 'etcdserver: not leader');
     t.equal(
-      await errorOf(cluster.leader().moveLeader('1'.repeat(16), caller())),
+      await errorOf(cluster.leader().moveLeader('1'.repeat(16), testCaller())),
       'etcdserver: bad leader transferee',
     );
   });
@@ -84,10 +84,10 @@ t.test("invalid requests are refused with etcd's error messages", async (t) => {
 t.test('a read-only transaction adds no log entry, and sees the latest write', async (t) => {
   const cluster = await startCluster(3);
   await cluster.run(async () => {
-    await cluster.leader().txn(txnOf(put('k', '1')), caller());
+    await cluster.leader().txn(txnOf(put('k', '1')), testCaller());
     await cluster.waitUntil(hasConverged(cluster));
     const appliedIndex = cluster.members.get('a')?.state.appliedIndex;
-    const { responses } = await cluster.follower().txn(txnOf({ type: 'range', key: bytes('k') }), caller());
+    const { responses } = await cluster.follower().txn(txnOf({ type: 'range', key: bytes('k') }), testCaller());
     t.match(responses[0], { type: 'range', count: 1 });
     t.equal(cluster.members.get('a')?.state.appliedIndex, appliedIndex);
   });
@@ -98,10 +98,10 @@ t.test('a write with too large a response is executed, and the error says so', a
   await cluster.run(async () => {
     await cluster.startAll(memberNames);
     const value = 'v'.repeat(2 ** 20);
-    for (let i = 0; i < 9; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, value)), caller());
+    for (let i = 0; i < 9; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, value)), testCaller());
     const deleteAll = { type: 'deleteRange', key: bytes('k'), rangeEnd: bytes('l'), prevKv: true } as const;
     const expectedError = { code: 'answerTooLarge', mayHaveExecuted: true, retryable: false };
-    await t.rejects(cluster.follower().txn(txnOf(deleteAll), caller()), expectedError);
+    await t.rejects(cluster.follower().txn(txnOf(deleteAll), testCaller()), expectedError);
     t.equal(await readValue(cluster.leader(), 'k0'), undefined);
   });
 });
@@ -115,30 +115,30 @@ t.test('without a majority a write is refused, and certainly not executed', asyn
     // Later ones were certainly refused.
     await cluster.wait(1_000);
     t.equal(
-      await rejectionMessage(cluster.server(survivor).txn(txnOf(put('k', '1')), caller())),
+      await rejectionMessage(cluster.server(survivor).txn(txnOf(put('k', '1')), testCaller())),
       'etcdserver: no leader',
     );
     t.equal(
-      await rejectionMessage(cluster.server(survivor).range({ key: bytes('k') }, caller())),
+      await rejectionMessage(cluster.server(survivor).range({ key: bytes('k') }, testCaller())),
       'etcdserver: no leader',
     );
-    const { kvs } = await cluster.server(survivor).range({ key: bytes('k'), serializable: true }, caller());
+    const { kvs } = await cluster.server(survivor).range({ key: bytes('k'), serializable: true }, testCaller());
     t.strictSame(kvs, []);
-    t.match(await cluster.server(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
+    t.match(await cluster.server(survivor).status(testCaller()), { errors: ['etcdserver: no leader'] });
   });
 });
 
 t.test('when the leader crashes, writes wait for the election instead of failing', async (t) => {
   const cluster = await startCluster(5);
   await cluster.run(async () => {
-    await cluster.leader().txn(txnOf(put('k', '1')), caller());
+    await cluster.leader().txn(txnOf(put('k', '1')), testCaller());
     const oldLeader = cluster.leaderName() ?? '';
     cluster.crash(oldLeader);
     const survivor = cluster.server(memberNames.find((name) => name !== oldLeader) ?? '');
     let outcome = '';
     // The outcome of a write that was sent to the dead leader is unknown; a later write succeeds.
-    await rejectionMessage(survivor.txn(txnOf(put('k', '2')), caller()));
-    outcome = await rejectionMessage(survivor.txn(txnOf(put('k', '3')), caller()));
+    await rejectionMessage(survivor.txn(txnOf(put('k', '2')), testCaller()));
+    outcome = await rejectionMessage(survivor.txn(txnOf(put('k', '3')), testCaller()));
     t.equal(outcome, 'it was not refused');
     await cluster.start(oldLeader, memberNames);
     await cluster.waitUntil(async () => (await readValue(cluster.server(oldLeader), 'k')) === '3');
@@ -178,12 +178,12 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
   const cluster = await startCluster(6, { watchProgressNotifyIntervalMs: 1_000 });
   await cluster.run(async () => {
     const server: EtcdServer = cluster.follower();
-    for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
+    for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), testCaller());
     const historyWatch = createWatchRecorder();
-    server.watch({ key: bytes('k'), startRevision: 2, prevKv: true }, caller(), historyWatch.sink);
+    server.watch({ key: bytes('k'), startRevision: 2, prevKv: true }, testCaller(), historyWatch.sink);
     const idleWatch = createWatchRecorder();
-    server.watch({ key: bytes('none'), progressNotify: true }, caller(), idleWatch.sink);
-    await server.txn(txnOf(put('k', '4')), caller());
+    server.watch({ key: bytes('none'), progressNotify: true }, testCaller(), idleWatch.sink);
+    await server.txn(txnOf(put('k', '4')), testCaller());
     await cluster.waitUntil(() => historyWatch.events.length === 4);
     t.strictSame(
       historyWatch.events.map(({ kv }) => text(kv.value)),
@@ -194,9 +194,9 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
       ['', '1', '2', '3'],
     );
     await cluster.waitUntil(() => idleWatch.progressCount > 1);
-    await server.compact({ revision: 4, physical: false }, caller());
+    await server.compact({ revision: 4, physical: false }, testCaller());
     const compactedWatch = createWatchRecorder();
-    server.watch({ key: bytes('k'), startRevision: 2 }, caller(), compactedWatch.sink);
+    server.watch({ key: bytes('k'), startRevision: 2 }, testCaller(), compactedWatch.sink);
     await cluster.waitUntil(() => compactedWatch.cancelReason !== '');
     t.equal(compactedWatch.cancelReason, '4 etcdserver: mvcc: required revision has been compacted');
     const [name] = [...cluster.members].find(([, member]) => member.server === server) ?? [''];
@@ -222,7 +222,7 @@ t.test('watches move away from a partitioned member, and miss no events', async 
       void collectValues();
     }
     await cluster.wait(1_000);
-    await cluster.leader().txn(txnOf(put('k', 'before')), caller());
+    await cluster.leader().txn(txnOf(put('k', 'before')), testCaller());
     await cluster.wait(100);
     for (const peerName of majorityNames)
       for (const [from, to] of [
@@ -231,7 +231,7 @@ t.test('watches move away from a partitioned member, and miss no events', async 
       ] as const)
         cluster.simulation.network.setFaults(from, to, { blocked: true });
     await cluster.wait(1_000);
-    await cluster.server(majorityNames[0] ?? '').txn(txnOf(put('k', 'after')), caller());
+    await cluster.server(majorityNames[0] ?? '').txn(txnOf(put('k', 'after')), testCaller());
     await cluster.wait(3_000);
     for (const [name, values] of valuesByClient) t.strictSame(values, ['before', 'after'], name);
   });
@@ -243,32 +243,32 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
     const noSpaceMessage = 'etcdserver: mvcc: database space exceeded';
     let response = '';
     for (let i = 0; i < 100 && response !== noSpaceMessage; i += 1)
-      response = await rejectionMessage(cluster.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
+      response = await rejectionMessage(cluster.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), testCaller()));
     t.equal(response, noSpaceMessage);
     // The member id zero selects all members, and 'none' selects all alarm types.
     const { alarms } = await cluster
       .follower()
-      .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
+      .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, testCaller());
     t.match(alarms, [{ alarm: 'noSpace' }]);
     for (const name of memberNames) {
       t.equal(
-        await rejectionMessage(cluster.server(name).txn(txnOf(put('small', '1')), caller())),
+        await rejectionMessage(cluster.server(name).txn(txnOf(put('small', '1')), testCaller())),
         noSpaceMessage,
       );
       t.equal(
-        await rejectionMessage(cluster.server(name).leaseGrant({ id: 0n, ttl: 10 }, caller())),
+        await rejectionMessage(cluster.server(name).leaseGrant({ id: 0n, ttl: 10 }, testCaller())),
         noSpaceMessage,
       );
-      t.match((await cluster.server(name).status(caller())).errors[0], / alarm:NOSPACE /);
+      t.match((await cluster.server(name).status(testCaller())).errors[0], / alarm:NOSPACE /);
     }
-    const deletion = await cluster.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
+    const deletion = await cluster.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), testCaller());
     t.match(deletion.responses, [{ type: 'deleteRange', deleted: 1 }]);
-    await cluster.follower().compact({ revision: deletion.header.revision, physical: true }, caller());
+    await cluster.follower().compact({ revision: deletion.header.revision, physical: true }, testCaller());
     await cluster.wait(1_000);
-    for (const name of memberNames) await cluster.server(name).defragment(caller());
-    await cluster.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
+    for (const name of memberNames) await cluster.server(name).defragment(testCaller());
+    await cluster.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, testCaller());
     t.equal(
-      await rejectionMessage(cluster.leader().txn(txnOf(put('small', '1')), caller())),
+      await rejectionMessage(cluster.leader().txn(txnOf(put('small', '1')), testCaller())),
       'it was not refused',
     );
   });
@@ -278,24 +278,24 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
   const cluster = await startCluster(8, { snapshotEntries: 20, snapshotKeepEntries: 5 });
   await cluster.run(async () => {
     const server = cluster.leader();
-    const { id } = await server.leaseGrant({ id: 0n, ttl: 600 }, caller());
-    await server.txn(txnOf(put('leased', '1', id)), caller());
-    for (let i = 0; i < 60; i += 1) await server.txn(txnOf(put(`k${i % 7}`, `${i}`)), caller());
-    await server.auth.roleAdd('reader', caller());
-    const { members } = await server.memberList({ linearizable: true }, caller());
-    const statusBeforeCrash = await server.status(caller());
+    const { id } = await server.leaseGrant({ id: 0n, ttl: 600 }, testCaller());
+    await server.txn(txnOf(put('leased', '1', id)), testCaller());
+    for (let i = 0; i < 60; i += 1) await server.txn(txnOf(put(`k${i % 7}`, `${i}`)), testCaller());
+    await server.auth.roleAdd('reader', testCaller());
+    const { members } = await server.memberList({ linearizable: true }, testCaller());
+    const statusBeforeCrash = await server.status(testCaller());
     for (const name of memberNames) cluster.crash(name);
     await cluster.startAll(memberNames);
     await cluster.waitUntil(hasConverged(cluster));
     const restartedServer = cluster.follower();
     t.equal(await readValue(restartedServer, 'k3'), '59');
-    t.strictSame((await restartedServer.memberList({ linearizable: true }, caller())).members, members);
-    t.strictSame((await restartedServer.auth.roleList(caller())).roles, ['reader']);
-    t.equal((await restartedServer.status(caller())).header.revision, statusBeforeCrash.header.revision);
-    const timeToLive = await restartedServer.leaseTimeToLive({ id, keys: true }, caller());
+    t.strictSame((await restartedServer.memberList({ linearizable: true }, testCaller())).members, members);
+    t.strictSame((await restartedServer.auth.roleList(testCaller())).roles, ['reader']);
+    t.equal((await restartedServer.status(testCaller())).header.revision, statusBeforeCrash.header.revision);
+    const timeToLive = await restartedServer.leaseTimeToLive({ id, keys: true }, testCaller());
     t.strictSame(timeToLive.keys.map(text), ['leased']);
     t.ok(timeToLive.ttl > 590);
-    await restartedServer.leaseRevoke(id, caller());
+    await restartedServer.leaseRevoke(id, testCaller());
     t.equal(await readValue(restartedServer, 'leased'), undefined);
   });
 });
@@ -303,13 +303,13 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
 t.test('all members have the same hash, and a snapshot can be restored into a new cluster', async (t) => {
   const cluster = await startCluster(9);
   await cluster.run(async () => {
-    const { id } = await cluster.leader().leaseGrant({ id: 0n, ttl: 600 }, caller());
-    await cluster.leader().txn(txnOf(put('a', '1', id), put('b', '2')), caller());
-    await cluster.leader().auth.roleAdd('reader', caller());
+    const { id } = await cluster.leader().leaseGrant({ id: 0n, ttl: 600 }, testCaller());
+    await cluster.leader().txn(txnOf(put('a', '1', id), put('b', '2')), testCaller());
+    await cluster.leader().auth.roleAdd('reader', testCaller());
     await cluster.waitUntil(hasConverged(cluster));
-    const hashes = await Promise.all(memberNames.map((name) => cluster.server(name).hashKv(0, caller())));
+    const hashes = await Promise.all(memberNames.map((name) => cluster.server(name).hashKv(0, testCaller())));
     t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
-    const { chunks, header } = await cluster.follower().snapshot(caller());
+    const { chunks, header } = await cluster.follower().snapshot(testCaller());
     const snapshotChunks: Uint8Array[] = [];
     for await (const chunk of chunks) snapshotChunks.push(chunk);
     // The gateway appends a hash for etcdctl.
@@ -336,11 +336,11 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
       await restoredCluster.startAll(newMemberNames);
       const server = restoredCluster.follower();
       t.equal(await readValue(server, 'a'), '1');
-      t.strictSame((await server.leaseTimeToLive({ id, keys: true }, caller())).keys.map(text), ['a']);
-      t.strictSame((await server.auth.roleList(caller())).roles, ['reader']);
-      const { members } = await server.memberList({ linearizable: true }, caller());
+      t.strictSame((await server.leaseTimeToLive({ id, keys: true }, testCaller())).keys.map(text), ['a']);
+      t.strictSame((await server.auth.roleList(testCaller())).roles, ['reader']);
+      const { members } = await server.memberList({ linearizable: true }, testCaller());
       t.strictSame(members.map(({ name }) => name).sort(), newMemberNames);
-      const laterWrite = await server.txn(txnOf(put('c', '3')), caller());
+      const laterWrite = await server.txn(txnOf(put('c', '3')), testCaller());
       t.equal(laterWrite.header.revision, header.revision + 1);
       for (const name of newMemberNames) restoredCluster.crash(name);
       await restoredCluster.startAll(newMemberNames);
@@ -357,12 +357,12 @@ t.test('old history is compacted automatically, by age or number of revisions', 
     const slowTimings = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 1_000 };
     const cluster = await startCluster(10, { autoCompaction, ...slowTimings });
     await cluster.run(async () => {
-      for (let i = 0; i < 20; i += 1) await cluster.leader().txn(txnOf(put('k', `${i}`)), caller());
-      t.equal((await cluster.leader().status(caller())).compactRevision, 0);
+      for (let i = 0; i < 20; i += 1) await cluster.leader().txn(txnOf(put('k', `${i}`)), testCaller());
+      t.equal((await cluster.leader().status(testCaller())).compactRevision, 0);
       // In revision mode, compaction runs every five minutes. The 20 writes have taken the store to revision
       // 21.
       await cluster.wait(autoCompaction.mode === 'revision' ? 310_000 : 25_000);
-      const { compactRevision } = await cluster.follower().status(caller());
+      const { compactRevision } = await cluster.follower().status(testCaller());
       t.equal(compactRevision, autoCompaction.mode === 'revision' ? 16 : 21);
     }, 1_000_000);
   }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { prefixEnd } from '@kubelab/store';
 import { etcdMessages, etcdServices, grpcCodes, protobuf } from '@kubelab/store/etcd';
 import t from 'tap';
-import { bytes, caller, put, text, txnOf } from './etcd-cluster.js';
+import { bytes, testCaller, put, text, txnOf } from './etcd-cluster.js';
 import { type GrpcMember, startGrpcMember } from './grpc-member.js';
 
 const { electionMethods, leaseKeepAliveMethod, leaseMethods, lockMethods, observeMethod, watchMethod } =
@@ -102,7 +102,7 @@ t.test('watches continue when their client sends no further requests', async (t)
   t.match(await once(stream, 'data'), [{ created: true }]);
   for (const value of ['1', '2']) {
     const nextResponse = once(stream, 'data');
-    await member.server.txn(txnOf(put('watched', value)), caller());
+    await member.server.txn(txnOf(put('watched', value)), testCaller());
     const [{ events }] = await nextResponse;
     t.equal(text(events[0].kv.value), value);
   }
@@ -122,7 +122,7 @@ const encodeInt64Fields = (fields: Readonly<Record<number, bigint>>) => {
 };
 
 t.test('integers above 2^53 are handled, and unknown enum values are rejected', async (t) => {
-  await member.server.txn(txnOf(put('number', '1')), caller());
+  await member.server.txn(txnOf(put('number', '1')), testCaller());
   const { range } = etcdServices.kvMethods;
   const key = etcdMessages.rangeRequest.encode({ key: bytes('number') });
   const sendRawRange = (body: Buffer) =>
@@ -164,7 +164,7 @@ t.test('watches handle an int64 id and a negative start revision, and ignore unk
     { watchId: 5, created: true },
     { watchId: 5, canceled: true, compactRevision: 1, cancelReason: /has been compacted/ },
   ]);
-  await member.server.txn(txnOf(put('id', '1')), caller());
+  await member.server.txn(txnOf(put('id', '1')), testCaller());
   t.match(
     await takeResponses(1),
     [{ watchId: int64Max, events: { length: 1 } }],

@@ -8,13 +8,13 @@ import t from 'tap';
 import { backupMethods } from '../../src/backup/contract.js';
 import { MemberFolder } from '../../src/backup/member-folder.js';
 import { appendHash } from '../../src/bolt/with-hash.js';
-import { bytes, caller, EtcdCluster, put, readValue, tlsOf, txnOf } from './etcd-cluster.js';
+import { bytes, testCaller, EtcdCluster, put, readValue, tlsOf, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const members = Object.fromEntries(memberNames.map((host) => [host, { host, port: 2380 }]));
 
 const writeKey = (cluster: EtcdCluster, key: string) =>
-  cluster.leader().txn(txnOf(put(key, 'yes')), caller());
+  cluster.leader().txn(txnOf(put(key, 'yes')), testCaller());
 
 async function startWithData(cluster: EtcdCluster): Promise<void> {
   await cluster.startAll(memberNames);
@@ -38,7 +38,7 @@ function folderOf(cluster: EtcdCluster, name: string): MemberFolder {
 
 async function stageEverywhere(cluster: EtcdCluster, id: string): Promise<void> {
   for (const name of memberNames)
-    await folderOf(cluster, name).stage(id, appendHash((await cluster.leader().snapshot(caller())).chunks));
+    await folderOf(cluster, name).stage(id, appendHash((await cluster.leader().snapshot(testCaller())).chunks));
 }
 
 t.test('a snapshot that was corrupted in transit is refused before the old data is removed', async (t) => {
@@ -46,7 +46,7 @@ t.test('a snapshot that was corrupted in transit is refused before the old data 
   await cluster.run(async () => {
     await startWithData(cluster);
     async function* corruptedChunks() {
-      for await (const chunk of appendHash((await cluster.leader().snapshot(caller())).chunks))
+      for await (const chunk of appendHash((await cluster.leader().snapshot(testCaller())).chunks))
         yield chunk.fill(255, 0, 1);
     }
     await t.rejects(
@@ -84,7 +84,7 @@ t.test('two wiped members do not bootstrap a new cluster, whether the third is d
     await cluster.wait(3_000);
     await cluster.start('c', memberNames);
     await failedStarts;
-    const { kvs } = await cluster.server('c').range({ key: bytes('kept'), serializable: true }, caller());
+    const { kvs } = await cluster.server('c').range({ key: bytes('kept'), serializable: true }, testCaller());
     t.equal(kvs.length, 1, 'the survivor keeps its data');
   });
 });

@@ -3,7 +3,7 @@ import { noBytes, type RequestContext, type WireStream } from '@kubelab/wire';
 import t from 'tap';
 import { backupMethods } from '../../src/backup/contract.js';
 import { snapshotService } from '../../src/backup/snapshot-service.js';
-import { caller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
+import { testCaller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
 
 t.test("snapshot chunks are not overwritten while they wait in the stream's send queue", async (t) => {
   const cluster = new EtcdCluster(1);
@@ -11,13 +11,13 @@ t.test("snapshot chunks are not overwritten while they wait in the stream's send
   await cluster.run(async () => {
     await cluster.startAll(['a']);
     for (const letter of 'abcdefgh')
-      await cluster.leader().txn(txnOf(put(letter, letter.repeat(200_000))), caller());
+      await cluster.leader().txn(txnOf(put(letter, letter.repeat(200_000))), testCaller());
     const stream: Partial<WireStream> = {
       waitUntilWritable: async () => undefined,
       send: ({ payload }: { payload: Uint8Array }) => queuedChunks.push(payload) > 0,
     };
     const serveSnapshot = snapshotService(cluster.leader()).stream?.[backupMethods.snapshot];
-    const { identity: peer, signal } = caller();
+    const { identity: peer, signal } = testCaller();
     await serveSnapshot?.(stream as WireStream, { head: {}, payload: noBytes }, {
       peer,
       signal,

@@ -36,7 +36,7 @@ export function versionText({ minor, isStrict }: KubernetesVersion): string {
 }
 
 /** Returns why a cluster cannot go from one minor version to the other, or undefined if it can. */
-export function downgradeErrorText(minors: {
+export function downgradeErrorMessage(minors: {
   readonly stored: number;
   readonly wanted: number;
 }): string | undefined {

@@ -10,7 +10,7 @@ export type Row = readonly [part: object, ...wrong: string[]];
 /** A kind, its rows, and a function that creates a complete object from a row's fragment. */
 export type Table = readonly [kind: string, rows: readonly Row[], body: (fragment: object) => object];
 
-export const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
+export const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 
 /** Rows may contain only the start of a message, because explanations of name formats are long. */
 function matchesPrefixes(actualErrors: readonly string[], expectedPrefixes: readonly string[]): boolean {

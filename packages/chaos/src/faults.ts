@@ -109,6 +109,6 @@ function namedTargets(fault: Fault): readonly string[] {
 }
 
 /** Describes a fault's target in a few words. */
-export function targetText(fault: Fault): string {
+export function describeTarget(fault: Fault): string {
   return 'target' in fault ? fault.target : (faultTypeOf(fault.kind).scope?.text(fault) ?? '');
 }

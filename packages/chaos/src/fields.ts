@@ -76,7 +76,7 @@ export class FieldReader {
    */
   readFilter<F extends string>(
     field: F,
-    expectedText: string,
+    expectedDescription: string,
     pattern = /./,
   ): { readonly [name in F]?: string } {
     const value = this.readRaw(field);
@@ -84,7 +84,7 @@ export class FieldReader {
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
       throw new FaultError(this.pathOf(field), `must have at most ${faultLimits.textLengthMax} characters`);
     if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !pattern.test(value))
-      throw new FaultError(this.pathOf(field), `must be ${expectedText}, not ${formatValue(value)}`);
+      throw new FaultError(this.pathOf(field), `must be ${expectedDescription}, not ${formatValue(value)}`);
     const result: { [name in F]?: string } = {};
     result[field] = value;
     return result;
@@ -137,7 +137,7 @@ export class FieldReader {
   readNames(
     field: string,
     most: number,
-    expectedText = 'kinds of messages: [AppendEntries]',
+    expectedDescription = 'kinds of messages: [AppendEntries]',
   ): readonly string[] | undefined {
     const value = this.readRaw(field);
     if (value === undefined) return undefined;
@@ -145,7 +145,7 @@ export class FieldReader {
     const items: unknown[] = isValidList ? value : [];
     const validNames = items.filter((name) => typeof name === 'string' && name !== '').map(String);
     if (validNames.length > 0 && validNames.length === items.length) return validNames;
-    throw new FaultError(this.pathOf(field), `must be a list of 1 to ${most} ${expectedText}`);
+    throw new FaultError(this.pathOf(field), `must be a list of 1 to ${most} ${expectedDescription}`);
   }
 
   /** Reads a duration in either of two forms, for example `delayMs: 100` or `delay: 100ms`. */
@@ -164,12 +164,12 @@ export class FieldReader {
           ? parseDuration(text)
           : undefined;
     const givenField = numericValue === undefined ? field : msField;
-    const expectedText =
+    const expectedDescription =
       numericValue === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (numericValue !== undefined && text !== undefined))
       throw new FaultError(
         this.pathOf(givenField),
-        `must be ${expectedText}, not ${formatValue(numericValue ?? text)}`,
+        `must be ${expectedDescription}, not ${formatValue(numericValue ?? text)}`,
       );
     if (ms < min || ms > max)
       throw new FaultError(this.pathOf(givenField), `must be at least ${min} ms and at most ${max} ms`);

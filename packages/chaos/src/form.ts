@@ -21,7 +21,7 @@ export interface FaultForm {
   readonly title: string;
   readonly description: string;
   readonly fields: readonly FaultField[];
-  submitText(values: Readonly<Record<string, string>>): string;
+  submitButtonLabel(values: Readonly<Record<string, string>>): string;
 }
 
 const makeFieldBuilder =

@@ -1,4 +1,4 @@
-import { dateText, spanText } from './incident-text.js';
+import { dateText, formatTimeSpan } from './incident-text.js';
 import type { Freshness } from './incidents.js';
 
 /** Data up to this age counts as current. */
@@ -15,7 +15,7 @@ export function freshnessWarnings(freshness: Freshness | undefined): string[] {
   );
   if (ageMs > freshAgeMaxMs && !incomplete.some(({ reason }) => reason === 'disk-full')) {
     warnings.unshift(
-      `This data is ${spanText(ageMs)} old: history-0 is still processing the events since ${dateText(asOfMs)}.`,
+      `This data is ${formatTimeSpan(ageMs)} old: history-0 is still processing the events since ${dateText(asOfMs)}.`,
     );
   }
   return warnings;

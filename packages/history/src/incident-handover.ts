@@ -74,7 +74,7 @@ export function formatSeconds(ms: number): string {
 }
 
 /** Returns a line with the incident's outcome and the command that shows its details. */
-export function referenceText(incident: Incident): string {
+export function incidentReferenceLine(incident: Incident): string {
   const outcome = incident.recoveredMs === undefined ? incident.title : outcomeText(incident);
   return `incident ${incident.id}: ${outcome}; 'kubelab incidents ${incident.id}' shows each step`;
 }

@@ -1,7 +1,7 @@
 // Writes the summary of an incident report from the incident's impact (`effect`) and its steps (timeline
 // entries).
 
-import { missingStepsTexts, outcomeText, spanText } from './incident-text.js';
+import { missingStepsTexts, outcomeText, formatTimeSpan } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import { timelineRows, totalTimerWaitMs } from './timeline.js';
 
@@ -60,7 +60,7 @@ function recoveryTexts(incident: Incident): string[] {
       ? 0
       : totalTimerWaitMs(timelineRows(incident, { all: true }), recoveredMs, startMs);
   const outcome = outcomeText(incident).replace(/^./, (letter) => letter.toUpperCase());
-  const timerTexts = timerWaitMs < 1 ? [] : [`Timers account for ${spanText(timerWaitMs)}.`];
+  const timerTexts = timerWaitMs < 1 ? [] : [`Timers account for ${formatTimeSpan(timerWaitMs)}.`];
   const openProblems = open.filter((text) => text !== title);
   return [
     [`${outcome}.`, ...timerTexts, ...notes].join(' '),

@@ -10,7 +10,7 @@ import { classifyWait, podOf, type Wait } from './timeline.js';
 const zeroPad = (value: number, digits = 2) => String(value).padStart(digits, '0');
 
 /** Returns `12 ms`, `4.2 s`, `3 min 20 s` or `2 h 5 min`. */
-export function spanText(ms: number): string {
+export function formatTimeSpan(ms: number): string {
   if (Math.round(ms) < 1_000) return `${Math.round(ms)} ms`;
   // From 59,950 ms on, the seconds would round to "60.0 s".
   if (ms < 59_950) return `${(ms / 1_000).toFixed(1)} s`;
@@ -53,7 +53,7 @@ export function pluralize(count: number, noun: string): string {
 
 /** Returns the time from the failure until the recovery, or undefined if it has not recovered. */
 export function recoveryText({ startMs, recoveredMs }: IncidentSummary): string | undefined {
-  return recoveredMs === undefined ? undefined : spanText(recoveredMs - startMs);
+  return recoveredMs === undefined ? undefined : formatTimeSpan(recoveredMs - startMs);
 }
 
 /** Returns the Services whose outage has ended without an observed success. */
@@ -81,7 +81,7 @@ export function overlapText(
   { startMs }: Incident,
   otherIncident: NonNullable<Incident['overlapping']>[number],
 ): string {
-  const timeText = `${spanText(Math.abs(otherIncident.fromMs - startMs))} ${otherIncident.fromMs < startMs ? 'earlier' : 'later'}`;
+  const timeText = `${formatTimeSpan(Math.abs(otherIncident.fromMs - startMs))} ${otherIncident.fromMs < startMs ? 'earlier' : 'later'}`;
   return `Incident ${otherIncident.id} began ${timeText}, and overlaps this one: ${otherIncident.title}.`;
 }
 
@@ -100,7 +100,7 @@ export function outcomeText(incident: IncidentSummary): string {
   if (state === 'ongoing') return 'not recovered yet';
   return repairedMs === undefined
     ? 'no failover was recorded'
-    : `resolved after ${spanText(repairedMs - startMs)}`;
+    : `resolved after ${formatTimeSpan(repairedMs - startMs)}`;
 }
 
 /** Returns ` (inferred)` or ` (inferred: RULE)`, and nothing for a recorded cause. */
@@ -113,7 +113,7 @@ export function inferenceText({ inferred, rule }: IncidentStep['causes'][number]
  * Describes a wait that a timeout setting caused. The text goes before the setting's name: `Waited 5.0 s:`.
  */
 export function waitText(wait: Wait): string {
-  const duration = spanText(wait.toMs - wait.fromMs);
+  const duration = formatTimeSpan(wait.toMs - wait.fromMs);
   // The keys compare the wait with the timeout's value: it `fits`, or is `shorter` or `longer`. `switch`
   // means that the setting is not a duration.
   const textByWaitKind = {

@@ -1,6 +1,6 @@
 import { element, type Markup } from './incident-markup.js';
 import { type SummarySection, summaryOf } from './incident-summary.js';
-import { dateText, overlapText, pluralize, recoveryLabel, recoveryText, spanText } from './incident-text.js';
+import { dateText, overlapText, pluralize, recoveryLabel, recoveryText, formatTimeSpan } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import { type TimelineRow, totalTimerWaitMs } from './timeline.js';
 import { axisMarkup } from './timeline-axis.js';
@@ -82,7 +82,7 @@ function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
       ? undefined
       : renderFact(`${recoveryLabel(incident)} after`, recoveryTime, 'good'),
     state === 'ongoing' && recoveryTime === undefined ? renderFact('Recovered', 'not yet', 'bad') : undefined,
-    timerWaitMs < 1 ? undefined : renderFact('Spent waiting for timers', spanText(timerWaitMs), 'wait'),
+    timerWaitMs < 1 ? undefined : renderFact('Spent waiting for timers', formatTimeSpan(timerWaitMs), 'wait'),
     renderFact(`Steps of ${pluralize(componentCount, 'component')}`, String(steps.length)),
     renderFact(
       'Still open',

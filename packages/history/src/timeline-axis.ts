@@ -1,6 +1,6 @@
 import type { Effect, Interval, StateInterval } from './availability.js';
 import { classNames, element, type Markup } from './incident-markup.js';
-import { offsetText, pluralize, recoveryLabel, settingText, spanText, waitText } from './incident-text.js';
+import { offsetText, pluralize, recoveryLabel, settingText, formatTimeSpan, waitText } from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { classifyWait, componentKindOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
 import { type TimeScale, timeScale } from './timeline-scale.js';
@@ -196,7 +196,7 @@ function renderBand(
   const startsBeforeEnd = (a: Interval, b: Interval) => b.toMs === undefined || a.fromMs < b.toMs;
   const shapes = segments.map(({ interval, label, tone }, index) => {
     const text =
-      interval.toMs === undefined ? label : `${label} for ${spanText(interval.toMs - interval.fromMs)}`;
+      interval.toMs === undefined ? label : `${label} for ${formatTimeSpan(interval.toMs - interval.fromMs)}`;
     const isCovered = segments
       .slice(index + 1)
       .some(
@@ -247,7 +247,7 @@ function waitBars(rows: readonly TimelineRow[], scale: TimeScale, links: Timelin
         return [];
       drawnWaits.push(wait);
       const [from, to] = [scale.positionOf(wait.fromMs), scale.positionOf(wait.toMs)];
-      const duration = spanText(wait.toMs - wait.fromMs);
+      const duration = formatTimeSpan(wait.toMs - wait.fromMs);
       const isNarrow = to - from < barWidthMin.duration;
       const attributes = {
         class: classNames('story-bar', {
@@ -293,7 +293,7 @@ function renderBackground(incident: Incident, scale: TimeScale): Markup {
       element('div', {
         class: 'story-cut',
         style: rangeStyle(from, to),
-        title: `${spanText(ms)}, drawn shorter`,
+        title: `${formatTimeSpan(ms)}, drawn shorter`,
       }),
     ),
     ...scale.ticks.map(({ at, text }) =>

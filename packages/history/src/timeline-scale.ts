@@ -1,4 +1,4 @@
-import { spanText } from './incident-text.js';
+import { formatTimeSpan } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import type { Wait } from './timeline.js';
 
@@ -74,7 +74,7 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   for (const ms of [...regularTickOffsets, ...cutPauses.map(({ toMs }) => toMs - startMs)]) {
     const tick = {
       at: positionOf(startMs + ms),
-      text: ms === 0 ? '0' : spanText(ms).replace(/\.0| 0 \w+$/, ''),
+      text: ms === 0 ? '0' : formatTimeSpan(ms).replace(/\.0| 0 \w+$/, ''),
     };
     if (tick.at - (ticks.at(-1)?.at ?? -1) >= tickDistanceMin) ticks.push(tick);
   }

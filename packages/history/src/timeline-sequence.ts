@@ -6,7 +6,7 @@ import {
   recoveryLabel,
   recoveryText,
   settingText,
-  spanText,
+  formatTimeSpan,
   waitText,
 } from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
@@ -57,7 +57,7 @@ export function sequenceMarkup(
         ? renderDivider('story-recovery', recoveryCaption, strokesBelow)
         : undefined,
       pauseMs >= pauseDividerMinMs
-        ? renderDivider('story-pause', `${spanText(pauseMs)} later`, strokesBelow)
+        ? renderDivider('story-pause', `${formatTimeSpan(pauseMs)} later`, strokesBelow)
         : undefined,
     ];
   });

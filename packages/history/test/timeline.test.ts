@@ -3,7 +3,7 @@
 
 import t from 'tap';
 import { renderIncidentHtml } from '../src/incident-file.js';
-import { offsetText, spanText, waitText } from '../src/incident-text.js';
+import { offsetText, formatTimeSpan, waitText } from '../src/incident-text.js';
 import { isTimerWait, timelineRows, totalTimerWaitMs } from '../src/timeline.js';
 import { layOutLanes } from '../src/timeline-lanes.js';
 import { timeScale } from '../src/timeline-scale.js';
@@ -13,7 +13,7 @@ t.test('offsets and durations are formatted from milliseconds up to hours', asyn
   const expectedOffsets = ['+0.012 s', '+59.999 s', '+1:00.000', '+1:02:03.120', '-0.003 s'];
   t.strictSame([12.4, 59_999, 59_999.7, 3_723_120, -3].map(offsetText), expectedOffsets);
   const expectedDurations = ['12 ms', '1.0 s', '1 min 0 s', '2 min 0 s', '2 h 5 min'];
-  t.strictSame([12.4, 999.6, 59_990, 119_700, 7_500_000].map(spanText), expectedDurations);
+  t.strictSame([12.4, 999.6, 59_990, 119_700, 7_500_000].map(formatTimeSpan), expectedDurations);
 });
 
 t.test('a small incident shows every step, and steps that repeat for many pods are collapsed', async (t) => {

@@ -21,7 +21,7 @@ import {
   type ParsedFaultSpec,
   parseFaultSpec,
   podKey,
-  targetText,
+  describeTarget,
 } from '@kubelab/chaos';
 import {
   type Client,
@@ -231,7 +231,7 @@ export class FaultController {
       return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
     }
     const { record, phase, message } = status;
-    const target = targetText(faultSpec.fault);
+    const target = describeTarget(faultSpec.fault);
     await this.#writeStatus(object, {
       phase,
       message,

@@ -1,4 +1,4 @@
-import { findLatestIncident, formatSeconds, referenceText } from '@kubelab/history/incident-handover';
+import { findLatestIncident, formatSeconds, incidentReferenceLine } from '@kubelab/history/incident-handover';
 import { connectStore } from '@kubelab/store';
 import { type ComponentSpec, components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus, SupervisorClient } from '@kubelab/supervisor/control';
@@ -111,7 +111,7 @@ async function findKillIncident(
     (history) => findLatestIncident(withShortDeadline(history), `component/${name}`),
     historyTimeout,
   ).catch(ignoreNoHistory);
-  return incident && referenceText(incident);
+  return incident && incidentReferenceLine(incident);
 }
 
 /** Ignores an unreachable history-0. The report then uses the supervisor's status, and says so. */

@@ -4,10 +4,10 @@ import {
   findHandover,
   formatSeconds,
   type QueryHistory,
-  referenceText,
+  incidentReferenceLine,
   takeoverText,
 } from '@kubelab/history/incident-handover';
-import { dateText, spanText } from '@kubelab/history/incident-text';
+import { dateText, formatTimeSpan } from '@kubelab/history/incident-text';
 import type { Incident, IncidentList, IncidentStep } from '@kubelab/history/incidents';
 import { componentOf } from '@kubelab/history/timeline';
 import { restartText } from './recovery.js';
@@ -69,14 +69,14 @@ function buildKillReport(incident: Incident, kill: IncidentStep): KillReport {
     longestSilenceMs: null,
     text: [
       `kill${victims} (a command, ${dateText(kill.timeMs)})`,
-      ...(leaderlessMs === null ? [] : [`without a leader for ${spanText(leaderlessMs)}`]),
+      ...(leaderlessMs === null ? [] : [`without a leader for ${formatTimeSpan(leaderlessMs)}`]),
       ...takeovers.map((step) => takeoverText(step, kill.timeMs)),
       ...handovers.flatMap(({ exitedInstance, readyStep }) =>
         readyStep ? [restartText(exitedInstance, formatSeconds(readyStep.timeMs - kill.timeMs))] : [],
       ),
       ...incident.open.map((text) => `still open: ${text}`),
       "writes, watches and requests are only measured for faults from 'kubelab chaos inject'",
-      referenceText(incident),
+      incidentReferenceLine(incident),
     ],
   };
 }

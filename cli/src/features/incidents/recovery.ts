@@ -4,7 +4,7 @@ import {
   findLatestIncident,
   formatSeconds,
   type QueryHistory,
-  referenceText,
+  incidentReferenceLine,
   takeoverText,
 } from '@kubelab/history/incident-handover';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
@@ -60,7 +60,7 @@ export function createIncidentReader(
     return {
       takeoverLine: takeoverStep && takeoverText(takeoverStep, fromMs),
       restartLine: readyStep && restartText(victim, formatSeconds(readyStep.timeMs - fromMs)),
-      sourceLine: referenceText(incident),
+      sourceLine: incidentReferenceLine(incident),
     };
   };
 }

@@ -39,12 +39,12 @@ export async function explainNoLines(
   }
   const isUnknown = [pod, owner, node, container].some((name) => name !== undefined);
   return {
-    message: `no lines${sourcesText(sourceFilter)} are stored${await suggestSources(queryLogs, sourceFilter)}`,
+    message: `no lines${describeSourceFilter(sourceFilter)} are stored${await suggestSources(queryLogs, sourceFilter)}`,
     isUnknownSource: isUnknown,
   };
 }
 
-function sourcesText({ pod, owner, node, container, selector, namespace }: LogFilter): string {
+function describeSourceFilter({ pod, owner, node, container, selector, namespace }: LogFilter): string {
   const parts = [
     container && `of container ${container}`,
     pod && `of pod/${pod}`,

@@ -1,5 +1,5 @@
 import {
-  downgradeErrorText,
+  downgradeErrorMessage,
   minorOf,
   newestVersion,
   parseVersion,
@@ -36,7 +36,7 @@ export function chooseVersion(
   if (previousOptions === undefined) return requestedVersion ?? newestVersion;
   if (requestedVersion === undefined) return previousOptions.kubernetesVersion;
   const storedMinor = minorOf(previousOptions);
-  const reason = downgradeErrorText({ stored: storedMinor, wanted: requestedVersion.minor });
+  const reason = downgradeErrorMessage({ stored: storedMinor, wanted: requestedVersion.minor });
   if (reason !== undefined) throw new UsageError(`${reason}. ${remedy}`);
   if (requestedVersion.minor > storedMinor)
     printNote(`note: upgrading Kubernetes from 1.${storedMinor} to 1.${requestedVersion.minor}`);

@@ -100,8 +100,8 @@ export const containsCost: CostRule = {
   }),
 };
 
-const matchCost = (text: number, pattern: number) =>
-  readCost(text + 1) * Math.ceil(pattern * costPerPatternCharacter);
+const matchCost = (textSize: number, pattern: number) =>
+  readCost(textSize + 1) * Math.ceil(pattern * costPerPatternCharacter);
 
 /**
  * The rule for regex matching. Normally the second argument is the pattern. A function with a built-in
@@ -113,9 +113,9 @@ export function patternCost(patternSize?: (args: readonly Value[]) => number): C
     actual: (args) =>
       matchCost(valueSizeAt(args, patternSize ? 1 : 0), patternSize?.(args) ?? valueSizeAt(args, 1)),
     estimate: (args) => {
-      const text = scaleRange(sum(sizeAt(args, patternSize ? 1 : 0), exactRange(1)), costPerCharacter);
+      const textSize = scaleRange(sum(sizeAt(args, patternSize ? 1 : 0), exactRange(1)), costPerCharacter);
       const pattern = patternSize === undefined ? sizeAt(args, 1) : exactRange(60);
-      return { cost: product(text, scaleRange(pattern, costPerPatternCharacter)) };
+      return { cost: product(textSize, scaleRange(pattern, costPerPatternCharacter)) };
     },
   };
 }
@@ -220,25 +220,25 @@ export const splitCost: CostRule = {
 export const replaceCost: CostRule = {
   actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * costPerCharacter),
   estimate: (args) => {
-    const [text, searchSize, replacementSize] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
+    const [textSize, searchSize, replacementSize] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
     // `count` is the number of replacements, and `kept` is the number of original characters that remain.
     const max =
       searchSize.min === 0
-        ? { count: saturate(text.max + 1), kept: text.max }
+        ? { count: saturate(textSize.max + 1), kept: textSize.max }
         : replacementSize.max <= searchSize.min
-          ? { count: 0, kept: text.max }
-          : { count: Math.ceil(text.max / searchSize.min), kept: 0 };
+          ? { count: 0, kept: textSize.max }
+          : { count: Math.ceil(textSize.max / searchSize.min), kept: 0 };
     const min =
       searchSize.max === 0
-        ? { count: text.min + 1, kept: text.min }
+        ? { count: textSize.min + 1, kept: textSize.min }
         : searchSize.max <= replacementSize.min
-          ? { count: 0, kept: text.min }
-          : { count: Math.ceil(text.min / searchSize.max), kept: 0 };
+          ? { count: 0, kept: textSize.min }
+          : { count: Math.ceil(textSize.min / searchSize.max), kept: 0 };
     const size = {
       min: saturate(min.count * replacementSize.min + min.kept),
       max: saturate(max.count * replacementSize.max + max.kept),
     };
-    return { cost: scaleRange(text, 2 * costPerCharacter), size };
+    return { cost: scaleRange(textSize, 2 * costPerCharacter), size };
   },
 };
 

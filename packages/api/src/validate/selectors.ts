@@ -11,7 +11,7 @@ import type { FieldCursor } from './cursor.js';
 import { dnsSubdomain, type Format, labelValue, qualifiedName } from './formats.js';
 import { checkLabels } from './metadata.js';
 
-export const invalidOperatorText = 'not a valid selector operator';
+export const invalidOperatorMessage = 'not a valid selector operator';
 
 /** Returns whether the selector is valid. */
 export function checkSelector(selector: FieldCursor<LabelSelector>): boolean {
@@ -33,7 +33,7 @@ export function checkOperator(requirement: FieldCursor<LabelSelectorRequirement>
     requirement
       .ifSet('values')
       ?.forbidden("may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
-  else requirement.at('operator').invalid(invalidOperatorText);
+  else requirement.at('operator').invalid(invalidOperatorMessage);
 }
 
 export function checkNodeSelector(selector: FieldCursor<NodeSelector>): void {
@@ -52,7 +52,7 @@ export function checkNodeTerm(term: FieldCursor<NodeSelectorTerm>, valueFormat: 
   }
   for (const requirement of term.itemsAt('matchFields')) {
     const [operator, values] = [requirement.at('operator'), requirement.at('values')];
-    if (!['In', 'NotIn'].includes(operator.text)) operator.invalid(invalidOperatorText);
+    if (!['In', 'NotIn'].includes(operator.text)) operator.invalid(invalidOperatorMessage);
     else if (values.length !== 1)
       values.required("must be only one value when `operator` is 'In' or 'NotIn' for node field selector");
     if (requirement.fields.key !== 'metadata.name')

@@ -63,7 +63,7 @@ export function claimState(chain: ClaimChain, node: string): { text: string; isA
   const otherNodeAttachment = attachments.find(({ spec }) => spec.nodeName !== node);
   const { attached, attachError, detachError } = (attachment ?? otherNodeAttachment)?.status ?? {};
   const attachedNode = (attachment ?? otherNodeAttachment)?.spec.nodeName;
-  if (attachedNode === undefined) return { text: unattachedText(volume), isAwaited: false };
+  if (attachedNode === undefined) return { text: describeUnattachedVolume(volume), isAwaited: false };
   if ((attachment ?? otherNodeAttachment)?.metadata.deletionTimestamp !== undefined)
     return waitingState(
       `being detached from ${attachedNode}${detachError ? `: ${detachError.message}` : ''}`,
@@ -79,7 +79,7 @@ export function claimState(chain: ClaimChain, node: string): { text: string; isA
   );
 }
 
-function unattachedText({ spec }: PersistentVolume): string {
+function describeUnattachedVolume({ spec }: PersistentVolume): string {
   if (spec?.csi !== undefined) return 'not attached to any node';
   const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   const hosts = terms

@@ -28,7 +28,7 @@ export const secretWarner: Warner<Secret> = {
   *warnings({ fields: { type, data } }) {
     if (type !== 'kubernetes.io/tls') return;
     const pemTypesIn = (key: string) => parsePemBlocks(data?.[key] ?? '').map((block) => block.type);
-    const problem = missingCertificateText(pemTypesIn('tls.crt')) ?? missingKeyText(pemTypesIn('tls.key'));
+    const problem = missingCertificateWarning(pemTypesIn('tls.crt')) ?? missingKeyWarning(pemTypesIn('tls.key'));
     if (problem !== undefined) yield `tls: ${problem}`;
   },
 };
@@ -37,7 +37,7 @@ const isPrivateKey = (type: string) => type.endsWith('PRIVATE KEY');
 const skippedBlocksText = (blockTypes: readonly string[]) =>
   `after skipping PEM blocks of the following types: [${blockTypes.join(' ')}]`;
 
-function missingCertificateText(blockTypes: readonly string[]): string | undefined {
+function missingCertificateWarning(blockTypes: readonly string[]): string | undefined {
   if (blockTypes.includes('CERTIFICATE')) return undefined;
   if (blockTypes.length === 0) return 'failed to find any PEM data in certificate input';
   return blockTypes.length === 1 && blockTypes.some(isPrivateKey)
@@ -45,7 +45,7 @@ function missingCertificateText(blockTypes: readonly string[]): string | undefin
     : `failed to find "CERTIFICATE" PEM block in certificate input ${skippedBlocksText(blockTypes)}`;
 }
 
-function missingKeyText(blockTypes: readonly string[]): string | undefined {
+function missingKeyWarning(blockTypes: readonly string[]): string | undefined {
   if (blockTypes.some(isPrivateKey)) return undefined;
   if (blockTypes.length === 0) return 'failed to find any PEM data in key input';
   return blockTypes.join() === 'CERTIFICATE'

@@ -19,16 +19,16 @@ const obsoleteAnnotations = Object.entries({
   'security.alpha.kubernetes.io/sysctls': 'v1.11+; use the "sysctls" field',
   'security.alpha.kubernetes.io/unsafe-sysctls': 'v1.11+; use the "sysctls" field',
 });
-const nullSelectorText = 'labelSelector: a null labelSelector results in matching no pod';
-const seccompText = 'non-functional in v1.27+; use the "seccompProfile" field instead';
+const nullSelectorWarning = 'labelSelector: a null labelSelector results in matching no pod';
+const seccompWarning = 'non-functional in v1.27+; use the "seccompProfile" field instead';
 
 /** Yields the API warnings (`Warning` response headers) for a pod or pod template. */
 export function* podWarnings(pod: FieldCursor<PodTemplateSpec>): Iterable<string> {
   const [spec, annotations] = [pod.at('spec'), pod.at('metadata').at('annotations')];
   const { nodeSelector, affinity, topologySpreadConstraints, hostAliases, imagePullSecrets } = spec.fields;
   if (nodeSelector || affinity || topologySpreadConstraints) yield* placementWarnings(spec);
-  for (const [key, text] of annotations.value === undefined ? [] : obsoleteAnnotations)
-    if (annotations.ifSet(key)) yield `${annotations.at(key).path}: non-functional in ${text} instead`;
+  for (const [key, versionAndAdvice] of annotations.value === undefined ? [] : obsoleteAnnotations)
+    if (annotations.ifSet(key)) yield `${annotations.at(key).path}: non-functional in ${versionAndAdvice} instead`;
   for (const volume of spec.itemsAt('volumes')) {
     yield* deprecatedSourceWarnings(volume);
     if (volume.fields.ephemeral)
@@ -38,7 +38,7 @@ export function* podWarnings(pod: FieldCursor<PodTemplateSpec>): Iterable<string
   if (hostAliases || imagePullSecrets) yield* duplicateWarnings(spec);
   if (spec.fields.overhead) yield* fractionalByteWarnings(spec.at('overhead'));
   if (annotations.ifSet(podSeccompKey) && !spec.fields.securityContext?.seccompProfile)
-    yield `${annotations.at(podSeccompKey).path}: ${seccompText}`;
+    yield `${annotations.at(podSeccompKey).path}: ${seccompWarning}`;
   const containers = allContainers(spec);
   for (const container of containers) {
     if (annotations.value !== undefined) yield* profileWarnings(pod, container.fields);
@@ -64,7 +64,7 @@ function* placementWarnings(spec: FieldCursor<PodSpec>): Iterable<string> {
   for (const term of affinity.itemsAt(preferredTermsField)) yield* nodeTermWarnings(term.at('preference'));
   for (const constraint of spec.itemsAt('topologySpreadConstraints')) {
     yield* deprecatedLabelWarnings(constraint.at('topologyKey'));
-    if (!constraint.fields.labelSelector) yield `${constraint.path}.${nullSelectorText}`;
+    if (!constraint.fields.labelSelector) yield `${constraint.path}.${nullSelectorWarning}`;
   }
 }
 
@@ -75,7 +75,7 @@ function podAffinityWarnings(affinity: FieldCursor<Affinity>): string[] {
       ...rules.itemsAt(preferredTermsField).map((term) => term.at('podAffinityTerm')),
     ])
     .filter(({ fields }) => fields.labelSelector === undefined)
-    .map(({ path }) => `${path}.${nullSelectorText}`);
+    .map(({ path }) => `${path}.${nullSelectorWarning}`);
 }
 
 function* duplicateWarnings(spec: FieldCursor<PodSpec>): Iterable<string> {
@@ -98,7 +98,7 @@ function* profileWarnings(
     annotations.ifSet(appArmorPrefix + name),
   ];
   if (seccompAnnotation && !securityContext?.seccompProfile)
-    yield `${seccompAnnotation.path}: ${seccompText}`;
+    yield `${seccompAnnotation.path}: ${seccompWarning}`;
   // The apiserver copies a new pod's AppArmor annotation to the container's appArmorProfile, so that field is
   // checked only in templates. A Pod has an empty field path, and a template does not.
   const profile =

@@ -90,7 +90,7 @@ t.test('validation of maxSurge and maxUnavailable', async (t) => {
     deploymentErrors({ strategy: { type: 'RollingUpdate', rollingUpdate } }).map((text) =>
       text.replace('spec.strategy.rollingUpdate.', '').replace(/ \(e\.g\..*/, ''),
     );
-  const percentText = "a valid percent string must be a numeric string followed by an ending '%'";
+  const invalidPercentMessage = "a valid percent string must be a numeric string followed by an ending '%'";
   t.strictSame(rollingUpdateErrors({ maxSurge: 0, maxUnavailable: '0%' }), [
     'maxUnavailable: Invalid value: "0%": may not be 0 when `maxSurge` is 0',
   ]);
@@ -99,7 +99,7 @@ t.test('validation of maxSurge and maxUnavailable', async (t) => {
   ]);
   t.strictSame(rollingUpdateErrors({ maxSurge: '10', maxUnavailable: -1 }), [
     'maxUnavailable: Invalid value: -1: must be greater than or equal to 0',
-    `maxSurge: Invalid value: "10": ${percentText}`,
+    `maxSurge: Invalid value: "10": ${invalidPercentMessage}`,
   ]);
   t.strictSame(deploymentErrors({ strategy: { type: 'Recreate', rollingUpdate: { maxSurge: 1 } } }), [
     "spec.strategy.rollingUpdate: Forbidden: may not be specified when strategy `type` is 'Recreate'",

@@ -2,11 +2,11 @@
 // each expected error. A row without errors must be valid.
 
 import { podWith } from '../support.js';
-import { ipText as ip, type Row, testTables } from '../table-support.js';
+import { invalidIpMessage as ip, type Row, testTables } from '../table-support.js';
 
-const rangeText = (min: number, max: number) => `must be between ${min} and ${max}, inclusive`;
-const idRangeText = rangeText(0, 2_147_483_647);
-const modeRangeText = 'must be a number between 0 and 0777 (octal), both inclusive';
+const rangeMessage = (min: number, max: number) => `must be between ${min} and ${max}, inclusive`;
+const idRangeMessage = rangeMessage(0, 2_147_483_647);
+const modeRangeMessage = 'must be a number between 0 and 0777 (octal), both inclusive';
 const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';
 const withNodeAffinity = (...matchExpressions: object[]) => ({
@@ -147,9 +147,9 @@ const podSpecRows: readonly Row[] = [
   ],
   [
     { securityContext: { runAsUser: -1, fsGroup: 2 ** 31, supplementalGroups: [-2] } },
-    `spec.securityContext.fsGroup: Invalid value: 2147483648: ${idRangeText}`,
-    `spec.securityContext.runAsUser: Invalid value: -1: ${idRangeText}`,
-    `spec.securityContext.supplementalGroups[0]: Invalid value: -2: ${idRangeText}`,
+    `spec.securityContext.fsGroup: Invalid value: 2147483648: ${idRangeMessage}`,
+    `spec.securityContext.runAsUser: Invalid value: -1: ${idRangeMessage}`,
+    `spec.securityContext.supplementalGroups[0]: Invalid value: -2: ${idRangeMessage}`,
   ],
   [
     { securityContext: { sysctls: [{ name: 'A', value: '' }] } },
@@ -280,7 +280,7 @@ const podSpecRows: readonly Row[] = [
   [withVolumeSource({ secret: {} }), `${volumePath}.secret.secretName: Required value`],
   [
     withVolumeSource({ secret: { secretName: 's', defaultMode: 512 } }),
-    `${volumePath}.secret.defaultMode: Invalid value: 512: ${modeRangeText}`,
+    `${volumePath}.secret.defaultMode: Invalid value: 512: ${modeRangeMessage}`,
   ],
   [
     withVolumeSource({ secret: { secretName: 's', items: [{ key: 'k', path: '/p' }] } }),
@@ -289,7 +289,7 @@ const podSpecRows: readonly Row[] = [
   [
     withVolumeSource({ configMap: { name: 'c', items: [{ key: 'k', path: 'a/../b', mode: -1 }] } }),
     `${volumePath}.configMap.items[0].path: Invalid value: "a/../b": must not contain '..'`,
-    `${volumePath}.configMap.items[0].mode: Invalid value: -1: ${modeRangeText}`,
+    `${volumePath}.configMap.items[0].mode: Invalid value: -1: ${modeRangeMessage}`,
   ],
   [
     withVolumeSource({ configMap: { name: 'c', items: [{ key: 'k', path: '..b' }] } }),
@@ -366,7 +366,7 @@ const containerRows: readonly Row[] = [
   ],
   [
     { securityContext: { runAsUser: -1 } },
-    `${containerPath}.securityContext.runAsUser: Invalid value: -1: ${idRangeText}`,
+    `${containerPath}.securityContext.runAsUser: Invalid value: -1: ${idRangeMessage}`,
   ],
   [
     { securityContext: { procMount: 'Half' } },
@@ -391,7 +391,7 @@ const containerRows: readonly Row[] = [
   ],
   [
     { livenessProbe: { tcpSocket: { port: 0 } } },
-    `${containerPath}.livenessProbe.tcpSocket.port: Invalid value: 0: ${rangeText(1, 65_535)}`,
+    `${containerPath}.livenessProbe.tcpSocket.port: Invalid value: 0: ${rangeMessage(1, 65_535)}`,
   ],
   [
     { livenessProbe: { httpGet: { port: 'a_b', path: '/' } } },

@@ -130,7 +130,7 @@ export const apiFaultType: FaultType<ApiFault> = {
       formField.number('skip', 'Skip first', ''),
       formField.number('count', 'How many', ''),
     ],
-    submitText: () => 'Disrupt the requests',
+    submitButtonLabel: () => 'Disrupt the requests',
   },
 };
 

@@ -31,6 +31,6 @@ export const certificateFaultType: FaultType<CertificateFault> = {
     title: 'Certificate',
     description: 'The certificate has expired, so other components reject this component’s connections.',
     fields: [formField.target('apiserver-0')],
-    submitText: ({ target }) => `Expire the certificate of ${target}`,
+    submitButtonLabel: ({ target }) => `Expire the certificate of ${target}`,
   },
 };

@@ -59,6 +59,6 @@ export const clockFaultType: FaultType<ClockFault> = {
     title: 'Clock',
     description: 'The component’s clock is skewed.',
     fields: [formField.target('etcd-raft-1'), formField.number('skewMs', 'Ahead by', 'ms', '10000')],
-    submitText: ({ target }) => `Break the clock of ${target}`,
+    submitButtonLabel: ({ target }) => `Break the clock of ${target}`,
   },
 };

@@ -64,6 +64,6 @@ export const diskFaultType: FaultType<DiskFault> = {
         toFaultFields: () => ({ full: true, fsyncDelayMs: undefined }),
       },
     ],
-    submitText: ({ target }) => `Break the disk of ${target}`,
+    submitButtonLabel: ({ target }) => `Break the disk of ${target}`,
   },
 };

@@ -110,6 +110,6 @@ export const dnsFaultType: FaultType<DnsFault> = {
         toFaultFields: (enteredText) => ({ names: parseCommaList(enteredText) }),
       },
     ],
-    submitText: () => 'Break DNS',
+    submitButtonLabel: () => 'Break DNS',
   },
 };

@@ -66,7 +66,7 @@ export const isolateFaultType: FaultType<IsolateFault> = {
       { ...formField.flag('fromApi', 'Only from the API'), toFaultFields: () => ({ from: 'api' }) },
       formField.flag('oneWay', 'Only outgoing packets'),
     ],
-    submitText: ({ target }) => `Isolate ${target}`,
+    submitButtonLabel: ({ target }) => `Isolate ${target}`,
   },
 };
 

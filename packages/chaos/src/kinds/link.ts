@@ -142,7 +142,7 @@ export const linkFaultType: FaultType<LinkFault> = {
       },
       formField.flag('blocked', 'Block'),
     ],
-    submitText: () => 'Break the link',
+    submitButtonLabel: () => 'Break the link',
   },
 };
 

@@ -138,7 +138,7 @@ export const partitionFaultType: FaultType<PartitionFault> = {
       formField.flag('oneWay', 'Only messages from the first group'),
       formField.flag('wholeNode', 'Whole nodes, with their pods'),
     ],
-    submitText: () => 'Separate the groups',
+    submitButtonLabel: () => 'Separate the groups',
   },
 };
 

@@ -80,6 +80,6 @@ export const podKillFaultType: FaultType<PodKillFault> = {
       formField.text('selector', 'Selector', 'app=web'),
       formField.number('count', 'How many', '', '1'),
     ],
-    submitText: () => 'Kill pods',
+    submitButtonLabel: () => 'Kill pods',
   },
 };

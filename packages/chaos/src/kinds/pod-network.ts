@@ -48,7 +48,7 @@ export const podPartition: FaultType<PodNetworkFault> = {
     title: 'Pod partition',
     description: 'Nothing passes between two sets of pods. Name a pod, or select pods by their labels.',
     fields: [...podSetInputs, formField.flag('oneWay', 'Only connections from the first')],
-    submitText: () => 'Separate the pods',
+    submitButtonLabel: () => 'Separate the pods',
   },
 };
 
@@ -86,7 +86,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
       formField.number('delayMs', 'Delay', 'ms', '200'),
       formField.flag('oneWay', 'Only data from the first'),
     ],
-    submitText: () => 'Delay the data',
+    submitButtonLabel: () => 'Delay the data',
   },
 };
 
@@ -147,7 +147,7 @@ export const podLinkFaultType: FaultType<PodNetworkFault> = {
       formField.flag('reset', 'Reset connections'),
       formField.flag('oneWay', 'Only packets from the first'),
     ],
-    submitText: () => 'Degrade the link',
+    submitButtonLabel: () => 'Degrade the link',
   },
 };
 

@@ -67,6 +67,6 @@ export const powerOffFaultType: FaultType<PowerOffFault> = {
     description:
       'The node stops responding without closing its connections, and its pods die. Healing the fault boots it again.',
     fields: [formField.text('target', 'Node', 'node-1, node-of/role=primary or zone=a', 'node-1')],
-    submitText: ({ target }) => `Power off ${target}`,
+    submitButtonLabel: ({ target }) => `Power off ${target}`,
   },
 };

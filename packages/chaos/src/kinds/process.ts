@@ -116,7 +116,7 @@ export const processFaultType = (kind: ProcessFault['kind']): FaultType<ProcessF
     ),
   },
   command,
-  form: { ...formsByKind[kind], submitText: ({ target }) => `${formsByKind[kind].title} ${target}` },
+  form: { ...formsByKind[kind], submitButtonLabel: ({ target }) => `${formsByKind[kind].title} ${target}` },
 });
 
 function podEffects({ kind, target, durationMs }: ProcessFault, cluster: TargetResolver): Effect[] {

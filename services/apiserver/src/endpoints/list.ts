@@ -233,11 +233,11 @@ async function readNextPage(
     if (!(error instanceof ApiError) || error.reason !== 'Expired') throw error;
     const { kind, namespace } = request;
     const token = encodeContinue(kind, namespace, { revision: undefined, after: continuation.after });
-    throw statusErrors.expired(expiredText, token);
+    throw statusErrors.expired(expiredContinueMessage, token);
   }
 }
 
-const expiredText =
+const expiredContinueMessage =
   'The provided continue parameter is too old to display a consistent list result. You can start a new list ' +
   'without the continue parameter, or use the continue token in this response to retrieve the remainder of the ' +
   'results. Continuing with the provided token results in an inconsistent list - objects that were created, ' +

@@ -1,4 +1,4 @@
-import { downgradeErrorText, encodeFormatRecord, kubernetesMinorInRecord } from '@kubelab/api';
+import { downgradeErrorMessage, encodeFormatRecord, kubernetesMinorInRecord } from '@kubelab/api';
 import type { Store } from '@kubelab/store';
 import { bytesOf, internalPrefix } from './keys.js';
 
@@ -26,7 +26,7 @@ export async function ensureStoreFormat(
   const record = response?.type === 'range' ? response.kvs[0] : undefined;
   if (succeeded || record === undefined) return succeeded;
   const storedMinor = kubernetesMinorInRecord('the store', record.value);
-  const reason = downgradeErrorText({ stored: storedMinor, wanted: serverMinor });
+  const reason = downgradeErrorMessage({ stored: storedMinor, wanted: serverMinor });
   if (reason !== undefined) throw new DowngradeError(reason);
   return storedMinor < serverMinor && ensureStoreFormat(store, serverMinor, record.modRevision);
 }

@@ -23,8 +23,8 @@ import { portForwardOverSpdy } from '../../src/streaming/spdy/port-forward.js';
 import { fakeWireStream, Pipe } from './fake-wire-stream.js';
 
 const world = createRealWorld({ host: 'spdy-test' });
-const toBytes = (toText: string) => new TextEncoder().encode(toText);
-const text = (data: Uint8Array) => new TextDecoder().decode(data);
+const toBytes = (value: string) => new TextEncoder().encode(value);
+const decodeText = (data: Uint8Array) => new TextDecoder().decode(data);
 
 /** An SPDY client like kubectl. It opens streams, sends data, and collects what the server sends. */
 class FakeSpdyClient {
@@ -68,7 +68,7 @@ class FakeSpdyClient {
     const parts = this.receivedFrames.flatMap((frame) =>
       frame.type === 'data' && frame.stream === stream ? [frame.payload] : [],
     );
-    return text(concatBytes(parts));
+    return decodeText(concatBytes(parts));
   }
 
   waitForFin(stream: number): Promise<Frame> {
@@ -261,7 +261,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
   const connection = new SpdyConnection(transportOf(toServer, toClient), {
     onOpen: () => {},
     onData: (stream, payload) =>
-      stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
+      stream.write(toBytes(`${stream.headers.get('streamtype')}: ${decodeText(payload)}`)),
     onEnd: (stream) => void stream.end(),
     onReset: () => {},
   });
@@ -273,7 +273,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
     await stream.write(toBytes('hello'));
     await stream.end();
     let response = '';
-    for await (const part of stream.data) response += text(part);
+    for await (const part of stream.data) response += decodeText(part);
     return response;
   });
   t.strictSame(await Promise.all(responses), ['stdin: hello', 'error: hello']);

@@ -1,5 +1,5 @@
 import { describeHits, type FailoverReport, type FaultRecord, humanDuration } from '@kubelab/chaos';
-import { exitStepsOf, isTakeoverStep, referenceText, takeoverText } from '@kubelab/history/incident-handover';
+import { exitStepsOf, isTakeoverStep, incidentReferenceLine, takeoverText } from '@kubelab/history/incident-handover';
 import type { Incident } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';
@@ -82,7 +82,7 @@ export function buildFailoverReport(
       .slice(0, leaderChangesMax)
       .map((step) => takeoverText(step, injectedAtMs)),
     ...clientLines,
-    ...(incident === undefined ? [] : [referenceText(incident)]),
+    ...(incident === undefined ? [] : [incidentReferenceLine(incident)]),
   ];
   const incidentReference = incident === undefined ? {} : { incidentId: incident.id };
   return { faultId: record.id, ...incidentReference, leaderlessMs, ...metrics, text };

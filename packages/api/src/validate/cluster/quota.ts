@@ -4,7 +4,7 @@ import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
 import type { StringMap } from '../metadata.js';
 import { checkAmount, isQuotaResource, resourceNameFormat } from '../resources.js';
-import { invalidOperatorText } from '../selectors.js';
+import { invalidOperatorMessage } from '../selectors.js';
 
 const podResources = [
   'pods',
@@ -98,5 +98,5 @@ function checkScopeOperator(expression: FieldCursor<ScopedResourceSelectorRequir
     expression
       .ifSet('values')
       ?.invalid("must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector");
-  else expression.at('operator').invalid(invalidOperatorText);
+  else expression.at('operator').invalid(invalidOperatorMessage);
 }

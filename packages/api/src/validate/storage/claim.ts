@@ -121,10 +121,10 @@ function checkClaimChanges(claim: FieldCursor<PersistentVolumeClaim>, old: Persi
   if (newSpec.resources?.requests !== undefined && (isBound || compareQuantities(size, oldSize) === 0))
     newSpec.resources.requests.storage = oldSize;
   if (!deepEqual(newSpec, oldSpec)) {
-    const text =
+    const message =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
     spec.forbidden(
-      `${text}\n${goDifference(spec.withValue(oldSpec).printedValue, spec.withValue(newSpec).printedValue)}`,
+      `${message}\n${goDifference(spec.withValue(oldSpec).printedValue, spec.withValue(newSpec).printedValue)}`,
     );
   }
   if (

@@ -162,12 +162,12 @@ export const attachmentValidator: Validator<VolumeAttachment> = {
     const spec = attachment.at('spec');
     const source = spec.at('source');
     const [name, inlineSpec] = [source.ifSet('persistentVolumeName'), source.ifSet('inlineVolumeSpec')];
-    const text = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName';
+    const message = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName';
     spec.requireField('attacher');
-    if (name && inlineSpec) source.forbidden(text);
+    if (name && inlineSpec) source.forbidden(message);
     else if (inlineSpec) checkInlineVolume(inlineSpec);
     else if (name) source.requireField('persistentVolumeName', 'must specify non empty persistentVolumeName');
-    else source.required(text);
+    else source.required(message);
     spec.at('nodeName').checkFormat(dnsSubdomain);
     if (old !== undefined) spec.immutable(old.spec);
     else {

@@ -46,7 +46,7 @@ export function requireFields<T>(
 }
 
 /** Partition 0 means "unset", so the checks accept it although the message starts at 1. */
-const partitionText = 'must be between 1 and 255, inclusive';
+const partitionRangeMessage = 'must be between 1 and 255, inclusive';
 const azureDiskUriFormats = {
   managed: [
     '/subscriptions/',
@@ -65,11 +65,11 @@ export const sharedSourceChecks = {
   },
   gcePersistentDisk: (source) => {
     source.requireField('pdName');
-    source.at('partition').between(0, 255, partitionText);
+    source.at('partition').between(0, 255, partitionRangeMessage);
   },
   awsElasticBlockStore: (source) => {
     source.requireField('volumeID');
-    source.at('partition').between(0, 255, partitionText);
+    source.at('partition').between(0, 255, partitionRangeMessage);
   },
   nfs: (source) => {
     source.requireField('server');
@@ -84,12 +84,12 @@ export const sharedSourceChecks = {
     if (datasetName?.includes('/')) source.at('datasetName').invalid("must not contain '/'");
   },
   quobyte: (source) => {
-    const text = 'must be a host:port pair or multiple pairs separated by commas';
-    const [registry, tenant] = [source.requireField('registry', text), source.at('tenant')];
+    const registryFormatMessage = 'must be a host:port pair or multiple pairs separated by commas';
+    const [registry, tenant] = [source.requireField('registry', registryFormatMessage), source.at('tenant')];
     if (registry !== undefined && tenant.text.length > 64)
       tenant.required('must be a UUID and may not exceed a length of 64 characters');
     else if (registry?.text.split(',').some((pair) => !/^(\[[^\]]*\]|[^:]*):[^:]*$/.test(pair)))
-      registry.invalid(text);
+      registry.invalid(registryFormatMessage);
     source.requireField('volume');
   },
   fc: (source) => {
@@ -123,11 +123,11 @@ export const sharedSourceChecks = {
 const iscsiNamePattern =
   /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]{16}|naa.[a-zA-Z\d]{32})$/;
 
-/** `prefixText` is the error message for an iSCSI name with an unknown prefix. */
-export function checkIscsi(source: FieldCursor<ISCSIVolumeSource>, prefixText: string): void {
+/** `unknownPrefixMessage` is the error message for an iSCSI name with an unknown prefix. */
+export function checkIscsi(source: FieldCursor<ISCSIVolumeSource>, unknownPrefixMessage: string): void {
   const nameFormat: Format = (name) => {
     if (iscsiNamePattern.test(name)) return [];
-    return [/^(iqn|eui|naa)/.test(name) ? 'must be valid format' : prefixText];
+    return [/^(iqn|eui|naa)/.test(name) ? 'must be valid format' : unknownPrefixMessage];
   };
   source.requireField('targetPortal');
   source.requireField('iqn')?.checkFormat(nameFormat);

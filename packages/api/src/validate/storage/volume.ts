@@ -20,7 +20,7 @@ import {
   sharedSourceChecks,
 } from './sources.js';
 
-const inlineText = 'in the context of inline volumes';
+const inlineMessageSuffix = 'in the context of inline volumes';
 
 /**
  * The check for each PersistentVolume source. The order matches Kubernetes, because it decides which source
@@ -183,16 +183,16 @@ function withStableLabels(
 
 /** Checks the volume in a VolumeAttachment. */
 export function checkInlineVolume(spec: FieldCursor<PersistentVolumeSpec>): void {
-  const text = `may not be specified ${inlineText}`;
-  spec.ifSet('claimRef')?.forbidden(text);
-  spec.ifSet('capacity')?.forbidden(text);
-  spec.requireField('csi', `has to be specified ${inlineText}`);
+  const forbiddenMessage = `may not be specified ${inlineMessageSuffix}`;
+  spec.ifSet('claimRef')?.forbidden(forbiddenMessage);
+  spec.ifSet('capacity')?.forbidden(forbiddenMessage);
+  spec.requireField('csi', `has to be specified ${inlineMessageSuffix}`);
   spec.requireField('accessModes')?.check(checkAccessModes);
   if (spec.fields.persistentVolumeReclaimPolicy !== 'Retain')
-    spec.ifSet('persistentVolumeReclaimPolicy')?.forbidden(`may only be Retain ${inlineText}`);
-  spec.ifSet('nodeAffinity')?.forbidden(text);
+    spec.ifSet('persistentVolumeReclaimPolicy')?.forbidden(`may only be Retain ${inlineMessageSuffix}`);
+  spec.ifSet('nodeAffinity')?.forbidden(forbiddenMessage);
   checkSources(spec);
-  spec.ifSet('storageClassName')?.forbidden(text);
+  spec.ifSet('storageClassName')?.forbidden(forbiddenMessage);
   if (spec.fields.volumeMode !== 'Filesystem')
-    spec.ifSet('volumeMode')?.forbidden(`may not specify volumeMode other than Filesystem ${inlineText}`);
+    spec.ifSet('volumeMode')?.forbidden(`may not specify volumeMode other than Filesystem ${inlineMessageSuffix}`);
 }

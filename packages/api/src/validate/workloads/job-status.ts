@@ -9,8 +9,8 @@ function hasCondition(status: JobStatus | undefined, type: string, conditionStat
   );
 }
 
-function reportConditionError(status: FieldCursor<JobStatus>, text: string): void {
-  status.at('conditions').invalid(`cannot ${text}`, omittedValue);
+function reportConditionError(status: FieldCursor<JobStatus>, forbiddenAction: string): void {
+  status.at('conditions').invalid(`cannot ${forbiddenAction}`, omittedValue);
 }
 
 /** Checks a change of a Job's status, which controllers other than the built-in one may write (KEP-4368). */

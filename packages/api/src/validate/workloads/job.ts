@@ -84,7 +84,7 @@ function checkGeneratedSelector(
 
 function checkJobSpec(spec: FieldCursor<JobSpec>): void {
   const { completionMode, podFailurePolicy, maxFailedIndexes } = spec.fields;
-  const indexedText = 'requires indexed completion mode';
+  const requiresIndexedMessage = 'requires indexed completion mode';
   spec.nonNegative(
     'parallelism',
     'completions',
@@ -101,12 +101,12 @@ function checkJobSpec(spec: FieldCursor<JobSpec>): void {
   spec.ifSet('completionMode')?.oneOf(['NonIndexed', 'Indexed']);
   if (completionMode === 'Indexed') checkIndexedJob(spec);
   else if ((completionMode ?? 'NonIndexed') === 'NonIndexed') {
-    spec.ifSet('backoffLimitPerIndex')?.invalid(indexedText);
-    spec.ifSet('maxFailedIndexes')?.invalid(indexedText);
+    spec.ifSet('backoffLimitPerIndex')?.invalid(requiresIndexedMessage);
+    spec.ifSet('maxFailedIndexes')?.invalid(requiresIndexedMessage);
   }
   checkFailurePolicy(spec);
   if (completionMode === 'Indexed') checkSuccessPolicy(spec);
-  else spec.ifSet('successPolicy')?.invalid(indexedText);
+  else spec.ifSet('successPolicy')?.invalid(requiresIndexedMessage);
   // Without a list, `oneOf` accepts all of the field's enum values.
   spec.ifSet('podReplacementPolicy')?.oneOf(podFailurePolicy === undefined ? undefined : ['Failed']);
   checkPodTemplate(spec.at('template'));

@@ -73,7 +73,7 @@ function checkDaemonRollout(rollingUpdate: FieldCursor<RollingUpdateDaemonSet>):
 }
 
 const immutableFields = ['selector', 'serviceName', 'podManagementPolicy', 'volumeClaimTemplates'] as const;
-const immutableText =
+const immutableFieldsMessage =
   "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', " +
   "'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
 
@@ -95,7 +95,7 @@ export const statefulSetValidator: Validator<StatefulSet> = {
     if (old === undefined && spec.fields.serviceName) spec.at('serviceName').checkFormat(dnsLabel);
     checkStatefulTemplate(spec);
     if (old !== undefined && immutableFields.some((name) => !deepEqual(spec.fields[name], old.spec?.[name])))
-      spec.forbidden(immutableText);
+      spec.forbidden(immutableFieldsMessage);
   },
   checkStatus(statefulSet, old) {
     const status = statefulSet.at('status');

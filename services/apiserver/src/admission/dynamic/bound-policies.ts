@@ -105,7 +105,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
   configurationError({ spec }: P): string | undefined {
     const { paramKind } = spec ?? {};
     return paramKind && parameterKind(this.#dependencies, paramKind) === undefined
-      ? unknownKindText(paramKind)
+      ? unknownKindMessage(paramKind)
       : undefined;
   }
 
@@ -120,7 +120,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     const { paramRef } = binding.spec ?? {};
     if (paramKind === undefined || paramRef === undefined) return [null];
     const kind = parameterKind(this.#dependencies, paramKind);
-    if (kind === undefined) return unknownKindText(paramKind);
+    if (kind === undefined) return unknownKindMessage(paramKind);
     if (!kind.namespaced && paramRef.namespace)
       return 'paramRef.namespace must not be provided for a cluster-scoped `paramKind`';
     const namespace = kind.namespaced ? (paramRef.namespace ?? object.metadata.namespace ?? '') : '';
@@ -154,7 +154,7 @@ export function parameterKind(
   return findKind({ group, version, kind }) ?? customKind?.(group, version, kind);
 }
 
-function unknownKindText({ apiVersion = '', kind = '' }: ParamKind): string {
+function unknownKindMessage({ apiVersion = '', kind = '' }: ParamKind): string {
   return `failed to find resource referenced by paramKind: '${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}'`;
 }
 

@@ -1,6 +1,6 @@
 // Writes the open problems, suggested commands and explanatory notes of an incident report.
 
-import { spanText } from '@kubelab/history/incident-text';
+import { formatTimeSpan } from '@kubelab/history/incident-text';
 import type { StepKind } from '@kubelab/telemetry';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
@@ -136,14 +136,14 @@ export function notesOf(
     .flatMap(({ switchover }) => switchover ?? [])
     .map(
       ({ name, pods = [], timeMs }) =>
-        `${servicesText([name])} switched to ${listText(pods.map(nameOf))} after ${spanText(timeMs - startMs)}.`,
+        `${servicesText([name])} switched to ${listText(pods.map(nameOf))} after ${formatTimeSpan(timeMs - startMs)}.`,
     );
   const quorumLoss = graph.conditions.find(({ type }) => type === 'noQuorum');
   if (quorumLoss !== undefined && !graph.has('cluster.ended')) {
     notes.push(
       quorumLoss.closedBy === undefined
         ? 'etcd cannot regain its quorum until a member comes back.'
-        : `etcd had no quorum for ${spanText(quorumLoss.closedBy.timeMs - quorumLoss.openedBy.timeMs)}.`,
+        : `etcd had no quorum for ${formatTimeSpan(quorumLoss.closedBy.timeMs - quorumLoss.openedBy.timeMs)}.`,
     );
   }
   const repair = findManualRepair(assessment);
@@ -154,7 +154,7 @@ export function notesOf(
   ) {
     const targetNames = listText(repair.targets.length > 0 ? repair.targets : [repair.instance]);
     notes.push(
-      `The recovery had to wait ${spanText(repair.timeMs - startMs)} for ${targetNames} to be brought back.`,
+      `The recovery had to wait ${formatTimeSpan(repair.timeMs - startMs)} for ${targetNames} to be brought back.`,
     );
   }
   notes.push(...splitVoteNotes(graph), ...lateRecoveryNotes(graph, recoveredAtMs));
@@ -173,7 +173,7 @@ function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredAtMs
   return sortByTime(readyEvents)
     .slice(-1)
     .filter(({ timeMs }) => timeMs > recoveredAtMs + lateReportMs)
-    .map(({ name, timeMs }) => `${name} was ready again after ${spanText(timeMs - startMs)}.`);
+    .map(({ name, timeMs }) => `${name} was ready again after ${formatTimeSpan(timeMs - startMs)}.`);
 }
 
 /**

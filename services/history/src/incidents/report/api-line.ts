@@ -1,4 +1,4 @@
-import { spanText } from '@kubelab/history/incident-text';
+import { formatTimeSpan } from '@kubelab/history/incident-text';
 import { spansIn } from '../availability/states.js';
 import type { ApiImpact } from '../inference/api-impact.js';
 import type { Assessment } from '../inference/assessment.js';
@@ -49,7 +49,7 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
   const slowByKind = Multimap.of(isProlonged(api, model) ? [] : api.slow, ({ request }) => [request]);
   const slowRequestTexts = [...slowByKind].flatMap(([request, spans]) => {
     const slowestMs = Math.max(...spans.map(({ fromMs, toMs }) => toMs - fromMs));
-    return slowestMs > thresholdMs ? `The slowest API ${request} request took ${spanText(slowestMs)}` : [];
+    return slowestMs > thresholdMs ? `The slowest API ${request} request took ${formatTimeSpan(slowestMs)}` : [];
   });
   return serverStalls === undefined ? slowRequestTexts : [serverStalls, ...slowRequestTexts];
 }

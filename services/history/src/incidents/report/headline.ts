@@ -1,4 +1,4 @@
-import { pluralize, spanText } from '@kubelab/history/incident-text';
+import { pluralize, formatTimeSpan } from '@kubelab/history/incident-text';
 import type { StepKind } from '@kubelab/telemetry';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
@@ -170,6 +170,6 @@ function describeSingleFailure(graph: IncidentGraph, verb: string): string | und
   if (wasReportedLost(graph, 'lease.holderLost', name)) description = `The active ${kind}`;
   const subjectText = description === undefined ? name : `${description}, ${name},`;
   if (root.untilMs !== undefined)
-    return `${subjectText} was paused or blocked for about ${spanText(root.untilMs - root.timeMs)}`;
+    return `${subjectText} was paused or blocked for about ${formatTimeSpan(root.untilMs - root.timeMs)}`;
   return `${subjectText} ${is(root, 'command.given') ? 'was ' : ''}${verb}`;
 }

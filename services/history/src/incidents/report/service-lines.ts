@@ -1,6 +1,6 @@
 // Writes the lines of an incident report that describe the impact on each Service.
 
-import { pluralize, spanText } from '@kubelab/history/incident-text';
+import { pluralize, formatTimeSpan } from '@kubelab/history/incident-text';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Readiness } from '../availability/readiness.js';
 import { spansIn, type TargetStates } from '../availability/states.js';
@@ -108,7 +108,7 @@ function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
   const isDegraded = lengthMs - fullyDownMs > Math.min(2 * sampleGapMs, fullyDownMs);
   const duration = durationText(down, nowMs);
   if (isDegraded && fullyDownMs > sampleGapMs) {
-    const text = `${subject} was degraded for ${duration}, and down for ${spanText(fullyDownMs)} of that time: ${findings}`;
+    const text = `${subject} was degraded for ${duration}, and down for ${formatTimeSpan(fullyDownMs)} of that time: ${findings}`;
     return { subject, severity: 'down', lengthMs: fullyDownMs, text };
   }
   const severity = isDegraded ? 'degraded' : 'down';
@@ -194,7 +194,7 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
     .filter(({ possiblyDown }) => lengthOf(possiblyDown, nowMs) >= 2 * simultaneousMs)
     .slice(0, upperBoundsMax)
     .map(({ measured, down, possiblyDown }) => {
-      const longest = spanText(lengthOf([...down, ...possiblyDown], nowMs));
+      const longest = formatTimeSpan(lengthOf([...down, ...possiblyDown], nowMs));
       return `${servicesText([measured.service])} may have been down for up to ${longest}, counted from its last successful readiness probe`;
     });
   return [

@@ -43,7 +43,7 @@ export function FaultForm() {
   const submit = async (event: Event) => {
     event.preventDefault();
     isSubmitting.value = true;
-    await injectFault(buildFault(choice.kind, collectValues()), choice.submitText(collectValues()));
+    await injectFault(buildFault(choice.kind, collectValues()), choice.submitButtonLabel(collectValues()));
     isSubmitting.value = false;
   };
   return (
@@ -69,7 +69,7 @@ export function FaultForm() {
           class="button button-primary button-danger fault-submit"
           disabled={isSubmitting.value || chaosError.value !== ''}
         >
-          {choice.submitText(collectValues())}
+          {choice.submitButtonLabel(collectValues())}
         </button>
       </form>
     </section>

@@ -90,14 +90,14 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
 });
 
 t.test('a note is added if the client recovers, or starts failing, only after the healing', async (t) => {
-  const heldFaults = [
+  const lastingFaults = [
     { fromMs: 0, toMs: 4_000 },
     { fromMs: 2_000, toMs: 52_000 },
   ];
   // A gap is the time between two successful client operations. The last fault is healed at 52 s.
   const noteForGap = (fromMs: number, firstErrorAtMs: number | undefined, toMs: number) =>
     healingNotes([{ fromMs, firstErrorAtMs, toMs, isDisturbed: true, isOpen: false }], {
-      heldFaults,
+      lastingFaults,
       faults: [],
     }).join();
   t.equal(noteForGap(0, 100, 30_000), '');

@@ -101,7 +101,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
       ...new Set(result.violations.map(({ rule }) => rule)),
     ].join(' '),
     tested: result.replicas.flatMap(({ tested }) => tested).join(),
-    heldSeconds: injections.map(({ fromTick, toTick }) => Math.round((toTick - fromTick) / 50) * 5),
+    faultDurationsSeconds: injections.map(({ fromTick, toTick }) => Math.round((toTick - fromTick) / 50) * 5),
   };
 }
 
@@ -210,18 +210,18 @@ for (const [name, fault, model, outcome] of verdictCases)
   t.test(`${fault}: ${name}`, async (t) => t.equal((await runStrictCase(fault, model)).outcome, outcome));
 
 t.test('errors before Kubernetes notices a dead node are reported, but do not fail the test', async (t) => {
-  const { outcome, notes, heldSeconds } = await runStrictCase('power-off', { failsWhen: forSeconds(50) });
-  t.strictSame([outcome, heldSeconds], ['passed', [60]]);
+  const { outcome, notes, faultDurationsSeconds } = await runStrictCase('power-off', { failsWhen: forSeconds(50) });
+  t.strictSame([outcome, faultDurationsSeconds], ['passed', [60]]);
   t.match(notes.join(), /250 operations failed in the 50.* before Kubernetes marked node-0 NotReady/);
 });
 
 t.test('a fault lasts until the client has recovered and probes have had their effect', async (t) => {
-  const heldSecondsOf = async (model: ApplicationModel) =>
-    (await runStrictCase('freeze', { failsWhen: forSeconds(5), ...model })).heldSeconds;
-  t.strictSame(await heldSecondsOf({}), [35]);
-  t.strictSame(await heldSecondsOf({ failsWhen: forSeconds(45) }), [55]);
-  t.strictSame(await heldSecondsOf({ failsWhen: whileActive }), [60]);
-  t.strictSame(await heldSecondsOf({ container: { livenessProbe: { periodSeconds: 20 } } }), [95]);
+  const faultDurationsSecondsOf = async (model: ApplicationModel) =>
+    (await runStrictCase('freeze', { failsWhen: forSeconds(5), ...model })).faultDurationsSeconds;
+  t.strictSame(await faultDurationsSecondsOf({}), [35]);
+  t.strictSame(await faultDurationsSecondsOf({ failsWhen: forSeconds(45) }), [55]);
+  t.strictSame(await faultDurationsSecondsOf({ failsWhen: whileActive }), [60]);
+  t.strictSame(await faultDurationsSecondsOf({ container: { livenessProbe: { periodSeconds: 20 } } }), [95]);
 });
 
 t.test(

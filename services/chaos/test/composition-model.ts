@@ -115,7 +115,7 @@ export function observeFacts({
 }
 
 /** Whether a component is stopped, paused or has an expired certificate. */
-export const isHeld = (facts: Facts, name: string): boolean =>
+export const isUnavailable = (facts: Facts, name: string): boolean =>
   Boolean(facts[`${name} process`] || facts[`${name} expired`]);
 
 /**
@@ -128,6 +128,6 @@ export const isLifecycleFact = (key: string): boolean => /process|pods|expired/.
  * Drops the facts that are zero, and the in-process facts of components that are stopped, paused or expired.
  */
 function visibleFacts(facts: Facts): Facts {
-  const isVisible = (key: string): boolean => isLifecycleFact(key) || !isHeld(facts, key.split(' ')[0] ?? '');
+  const isVisible = (key: string): boolean => isLifecycleFact(key) || !isUnavailable(facts, key.split(' ')[0] ?? '');
   return Object.fromEntries(Object.entries(facts).filter(([key, value]) => value !== 0 && isVisible(key)));
 }

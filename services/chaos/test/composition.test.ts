@@ -13,7 +13,7 @@ import {
   expectedFacts,
   type FaultSample,
   faultSamples,
-  isHeld,
+  isUnavailable,
   isLifecycleFact,
   observeFacts,
 } from './composition-model.js';
@@ -81,7 +81,7 @@ class ModelRun {
     const { cluster } = this;
     const facts = expectedFacts(this.acceptedFaults);
     // Only a working kubelet brings killed pods back.
-    this.#werePodsKilled &&= isHeld(facts, 'node-1');
+    this.#werePodsKilled &&= isUnavailable(facts, 'node-1');
     const expected = this.#werePodsKilled ? { ...facts, 'node-1 pods': 2 } : facts;
     for (let waitedMs = 0; waitedMs < settleMsMax; waitedMs += 600) {
       await cluster.wait(600);
@@ -156,7 +156,7 @@ async function takeRandomStep(run: ModelRun, random: Random): Promise<void> {
   if (action === 'heal' && acceptedFaults.size > 0) return run.heal(pick([...acceptedFaults.keys()]));
   if (action === 'target') {
     const name = pick(componentNames);
-    if (isHeld(expectedFacts(acceptedFaults), name)) return;
+    if (isUnavailable(expectedFacts(acceptedFaults), name)) return;
     stepLog.push(`restart ${name}`);
     cluster.crash(name);
     return cluster.startComponent(name);

@@ -271,7 +271,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     namespace: 'team',
     finalizers: ['example.com/hold'],
   };
-  const heldConfigMap = await cluster.create<ConfigMap>(configMapKind, {
+  const configMapWithFinalizer = await cluster.create<ConfigMap>(configMapKind, {
     ...makeOwnedConfigMap('held', []),
     metadata: metadataWithFinalizer,
   });
@@ -303,7 +303,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     status: 'False',
     reason: 'ContentDeleted',
   });
-  const target = { namespace: 'team', name: heldConfigMap.metadata.name };
+  const target = { namespace: 'team', name: configMapWithFinalizer.metadata.name };
   const clearFinalizers = { metadata: { finalizers: [] } };
   await cluster.runUntilDone(() => cluster.client.for(configMapKind).patch(target, 'merge', clearFinalizers));
   await cluster.waitUntil('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);

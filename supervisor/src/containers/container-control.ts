@@ -107,17 +107,17 @@ class ContainerControl {
       case 'resume':
         return;
       case 'start':
-        if (isStopped) await this.#startHeldComponent('start');
+        if (isStopped) await this.#startStoppedComponent('start');
         return;
       case 'restart':
-        return isStopped ? this.#startHeldComponent('start') : this.#requestExit('restart');
+        return isStopped ? this.#startStoppedComponent('start') : this.#requestExit('restart');
       case 'renew':
         await this.#dependencies.reissueCertificate(this.#target.spec.name);
-        if (isExpired) await this.#startHeldComponent('renew');
+        if (isExpired) await this.#startStoppedComponent('renew');
         else if (!isStopped) await this.#requestExit('restart');
         return;
       case 'expire':
-        if (isStopped) await this.#startHeldComponent('start');
+        if (isStopped) await this.#startStoppedComponent('start');
         if (!isExpired) await this.#requestExit('expire');
         return;
       default:
@@ -129,7 +129,7 @@ class ContainerControl {
     // Only a running kubelet can stop its pods.
     const stopsPods = wholeNode && this.#target.spec.kind === 'kubelet';
     if (isStopped && !stopsPods) return;
-    if (isStopped) await this.#startHeldComponent('start');
+    if (isStopped) await this.#startStoppedComponent('start');
     await this.#requestExit('stop', wholeNode);
   }
 
@@ -151,7 +151,7 @@ class ContainerControl {
    * A stopped component leaves a placeholder process in its container. This method makes that process exit,
    * so that Docker starts the component again.
    */
-  async #startHeldComponent(action: 'start' | 'renew'): Promise<void> {
+  async #startStoppedComponent(action: 'start' | 'renew'): Promise<void> {
     this.#target.expectRestart({ counts: false });
     await this.#sendToHoldPort(action);
   }

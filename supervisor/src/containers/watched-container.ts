@@ -89,8 +89,8 @@ export class WatchedContainer {
       { ...listen, port: listen.port + holdPortOffset },
       this.#tls,
     );
-    const heldStatus = holdPortFailure === undefined ? await this.#queryHoldPort() : undefined;
-    if (heldStatus !== undefined) return heldStatus;
+    const holdPortStatus = holdPortFailure === undefined ? await this.#queryHoldPort() : undefined;
+    if (holdPortStatus !== undefined) return holdPortStatus;
     // The hold port only listens while a component is paused or stopped. A refused connection there proves
     // that the container's network is reachable. The cause 'gone' means that the network is missing, 'ended'
     // that the process has exited, and 'frozen' that it hangs.

@@ -36,7 +36,7 @@ export class Injector {
   readonly #faultHandles: ApiFaultHandle[] = [];
   #hasBegun = false;
   #triggerMatches = 0;
-  #heldResource = '';
+  #pausedWatchResource = '';
 
   constructor(plan: Plan, dependencies: InjectorDependencies) {
     this.plan = plan;
@@ -121,7 +121,7 @@ export class Injector {
 
   beforeEvent(type: ChangeType, target: ObjectIdentity): void {
     if (this.plan.kind !== 'miss' || !this.#reachesTrigger(type, target)) return;
-    this.#heldResource = target.resource;
+    this.#pausedWatchResource = target.resource;
     this.#beginLastingFault(`the watch misses ${type} ${keyOf(target)} and all that follows`);
     this.#addApiFault({ effect: 'holdWatch', resource: target.resource });
   }
@@ -131,7 +131,7 @@ export class Injector {
     this.isActive = false;
     for (const handle of this.#faultHandles) handle.heal();
     if (this.plan.kind === 'miss') {
-      awaitedResources.add(this.#heldResource);
+      awaitedResources.add(this.#pausedWatchResource);
       recorder.add({ is: 'fault', text: 'the watch ends with 410 Gone' });
     } else if (this.plan.kind !== 'down') recorder.add({ is: 'fault', text: 'the watch catches up' });
   }

@@ -270,19 +270,19 @@ class ScenarioRun {
   async #expect(step: Step & { do: 'expect' }): Promise<void> {
     const { withinMs, forMs } = step.expectation;
     const startMs = this.#nowMs();
-    let heldSinceMs: number | undefined;
+    let satisfiedSinceMs: number | undefined;
     while (this.#injector?.outlastsStage !== true) {
       await this.#tick();
       const { holds, observation } = await this.#retryOnWebhookFailure(() =>
         checkExpectation(this.#client, step.expectation),
       );
       if (holds) {
-        heldSinceMs ??= this.#nowMs();
-        if (this.#nowMs() - heldSinceMs >= forMs) return;
+        satisfiedSinceMs ??= this.#nowMs();
+        if (this.#nowMs() - satisfiedSinceMs >= forMs) return;
         continue;
       }
       const isOverdue = this.#injector !== undefined || this.#nowMs() - startMs >= withinMs;
-      if (heldSinceMs !== undefined || (isOverdue && this.#hasTimedOut()))
+      if (satisfiedSinceMs !== undefined || (isOverdue && this.#hasTimedOut()))
         throw this.#stepFailure(step, observation);
       this.#failIfUnsettled(startMs + withinMs);
     }

@@ -51,12 +51,12 @@ function checkRole(
   if (isOnlyAggregating) return;
   const attributes = { verb: 'escalate', group: rbacGroup, resource: kind.resource, subresource: '' };
   if (authorizer.allows(user, { ...attributes, namespace, name })) return;
-  const heldRules = authorizer.rulesFor(user, namespace);
+  const userRules = authorizer.rulesFor(user, namespace);
   // Roles that get matching labels later will extend this role, so only users
   // with all permissions may write it.
-  if (role.aggregationRule !== undefined && missingPermissions(heldRules, allPermissions).length > 0)
+  if (role.aggregationRule !== undefined && missingPermissions(userRules, allPermissions).length > 0)
     throw statusErrors.forbidden(kind, name, 'must have cluster-admin privileges to use the aggregationRule');
-  assertHeld(heldRules, role.rules ?? [], { user, kind, name });
+  assertUserHasRules(userRules, role.rules ?? [], { user, kind, name });
 }
 
 function checkBinding(
@@ -79,15 +79,15 @@ function checkBinding(
   if (authorizer.allows(user, attributes)) return;
   const requestedRules = authorizer.rulesOfRole(roleRef, kind === roleBindingKind ? namespace : '');
   if (requestedRules === undefined) throw statusErrors.notFound(kind, roleRef.name);
-  assertHeld(authorizer.rulesFor(user, namespace), requestedRules, { user, kind, name });
+  assertUserHasRules(authorizer.rulesFor(user, namespace), requestedRules, { user, kind, name });
 }
 
-function assertHeld(
-  heldRules: readonly PolicyRule[],
+function assertUserHasRules(
+  userRules: readonly PolicyRule[],
   requestedRules: readonly PolicyRule[],
   { user, kind, name }: { readonly user: UserInfo; readonly kind: KindInfo; readonly name: string },
 ): void {
-  const missingRules = missingPermissions(heldRules, requestedRules);
+  const missingRules = missingPermissions(userRules, requestedRules);
   if (missingRules.length === 0) return;
   const userText = `user ${JSON.stringify(user.name)} (groups=${goListText(user.groups)})`;
   const lines = [...new Set(compactRules(missingRules).map(ruleText))].sort();
@@ -107,12 +107,12 @@ function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObjec
  * Splits the requested rules into single permissions, and returns those that none of the user's rules covers.
  */
 export function missingPermissions(
-  heldRules: readonly PolicyRule[],
+  userRules: readonly PolicyRule[],
   requestedRules: readonly PolicyRule[],
 ): PolicyRule[] {
   return requestedRules
     .flatMap(splitRule)
-    .filter((neededRule) => !heldRules.some((rule) => covers(rule, neededRule)));
+    .filter((neededRule) => !userRules.some((rule) => covers(rule, neededRule)));
 }
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
@@ -134,26 +134,26 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
   return [...urlRules, ...resourceRules];
 }
 
-function covers(heldRule: PolicyRule, neededRule: PolicyRule): boolean {
+function covers(userRule: PolicyRule, neededRule: PolicyRule): boolean {
   const includesAll = (list: readonly string[] | undefined, requestedValues: readonly string[] | undefined) =>
     (requestedValues ?? []).every((value) => list?.includes('*') === true || list?.includes(value) === true);
-  if (!includesAll(heldRule.verbs, neededRule.verbs)) return false;
+  if (!includesAll(userRule.verbs, neededRule.verbs)) return false;
   const [url] = neededRule.nonResourceURLs ?? [];
   if (url !== undefined) {
-    return (heldRule.nonResourceURLs ?? []).some((pattern) =>
+    return (userRule.nonResourceURLs ?? []).some((pattern) =>
       pattern.endsWith('*') ? url.startsWith(pattern.slice(0, -1)) : pattern === url,
     );
   }
-  const resourceNames = heldRule.resourceNames ?? [];
+  const resourceNames = userRule.resourceNames ?? [];
   const namesMatch =
     resourceNames.length === 0 ||
     neededRule.resourceNames?.every((name) => resourceNames.includes(name)) === true;
   const [resource = ''] = neededRule.resources ?? [];
   const subresource = resource.split('/')[1];
   const resourceMatches =
-    includesAll(heldRule.resources, neededRule.resources) ||
-    (subresource !== undefined && heldRule.resources?.includes(`*/${subresource}`) === true);
-  return namesMatch && resourceMatches && includesAll(heldRule.apiGroups, neededRule.apiGroups);
+    includesAll(userRule.resources, neededRule.resources) ||
+    (subresource !== undefined && userRule.resources?.includes(`*/${subresource}`) === true);
+  return namesMatch && resourceMatches && includesAll(userRule.apiGroups, neededRule.apiGroups);
 }
 
 /** Joins rules that differ only in their verb. */

@@ -114,13 +114,13 @@ function findTakenNames(
 ) {
   const collectTakenNames = (selectNames: (names: Names) => (string | undefined)[]) => {
     const acceptedNames = selectNames(definition.status?.acceptedNames);
-    const heldNames = competingCrds.flatMap((competitor) => {
+    const takenNames = competingCrds.flatMap((competitor) => {
       const competitorNames = selectNames(competitor.status?.acceptedNames);
       if (!hasPrecedence(competitor, definition))
         return competitorNames.filter((name) => !acceptedNames.includes(name));
       return competitor.status?.conditions?.length ? competitorNames : selectNames(competitor.spec.names);
     });
-    return new Set(heldNames.flatMap((name) => name || []));
+    return new Set(takenNames.flatMap((name) => name || []));
   };
   return {
     resources: collectTakenNames((names) => [names?.plural, names?.singular, ...(names?.shortNames ?? [])]),

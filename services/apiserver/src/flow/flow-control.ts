@@ -135,10 +135,10 @@ export class FlowControl {
     flow.counts.executing += 1;
     flow.counts.seats += seats;
     flow.counts.dispatched += 1;
-    let isHeld = true;
+    let isActive = true;
     return () => {
-      if (!isHeld) return;
-      isHeld = false;
+      if (!isActive) return;
+      isActive = false;
       this.runningRequests[kind] -= 1;
       flow.counts.executing -= 1;
       flow.counts.seats -= seats;
@@ -149,10 +149,10 @@ export class FlowControl {
   /** Counts a stream until the returned function is called. */
   trackStream(): Release {
     this.#openStreams += 1;
-    let isHeld = true;
+    let isActive = true;
     return () => {
-      if (isHeld) this.#openStreams -= 1;
-      isHeld = false;
+      if (isActive) this.#openStreams -= 1;
+      isActive = false;
     };
   }
 

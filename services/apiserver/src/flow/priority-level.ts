@@ -119,10 +119,10 @@ export class PriorityLevel {
       queue.executingCount += 1;
       queue.usedSeatMs += seats * estimatedMs;
     }
-    let isHeld = true;
+    let occupiesSeats = true;
     return () => {
-      if (!isHeld) return;
-      isHeld = false;
+      if (!occupiesSeats) return;
+      occupiesSeats = false;
       this.#executingSeats -= seats;
       if (queue !== undefined) {
         queue.executingCount -= 1;

@@ -406,10 +406,10 @@ t.test('missingPermissions returns the requested permissions that the granted ru
     verbs,
     ...(resourceNames === undefined ? {} : { resourceNames }),
   });
-  const heldRules = [makeRule([''], ['pods'], ['get', 'list']), makeRule(['apps'], ['*'], ['*'], ['web'])];
-  t.strictSame(missingPermissions(heldRules, [makeRule([''], ['pods'], ['list', 'get'])]), []);
-  t.equal(missingPermissions(heldRules, [makeRule([''], ['pods'], ['*'])]).length, 1);
-  t.strictSame(missingPermissions(heldRules, [makeRule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
-  t.equal(missingPermissions(heldRules, [makeRule(['apps'], ['deployments'], ['delete'])]).length, 1);
+  const grantedRules = [makeRule([''], ['pods'], ['get', 'list']), makeRule(['apps'], ['*'], ['*'], ['web'])];
+  t.strictSame(missingPermissions(grantedRules, [makeRule([''], ['pods'], ['list', 'get'])]), []);
+  t.equal(missingPermissions(grantedRules, [makeRule([''], ['pods'], ['*'])]).length, 1);
+  t.strictSame(missingPermissions(grantedRules, [makeRule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
+  t.equal(missingPermissions(grantedRules, [makeRule(['apps'], ['deployments'], ['delete'])]).length, 1);
   t.equal(missingPermissions([], [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]).length, 1);
 });

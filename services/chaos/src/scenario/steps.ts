@@ -140,20 +140,20 @@ export class StepRunner {
     const { clock } = this.#dependencies.world;
     const startedAtMs = clock.monotonicMs();
     const context = this.#evaluationContext(startedAtMs);
-    let heldSinceMs: number | undefined;
+    let trueSinceMs: number | undefined;
     for (;;) {
       const { holds, observation, isFinal = false } = await evaluate(condition, context);
       const nowMs = clock.monotonicMs();
       if (holds) {
-        heldSinceMs ??= nowMs;
-        if (nowMs - heldSinceMs >= forMs) return observation;
+        trueSinceMs ??= nowMs;
+        if (nowMs - trueSinceMs >= forMs) return observation;
       } else {
-        if (heldSinceMs !== undefined && forMs > 0)
+        if (trueSinceMs !== undefined && forMs > 0)
           throw new StepFailure(
-            `the condition held for ${Math.round(nowMs - heldSinceMs)} ms; then: ${observation}`,
+            `the condition held for ${Math.round(nowMs - trueSinceMs)} ms; then: ${observation}`,
             observation,
           );
-        heldSinceMs = undefined;
+        trueSinceMs = undefined;
         if (isFinal || nowMs - startedAtMs >= withinMs) {
           const waitedText = withinMs > 0 && !isFinal ? ` after ${Math.round(nowMs - startedAtMs)} ms` : '';
           throw new StepFailure(`seen${waitedText}: ${observation}`, observation);

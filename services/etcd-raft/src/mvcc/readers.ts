@@ -35,11 +35,11 @@ export class ReaderTracker {
    * again has no effect.
    */
   hold(): () => void {
-    let isHeld = true;
+    let isRegistered = true;
     this.#readerCount += 1;
     return () => {
-      if (!isHeld) return;
-      isHeld = false;
+      if (!isRegistered) return;
+      isRegistered = false;
       this.#readerCount -= 1;
       if (this.#readerCount === 0) this.#wakeWaiters();
     };

@@ -26,7 +26,7 @@ const podOwnerKinds = ['Pod', 'Deployment', 'ReplicaSet', 'StatefulSet', 'Daemon
 export interface Findings {
   readonly faults: FaultPeriod[];
   /** The faults that lasted until they were healed. */
-  readonly heldFaults: Period[];
+  readonly lastingFaults: Period[];
   /** The faults that hit only pods outside the application. Their `text` is the failure message. */
   readonly missedFaults: FaultPeriod[];
   readonly failures: string[];
@@ -41,7 +41,7 @@ export interface Findings {
 export function emptyFindings(): Findings {
   return {
     faults: [],
-    heldFaults: [],
+    lastingFaults: [],
     missedFaults: [],
     failures: [],
     violations: [],
@@ -140,7 +140,7 @@ export function findStepFaultDefect(
     return `${text}: the fault hit the client itself`;
   // Lower the minimum if the scenario asks for a short duration.
   const minimumMs = Math.min(stallMs, (fault.durationMs ?? Number.POSITIVE_INFINITY) / 2);
-  return isHeld(record) && lastedMs < minimumMs
+  return needsHealing(record) && lastedMs < minimumMs
     ? `${text}: the fault was healed at once; add a sleep after it`
     : undefined;
 }
@@ -170,7 +170,7 @@ export function holdDurationsMs(steps: readonly Step[], stepEndTimesMs: readonly
  * Whether the fault stays active until it is healed. A killed process restarts by itself, but a killed node
  * stays down.
  */
-export function isHeld({ fault, nodes = [] }: Pick<FaultRecord, 'fault' | 'nodes'>): boolean {
+export function needsHealing({ fault, nodes = [] }: Pick<FaultRecord, 'fault' | 'nodes'>): boolean {
   return lastsUntilHealed(fault) || (fault.kind === 'kill' && nodes.length > 0);
 }
 
@@ -179,7 +179,7 @@ export function stepFaultKind(record: Pick<FaultRecord, 'fault' | 'nodes' | 'tar
   const { nodes = [], targets } = record;
   if (nodes.length > 0) return 'node';
   if (targets.length > 0 && targets.every((name) => /^(apiserver|etcd-raft)-\d+$/.test(name))) return 'api';
-  return isHeld(record) ? 'unresponsive' : 'crash';
+  return needsHealing(record) ? 'unresponsive' : 'crash';
 }
 
 /**
@@ -188,11 +188,11 @@ export function stepFaultKind(record: Pick<FaultRecord, 'fault' | 'nodes' | 'tar
  */
 export function healingNotes(
   gaps: readonly Gap[],
-  { heldFaults, faults }: Pick<Findings, 'heldFaults' | 'faults'>,
+  { lastingFaults, faults }: Pick<Findings, 'lastingFaults' | 'faults'>,
 ): string[] {
   const disturbances = gaps.filter(({ isDisturbed }) => isDisturbed);
-  const notes = heldFaults
-    .filter(({ toMs }) => !heldFaults.some((other) => other.fromMs <= toMs && other.toMs > toMs))
+  const notes = lastingFaults
+    .filter(({ toMs }) => !lastingFaults.some((other) => other.fromMs <= toMs && other.toMs > toMs))
     .flatMap(({ fromMs, toMs }) => {
       const halfHoldMs = (toMs - fromMs) / 2;
       // A gap starts with the last success, which precedes the healing even if the healing caused the gap.

@@ -54,7 +54,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
       throw new RuleFailure('decided', `fault ${id} was healed early`);
     period.healedMs = holdEndMs;
     if (test.isStrict) period.text += ` for ${humanDuration(holdEndMs - injectedAtMs)}`;
-    findings.heldFaults.push({ fromMs: injectedAtMs, toMs: holdEndMs });
+    findings.lastingFaults.push({ fromMs: injectedAtMs, toMs: holdEndMs });
     findings.notes.push(...(record.warnings ?? []));
     const defect = findFaultDefect({ ...record, error }, pods, test);
     if (defect !== undefined) throw new RuleFailure('decided', defect);

@@ -18,7 +18,7 @@ import {
   findStepFaultDefect,
   holdDurationsMs,
   identifiesPods,
-  isHeld,
+  needsHealing,
   podKey,
   stepFaultKind,
   withoutPatchValues,
@@ -132,9 +132,9 @@ function recordFaults(
     // The fault's duration excludes the time spent injecting and healing it.
     const lastedMs = Math.min(period.toMs - period.fromMs, holdTimesMs[index] ?? 0);
     const expiresAtMs = period.fromMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY);
-    const healedMs = isHeld(record) ? Math.min(period.toMs, expiresAtMs) : undefined;
+    const healedMs = needsHealing(record) ? Math.min(period.toMs, expiresAtMs) : undefined;
     findings.faults.push({ text: record.text, kind: stepFaultKind(record), healedMs, ...period });
-    if (healedMs !== undefined) findings.heldFaults.push({ ...period, toMs: healedMs });
+    if (healedMs !== undefined) findings.lastingFaults.push({ ...period, toMs: healedMs });
     findings.notes.push(...(record.warnings ?? []));
     if (!hasClient && (!identifiesPods(application) || (checksHits && record.hits === 0))) continue;
     const podsAtFault = podsAtFaults[index] ?? [];

@@ -47,7 +47,7 @@ type FaultPlan = [text: string, run: (round: Round) => Promise<void>];
 function planFault({ name, victim, workloads, session, durationMs }: Omit<Round, 'period'>): FaultPlan {
   const podTarget = `pod/${podKey(victim.metadata)}`;
   const node = victim.spec?.nodeName ?? '';
-  const planHeldFault = (text: string, fault: { kind: string; target: string }): FaultPlan => [
+  const planLastingFault = (text: string, fault: { kind: string; target: string }): FaultPlan => [
     session.test.isStrict ? text : `${text} for ${formatDuration(durationMs)}`,
     (round) => holdFault(round, fault),
   ];
@@ -55,11 +55,11 @@ function planFault({ name, victim, workloads, session, durationMs }: Omit<Round,
     'rolling-restart': [`restart ${workloads[0].kind.kind} ${workloads[0].name}`, restartWorkload],
     'pod-deletion': [`delete ${podTarget}`, (round) => deletePod(round, victim)],
     crash: [`kill the containers of ${podTarget}`, (round) => killContainers(round, podTarget)],
-    freeze: planHeldFault(`freeze ${podTarget}`, { kind: 'pause', target: podTarget }),
+    freeze: planLastingFault(`freeze ${podTarget}`, { kind: 'pause', target: podTarget }),
     drain: [`drain ${node}`, (round) => drain(round, node)],
-    'power-off': planHeldFault(`power off ${node}`, { kind: 'powerOff', target: node }),
-    isolation: planHeldFault(`isolate ${node}`, { kind: 'isolate', target: node }),
-    'api-outage': planHeldFault('stop all apiservers', { kind: 'stop', target: 'apiserver' }),
+    'power-off': planLastingFault(`power off ${node}`, { kind: 'powerOff', target: node }),
+    isolation: planLastingFault(`isolate ${node}`, { kind: 'isolate', target: node }),
+    'api-outage': planLastingFault('stop all apiservers', { kind: 'stop', target: 'apiserver' }),
   };
   return plans[name];
 }

@@ -131,9 +131,9 @@ export class ServiceAllocator {
   }
 
   /** In a dry run, Kubernetes returns a different message for an address outside the ranges. */
-  async #checkDryRun({ metadata, spec }: Service, heldKeys: ReadonlySet<string>): Promise<void> {
+  async #checkDryRun({ metadata, spec }: Service, ownedKeys: ReadonlySet<string>): Promise<void> {
     for (const address of spec?.clusterIPs ?? []) {
-      if (address === 'None' || heldKeys.has(addressKey(address)) || (await this.#isInAnyRange(address)))
+      if (address === 'None' || ownedKeys.has(addressKey(address)) || (await this.#isInAnyRange(address)))
         continue;
       const range = this.#ranges.find(({ family }) => family === ipFamilyOf(address)) ?? this.#ranges[0];
       const why = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${range?.cidrText}`;
@@ -143,18 +143,18 @@ export class ServiceAllocator {
     }
   }
 
-  async #allocate(service: Service, heldKeys: ReadonlySet<string>): Promise<void> {
+  async #allocate(service: Service, ownedKeys: ReadonlySet<string>): Promise<void> {
     const { spec } = service;
     if (spec === undefined) return;
     const errors = [
-      ...(await this.#allocateAddresses(spec, heldKeys)),
-      ...(spec.type === 'ExternalName' ? [] : await this.#allocatePorts(spec, heldKeys)),
+      ...(await this.#allocateAddresses(spec, ownedKeys)),
+      ...(spec.type === 'ExternalName' ? [] : await this.#allocatePorts(spec, ownedKeys)),
     ];
     if (errors.length > 0) throw statusErrors.invalid(serviceKind, service.metadata.name, errors);
   }
 
   /** Each family of a Service gets an address, unless the Service is headless or only a DNS name. */
-  async #allocateAddresses(spec: ServiceSpec, heldKeys: ReadonlySet<string>): Promise<FieldError[]> {
+  async #allocateAddresses(spec: ServiceSpec, ownedKeys: ReadonlySet<string>): Promise<FieldError[]> {
     if (spec.type === 'ExternalName') {
       delete spec.clusterIP;
       delete spec.clusterIPs;
@@ -166,7 +166,7 @@ export class ServiceAllocator {
     for (const [index, family] of (spec.ipFamilies ?? []).entries()) {
       const range = this.#ranges.find((candidate) => candidate.family === family);
       if (addresses[index] !== undefined)
-        errors.push(...(await this.#addressErrors(addresses, index, heldKeys)));
+        errors.push(...(await this.#addressErrors(addresses, index, ownedKeys)));
       // If the cluster no longer has the Service's second family, the Service keeps the family but gets no
       // address.
       else if (range !== undefined) addresses[index] = await this.#findFreeAddress(range);
@@ -180,7 +180,7 @@ export class ServiceAllocator {
    * Ports with the same number and different protocols share a node port. KEP-1864: load
    * balancers may need no node ports.
    */
-  async #allocatePorts(spec: ServiceSpec, heldKeys: ReadonlySet<string>): Promise<FieldError[]> {
+  async #allocatePorts(spec: ServiceSpec, ownedKeys: ReadonlySet<string>): Promise<FieldError[]> {
     const { ports = [] } = spec;
     const errors: FieldError[] = [];
     const hasNodePorts = spec.type === 'NodePort' || spec.type === 'LoadBalancer';
@@ -201,10 +201,10 @@ export class ServiceAllocator {
 
         chosenPorts.add(nodePort);
         nodePortByPort.set(port.port, nodePort);
-        errors.push(...(await this.#portErrors(nodePort, field, heldKeys)));
+        errors.push(...(await this.#portErrors(nodePort, field, ownedKeys)));
       }
     }
-    errors.push(...(await this.#allocateHealthCheckPort(spec, { heldKeys, chosenPorts })));
+    errors.push(...(await this.#allocateHealthCheckPort(spec, { heldKeys: ownedKeys, chosenPorts })));
     return errors;
   }
 
@@ -212,7 +212,7 @@ export class ServiceAllocator {
   async #allocateHealthCheckPort(
     spec: ServiceSpec,
     {
-      heldKeys,
+      heldKeys: ownedKeys,
       chosenPorts,
     }: { readonly heldKeys: ReadonlySet<string>; readonly chosenPorts: ReadonlySet<number> },
   ): Promise<FieldError[]> {
@@ -226,17 +226,17 @@ export class ServiceAllocator {
     const field = 'spec.healthCheckNodePort';
     if (chosenPorts.has(port))
       return [fieldErrors.invalid(field, port, 'provided port is already allocated')];
-    return this.#portErrors(port, field, heldKeys);
+    return this.#portErrors(port, field, ownedKeys);
   }
 
   async #addressErrors(
     addresses: readonly string[],
     index: number,
-    heldKeys: ReadonlySet<string>,
+    ownedKeys: ReadonlySet<string>,
   ): Promise<FieldError[]> {
     const address = addresses[index] ?? '';
     const key = addressKey(address);
-    if (heldKeys.has(key)) return [];
+    if (ownedKeys.has(key)) return [];
     const allocationErrors = (why: string) => [
       fieldErrors.invalid('spec.clusterIPs', addresses, `failed to allocate IP ${address}: ${why}`),
     ];
@@ -267,9 +267,9 @@ export class ServiceAllocator {
       .map((text) => new ServiceRange(text));
   }
 
-  async #portErrors(port: number, field: string, heldKeys: ReadonlySet<string>): Promise<FieldError[]> {
+  async #portErrors(port: number, field: string, ownedKeys: ReadonlySet<string>): Promise<FieldError[]> {
     const key = `${portPrefix}${port}`;
-    if (heldKeys.has(key)) return [];
+    if (ownedKeys.has(key)) return [];
     if (this.#isOutOfRange(key)) {
       const { first, last } = this.#nodePortPolicy.range ?? nodePortRangeDefault;
       return [

@@ -20,7 +20,7 @@ const holdMs = 2;
 export class CommitNotifier {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #transport: Pick<RaftTransport, 'send'>;
-  readonly #heldMessages = new Map<MemberId, RaftMessage>();
+  readonly #delayedCommits = new Map<MemberId, RaftMessage>();
   #flushTimer: Timer | undefined;
   #lastScheduledAtMs = Number.NEGATIVE_INFINITY;
 
@@ -31,31 +31,31 @@ export class CommitNotifier {
 
   send(message: RaftMessage): void {
     if (message.type === 'commit') {
-      this.#heldMessages.set(message.to, message);
+      this.#delayedCommits.set(message.to, message);
       this.#flushTimer ??= this.#scheduleFlush();
       return;
     }
-    if (this.#heldMessages.size > 0) this.#dropOrSendHeld(message);
+    if (this.#delayedCommits.size > 0) this.#dropOrSendDelayedCommit(message);
     this.#transport.send(message);
   }
 
   stop(): void {
     this.#flushTimer?.cancel();
-    this.#heldMessages.clear();
+    this.#delayedCommits.clear();
   }
 
   /**
    * Drops the delayed commit message if `message` carries the commit index anyway. Sends it ahead of a
    * ReadIndex reply.
    */
-  #dropOrSendHeld(message: RaftMessage): void {
-    const heldMessage = this.#heldMessages.get(message.to);
-    if (heldMessage === undefined) return;
+  #dropOrSendDelayedCommit(message: RaftMessage): void {
+    const delayedCommit = this.#delayedCommits.get(message.to);
+    if (delayedCommit === undefined) return;
     const carriesCommit = message.type === 'appendEntries' || message.type === 'heartbeat';
     if (!carriesCommit && message.type !== 'readIndexReply') return;
-    this.#heldMessages.delete(message.to);
-    if (!carriesCommit) this.#transport.send(heldMessage);
-    if (this.#heldMessages.size > 0) return;
+    this.#delayedCommits.delete(message.to);
+    if (!carriesCommit) this.#transport.send(delayedCommit);
+    if (this.#delayedCommits.size > 0) return;
     this.#flushTimer?.cancel();
     this.#flushTimer = undefined;
   }
@@ -71,8 +71,8 @@ export class CommitNotifier {
 
   #flush(): void {
     this.#flushTimer = undefined;
-    const heldMessages = [...this.#heldMessages.values()];
-    this.#heldMessages.clear();
-    for (const message of heldMessages) this.#transport.send(message);
+    const delayedCommits = [...this.#delayedCommits.values()];
+    this.#delayedCommits.clear();
+    for (const message of delayedCommits) this.#transport.send(message);
   }
 }

@@ -12,9 +12,9 @@ const burstGapMs = 5;
  */
 const holdMs = 2;
 /** Larger messages are sent immediately, because little is saved by combining them. */
-const heldBytesMax = 64 * 1024;
+const delayableBytesMax = 64 * 1024;
 
-type HeldMessage = RaftMessage & { readonly type: 'appendEntries' | 'heartbeat' };
+type DelayableMessage = RaftMessage & { readonly type: 'appendEntries' | 'heartbeat' };
 
 /**
  * Batches a Raft leader's messages to spare followers. During a burst of requests, only the fastest majority
@@ -26,7 +26,7 @@ export class SpareFollowers {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #transport: Pick<RaftTransport, 'send'>;
   readonly #isSpare: (member: MemberId) => boolean;
-  readonly #heldMessages = new Map<MemberId, HeldMessage[]>();
+  readonly #batchesByFollower = new Map<MemberId, DelayableMessage[]>();
   readonly #lastMessageAtMs = new Map<MemberId, number>();
   #flushTimer: Timer | undefined;
 
@@ -41,20 +41,20 @@ export class SpareFollowers {
   }
 
   send(message: RaftMessage): void {
-    const heldMessages = this.#heldMessages.get(message.to);
+    const batch = this.#batchesByFollower.get(message.to);
     if (canDelay(message) && this.#isSpare(message.to) && this.#isInBurst(message.to)) {
-      if (heldMessages === undefined) this.#heldMessages.set(message.to, [message]);
-      else coalesce(heldMessages, message);
+      if (batch === undefined) this.#batchesByFollower.set(message.to, [message]);
+      else coalesce(batch, message);
       this.#flushTimer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
       return;
     }
-    if (heldMessages !== undefined) this.#sendHeldMessages(message.to, heldMessages);
+    if (batch !== undefined) this.#sendBatch(message.to, batch);
     this.#transport.send(message);
   }
 
   stop(): void {
     this.#flushTimer?.cancel();
-    this.#heldMessages.clear();
+    this.#batchesByFollower.clear();
   }
 
   #isInBurst(member: MemberId): boolean {
@@ -66,19 +66,19 @@ export class SpareFollowers {
 
   #flush(): void {
     this.#flushTimer = undefined;
-    for (const [member, heldMessages] of this.#heldMessages) this.#sendHeldMessages(member, heldMessages);
+    for (const [member, batch] of this.#batchesByFollower) this.#sendBatch(member, batch);
   }
 
-  #sendHeldMessages(member: MemberId, heldMessages: readonly HeldMessage[]): void {
-    this.#heldMessages.delete(member);
-    for (const message of heldMessages) this.#transport.send(message);
+  #sendBatch(member: MemberId, batch: readonly DelayableMessage[]): void {
+    this.#batchesByFollower.delete(member);
+    for (const message of batch) this.#transport.send(message);
   }
 }
 
-function canDelay(message: RaftMessage): message is HeldMessage {
+function canDelay(message: RaftMessage): message is DelayableMessage {
   if (message.type === 'heartbeat') return true;
   return (
-    message.type === 'appendEntries' && message.entries.length > 0 && sizeOf(message.entries) <= heldBytesMax
+    message.type === 'appendEntries' && message.entries.length > 0 && sizeOf(message.entries) <= delayableBytesMax
   );
 }
 
@@ -86,14 +86,14 @@ function canDelay(message: RaftMessage): message is HeldMessage {
  * Adds a message to the batch. Consecutive AppendEntries are merged, and a heartbeat replaces a heartbeat
  * that directly precedes it.
  */
-function coalesce(heldMessages: HeldMessage[], message: HeldMessage): void {
-  const lastMessage = heldMessages.at(-1);
+function coalesce(batch: DelayableMessage[], message: DelayableMessage): void {
+  const lastMessage = batch.at(-1);
   if (
     lastMessage?.type === 'heartbeat' &&
     message.type === 'heartbeat' &&
     lastMessage.term === message.term
   ) {
-    heldMessages[heldMessages.length - 1] = message;
+    batch[batch.length - 1] = message;
     return;
   }
   const canMerge =
@@ -101,13 +101,13 @@ function coalesce(heldMessages: HeldMessage[], message: HeldMessage): void {
     message.type === 'appendEntries' &&
     lastMessage.term === message.term &&
     lastMessage.prevIndex + lastMessage.entries.length === message.prevIndex &&
-    sizeOf(lastMessage.entries) <= heldBytesMax;
+    sizeOf(lastMessage.entries) <= delayableBytesMax;
   if (!canMerge) {
-    heldMessages.push(message);
+    batch.push(message);
     return;
   }
   const { prevIndex, prevTerm } = lastMessage;
-  heldMessages[heldMessages.length - 1] = {
+  batch[batch.length - 1] = {
     ...message,
     prevIndex,
     prevTerm,

@@ -41,7 +41,7 @@ t.test(
 
 t.test('the state says why an add-on is not ready', async (t) => {
   const addonObjects = (await readObjects('logs')).filter(isWorkload);
-  const [store, collector] = addonObjects;
+  const [logStore, collector] = addonObjects;
   const deploymentStatus = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
   const daemonSetStatus = {
     observedGeneration: 1,
@@ -51,7 +51,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
   };
   const stateWith = (deployment: object, daemonSet: object = {}, pods: Pod[] = []) => {
     const installedObjects = [
-      { ...store, status: { ...deploymentStatus, ...deployment } } as Deployment,
+      { ...logStore, status: { ...deploymentStatus, ...deployment } } as Deployment,
       { ...collector, status: { ...daemonSetStatus, ...daemonSet } } as DaemonSet,
     ];
     return computeAddonState({ addonObjects, installedObjects, pods });

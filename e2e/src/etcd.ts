@@ -39,7 +39,7 @@ export function createEtcdctl(variables: Readonly<Record<string, string>>): Etcd
   });
 }
 
-export interface StoreProcess {
+export interface EtcdProcess {
   readonly etcdctl: Etcdctl;
   /** Kills the process, like a crash. */
   stop(): Promise<void>;
@@ -104,7 +104,7 @@ export function initialClusterOf({ name, ports, initialCluster }: MemberOptions)
 }
 
 /** Starts one etcd-raft member as a process, without the rest of a cluster. Resolves when it responds. */
-export function startMember(options: MemberOptions): Promise<StoreProcess> {
+export function startMember(options: MemberOptions): Promise<EtcdProcess> {
   const { name, dataDirectory, pki, ports, flags = [] } = options;
   const args = [
     join(root, 'dist/etcd-raft.mjs'),
@@ -129,7 +129,7 @@ export function startMember(options: MemberOptions): Promise<StoreProcess> {
     ...flags,
   ];
   const endpoint = `https://127.0.0.1:${ports.client}`;
-  return spawnStore(process.execPath, args, { ETCDCTL_ENDPOINTS: endpoint, ...clientTlsEnv(pki) });
+  return spawnEtcdProcess(process.execPath, args, { ETCDCTL_ENDPOINTS: endpoint, ...clientTlsEnv(pki) });
 }
 
 /**
@@ -161,7 +161,7 @@ export async function restoreMember(
  */
 export function startEtcd(
   options: Pick<MemberOptions, 'name' | 'dataDirectory' | 'ports' | 'flags'> & { readonly pki?: PkiFiles },
-): Promise<StoreProcess> {
+): Promise<EtcdProcess> {
   const { name, dataDirectory, ports, pki, flags = [] } = options;
   const clientUrl = `${pki === undefined ? 'http' : 'https'}://127.0.0.1:${ports.client}`;
   const peerUrl = etcdPeerUrl(options);
@@ -196,7 +196,7 @@ export function startEtcd(
     ...tlsFlags,
     ...flags,
   ];
-  return spawnStore('etcd', args, {
+  return spawnEtcdProcess('etcd', args, {
     ETCDCTL_ENDPOINTS: clientUrl,
     ...(pki === undefined ? {} : clientTlsEnv(pki)),
   });
@@ -210,11 +210,11 @@ export function etcdPeerUrl({ ports }: Pick<MemberOptions, 'ports'>): string {
   return `http://127.0.0.1:${ports.peer}`;
 }
 
-async function spawnStore(
+async function spawnEtcdProcess(
   command: string,
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
-): Promise<StoreProcess> {
+): Promise<EtcdProcess> {
   const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'] });
   const stderrChunks: Buffer[] = [];
   child.stderr.on('data', (chunk: Buffer) => stderrChunks.push(chunk));
@@ -224,7 +224,7 @@ async function spawnStore(
     ETCDCTL_COMMAND_TIMEOUT: '1s',
     ETCDCTL_DIAL_TIMEOUT: '1s',
   });
-  const store = { etcdctl, stop: () => killAndWait(child) };
+  const etcdProcess = { etcdctl, stop: () => killAndWait(child) };
   try {
     await until(
       `${command} answers`,
@@ -237,10 +237,10 @@ async function spawnStore(
       { timeoutMs: 20_000 },
     );
   } catch (error) {
-    await store.stop();
+    await etcdProcess.stop();
     throw error;
   }
-  return store;
+  return etcdProcess;
 }
 
 async function killAndWait(child: ChildProcess): Promise<void> {

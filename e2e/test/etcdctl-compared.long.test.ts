@@ -6,7 +6,7 @@ import {
   createMemberPki,
   findFreePorts,
   requireEtcd,
-  type StoreProcess,
+  type EtcdProcess,
   startEtcd,
   startMember,
 } from '../src/etcd.js';
@@ -18,19 +18,19 @@ import { run } from '../src/run.js';
  * clusters: IDs, sizes and times.
  */
 const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-compared-'));
-let stores: readonly StoreProcess[] = [];
+let servers: readonly EtcdProcess[] = [];
 
 t.before(async () => {
   await requireEtcd();
   const pki = await createMemberPki(join(tempFolder, 'pki'));
-  stores = await Promise.all([
+  servers = await Promise.all([
     startMember({ name: 'm', dataDirectory: join(tempFolder, 'own'), pki, ports: await findFreePorts() }),
     startEtcd({ name: 'm', dataDirectory: join(tempFolder, 'etcd'), pki, ports: await findFreePorts() }),
   ]);
 });
 
 t.teardown(async () => {
-  await Promise.all(stores.map((store) => store.stop()));
+  await Promise.all(servers.map((server) => server.stop()));
   rmSync(tempFolder, { recursive: true, force: true });
 });
 
@@ -48,22 +48,22 @@ interface Command {
 /**
  * IDs of leases in the order in which they were granted. Commands refer to them as LEASE0, LEASE1 and so on.
  */
-const leaseIdsByStore = new Map<StoreProcess, string[]>();
+const leaseIdsByServer = new Map<EtcdProcess, string[]>();
 
-async function runCommand(store: StoreProcess, { args, input = '' }: Command): Promise<CommandResult> {
-  const leaseIds = leaseIdsByStore.get(store) ?? [];
+async function runCommand(server: EtcdProcess, { args, input = '' }: Command): Promise<CommandResult> {
+  const leaseIds = leaseIdsByServer.get(server) ?? [];
   const resolvedArgs = args.map((arg) =>
     arg.replace(/LEASE(\d)/, (_, index: string) => leaseIds[Number(index)] ?? 'none'),
   );
   const { code, stdout, stderr } = await run('etcdctl', resolvedArgs, {
-    env: store.etcdctl.environment,
+    env: server.etcdctl.environment,
     input,
   });
   const [, grantedLeaseId] = /^lease ([0-9a-f]{16}) granted with/.exec(stdout) ?? [];
   if (args.includes('grant') && grantedLeaseId !== undefined)
-    leaseIdsByStore.set(store, [...leaseIds, grantedLeaseId]);
+    leaseIdsByServer.set(server, [...leaseIds, grantedLeaseId]);
   const normalize = (output: string) =>
-    (leaseIdsByStore.get(store) ?? [])
+    (leaseIdsByServer.get(server) ?? [])
       .reduce(
         (text, id, index) =>
           text.replaceAll(id, `LEASE${index}`).replaceAll(String(BigInt(`0x${id}`)), `LEASE${index}`),
@@ -100,7 +100,7 @@ const commandLine = (line: string): Command => ({ args: line.split(' ') });
 
 async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<void> {
   for (const command of commands) {
-    const [kubelabResult, etcdResult] = await Promise.all(stores.map((store) => runCommand(store, command)));
+    const [kubelabResult, etcdResult] = await Promise.all(servers.map((server) => runCommand(server, command)));
     t.strictSame(
       kubelabResult,
       etcdResult,

@@ -11,7 +11,7 @@ import {
   pkiFiles,
   requireEtcd,
   restoreMember,
-  type StoreProcess,
+  type EtcdProcess,
   startEtcd,
   startMember,
 } from '../src/etcd.js';
@@ -25,13 +25,13 @@ const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-snapshot-'));
 const tempPath = (name: string): string => join(tempFolder, name);
 const pki = pkiFiles(tempPath('pki'));
 const offlineEtcdctl = createEtcdctl({});
-const runningStores: StoreProcess[] = [];
+const runningStores: EtcdProcess[] = [];
 
 async function memberOptions(name: string): Promise<MemberOptions> {
   return { name, dataDirectory: tempPath(name), pki, ports: await findFreePorts() };
 }
 
-async function stopAtTeardown(pendingStore: Promise<StoreProcess>): Promise<StoreProcess> {
+async function stopAtTeardown(pendingStore: Promise<EtcdProcess>): Promise<EtcdProcess> {
   const store = await pendingStore;
   runningStores.push(store);
   return store;
@@ -47,7 +47,7 @@ t.teardown(async () => {
   rmSync(tempFolder, { recursive: true, force: true });
 });
 
-async function enableAuth({ etcdctl }: StoreProcess): Promise<void> {
+async function enableAuth({ etcdctl }: EtcdProcess): Promise<void> {
   await etcdctl('user', 'add', 'root:secret');
   await etcdctl('user', 'grant-role', 'root', 'root');
   await etcdctl('auth', 'enable');
@@ -63,7 +63,7 @@ async function readSnapshotStatus(file: string): Promise<SnapshotStatus> {
   return JSON.parse(await offlineEtcdctl('snapshot', 'status', file, '-w', 'json'));
 }
 
-async function revisionOf({ etcdctl }: StoreProcess): Promise<number> {
+async function revisionOf({ etcdctl }: EtcdProcess): Promise<number> {
   return JSON.parse(await etcdctl('endpoint', 'status', '-w', 'json'))[0].Status.header.revision;
 }
 
@@ -76,12 +76,12 @@ interface TestData {
   readonly hash: number;
 }
 
-async function hashOf({ etcdctl }: StoreProcess): Promise<number> {
+async function hashOf({ etcdctl }: EtcdProcess): Promise<number> {
   return JSON.parse(await etcdctl('endpoint', 'hashkv', '-w', 'json'))[0].HashKV.hash;
 }
 
 /** Writes data to a store. `verifyTestData` checks this data after a restore. */
-async function writeTestData(store: StoreProcess): Promise<TestData> {
+async function writeTestData(store: EtcdProcess): Promise<TestData> {
   const { etcdctl } = store;
   const lease = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '600'))?.[1] ?? '';
   await etcdctl('put', 'gone', 'before compaction');
@@ -107,7 +107,7 @@ async function writeTestData(store: StoreProcess): Promise<TestData> {
 
 async function verifyTestData(
   t: Test,
-  store: StoreProcess,
+  store: EtcdProcess,
   { lease, earlierRevision, revision, hash }: TestData,
 ): Promise<void> {
   const { etcdctl } = store;

@@ -62,7 +62,7 @@ interface Member {
  * An etcd cluster that runs the real etcd-raft code on simulated hosts and checks the Raft invariants.
  * Members can be crashed, restarted, added and removed.
  */
-export class SimulatedStore {
+export class SimulatedEtcdCluster {
   readonly #simulation: Simulation;
   readonly #startEtcdRaft: StartMember;
   readonly #settings: Settings;

@@ -1,7 +1,7 @@
 import type { Caller, EtcdServer } from '@kubelab/etcd-raft';
 import { StoreError } from '@kubelab/store';
 import type { Simulation } from '@kubelab/world';
-import { memberNameOf, membersMax, peerUrlOf, type SimulatedStore } from './cluster.js';
+import { memberNameOf, membersMax, peerUrlOf, type SimulatedEtcdCluster } from './cluster.js';
 
 const retryDelayMs = 150;
 /**
@@ -16,11 +16,11 @@ const attemptsMax = 60;
  */
 export class EtcdAdmin {
   readonly #simulation: Simulation;
-  readonly #store: SimulatedStore;
+  readonly #store: SimulatedEtcdCluster;
   #isBusy = false;
   #isStopped = false;
 
-  constructor(simulation: Simulation, store: SimulatedStore) {
+  constructor(simulation: Simulation, store: SimulatedEtcdCluster) {
     this.#simulation = simulation;
     this.#store = store;
   }

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/checker';
 import { type Store, StoreError } from '@kubelab/store';
 import { createSimulation, type Simulation } from '@kubelab/world';
-import { memberNameOf, membersMax, SimulatedStore, type StartMember } from './cluster.js';
+import { memberNameOf, membersMax, SimulatedEtcdCluster, type StartMember } from './cluster.js';
 import { FaultRunner } from './faults/store-runner.js';
 import { drawFaults, initialMembers } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
@@ -88,7 +88,7 @@ class SimulationRun {
   readonly #options: RunOptions;
   readonly #simulation: Simulation;
   readonly #settings: Settings;
-  readonly #store: SimulatedStore;
+  readonly #etcdCluster: SimulatedEtcdCluster;
   readonly #history = new Recorder();
   readonly #traceRecorder: SimulationRecorder | undefined;
   readonly #faultRunner: FaultRunner;
@@ -101,14 +101,14 @@ class SimulationRun {
     this.#simulation = createSimulation({ seed: options.seed });
     this.#settings = drawSettings(this.#simulation.random);
     this.#traceRecorder = createRecorder(options, this.#simulation);
-    this.#store = new SimulatedStore(this.#simulation, {
+    this.#etcdCluster = new SimulatedEtcdCluster(this.#simulation, {
       startEtcdRaft,
       settings: this.#settings,
       withLogs: options.withLogs === true,
       recorder: this.#traceRecorder,
     });
-    this.#admin = new EtcdAdmin(this.#simulation, this.#store);
-    this.#faultRunner = new FaultRunner(this.#simulation, this.#store, this.#admin, this.#traceRecorder);
+    this.#admin = new EtcdAdmin(this.#simulation, this.#etcdCluster);
+    this.#faultRunner = new FaultRunner(this.#simulation, this.#etcdCluster, this.#admin, this.#traceRecorder);
   }
 
   async run(): Promise<RunResult> {
@@ -117,8 +117,8 @@ class SimulationRun {
     const faults = randomFaults.filter((fault) => schedule?.faults?.includes(fault.id) ?? true);
     const runners = this.#createClientRunners();
     const clients = [...runners.keys()].filter((name) => schedule?.clients?.includes(name) ?? true);
-    this.#store.note(describeSettings(this.#settings));
-    this.#store.start();
+    this.#etcdCluster.note(describeSettings(this.#settings));
+    this.#etcdCluster.start();
     const clientRuns = clients.map((name) => runners.get(name)?.(name));
     const watchers = this.#startWatchers();
     this.#faultRunner.start(faults);
@@ -132,9 +132,9 @@ class SimulationRun {
     const recoveryViolation = this.#hasViolation() ? undefined : await this.#checkRecovery();
     this.#watchAbort.abort();
     await this.#runUntil(this.#simulation.nowMs + 1_000, Promise.all(watchers));
-    const disturbedAtMs = [...this.#faultRunner.injector.disturbedAtMs, ...this.#store.electedAtMs];
+    const disturbedAtMs = [...this.#faultRunner.injector.disturbedAtMs, ...this.#etcdCluster.electedAtMs];
     const { finding, undecided } = checkHistory(this.#history, { ...leaseBounds, disturbedAtMs });
-    const violation = this.#store.violation ?? recoveryViolation;
+    const violation = this.#etcdCluster.violation ?? recoveryViolation;
     const finalFinding: Finding | undefined =
       violation === undefined
         ? finding
@@ -153,14 +153,14 @@ class SimulationRun {
           ? undefined
           : { property: finalFinding.property, message: finalFinding.message, story: finalFinding.story },
       undecided,
-      story: this.#store.timeline,
+      story: this.#etcdCluster.timeline,
       schedule: { faults: faults.map((fault) => fault.id), clients },
       page,
     };
   }
 
   #hasViolation(): boolean {
-    return this.#store.violation !== undefined || this.#history.violation !== undefined;
+    return this.#etcdCluster.violation !== undefined || this.#history.violation !== undefined;
   }
 
   async #runUntil(untilMs: number, work?: Promise<unknown>): Promise<void> {
@@ -173,8 +173,8 @@ class SimulationRun {
     } catch (error) {
       // A failed assertion in the Raft core would crash the member's process.
       if (!(error instanceof Error)) throw error;
-      this.#store.note(error.stack ?? error.message);
-      this.#store.fail(new Violation('assertion', error.message));
+      this.#etcdCluster.note(error.stack ?? error.message);
+      this.#etcdCluster.fail(new Violation('assertion', error.message));
     }
   }
 
@@ -184,7 +184,7 @@ class SimulationRun {
     const recorder = this.#history;
     const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
     const anyMemberClient: RunClient = (name) =>
-      runClient({ name, ...this.#store.client(name), recorder, workload, shouldStop });
+      runClient({ name, ...this.#etcdCluster.client(name), recorder, workload, shouldStop });
     // Each of these clients uses one member. Short deadlines keep them sending to a partitioned leader while
     // its successor also gets requests.
     const shortTimeoutWorkload: Workload = { ...workload, deadlineMs: shortDeadlineMs };
@@ -198,16 +198,16 @@ class SimulationRun {
       (name) =>
         runClient({
           name,
-          ...this.#store.client(name, member),
+          ...this.#etcdCluster.client(name, member),
           recorder,
           workload,
           shouldStop,
-          memberSession: () => this.#store.incarnation(member),
+          memberSession: () => this.#etcdCluster.incarnation(member),
         });
     const leaseClient: RunClient = (name) =>
       runLeaseClient({
         name,
-        ...this.#store.client(name),
+        ...this.#etcdCluster.client(name),
         recorder,
         prefix,
         ttlSeconds: leaseTtlSeconds,
@@ -217,7 +217,7 @@ class SimulationRun {
     const compactor: RunClient = (name) =>
       runCompactor({
         name,
-        ...this.#store.client(name),
+        ...this.#etcdCluster.client(name),
         recorder,
         prefix,
         everyMs: 1_200,
@@ -251,7 +251,7 @@ class SimulationRun {
     ) =>
       runWatcher({
         name,
-        ...this.#store.client(name),
+        ...this.#etcdCluster.client(name),
         recorder: this.#history,
         prefix,
         watchedPrefix: prefix,
@@ -268,7 +268,7 @@ class SimulationRun {
 
   #scheduleStateComparison(): void {
     this.#simulation.schedule(stateComparisonIntervalMs, () => {
-      this.#store.compareStates();
+      this.#etcdCluster.compareStates();
       if (!this.#shouldStopClients) this.#scheduleStateComparison();
     });
   }
@@ -279,7 +279,7 @@ class SimulationRun {
    */
   async #checkRecovery(): Promise<Violation | undefined> {
     const untilMs = this.#simulation.nowMs + recoveryTimeoutMs;
-    const { store } = this.#store.client('last');
+    const { store } = this.#etcdCluster.client('last');
     const revision = await this.#writeWithRetries(store, untilMs);
     const timeoutViolation = (property: string, what: string) =>
       new Violation(property, `${what} in ${recoveryTimeoutMs / 1000} s after everything was mended`);
@@ -300,28 +300,28 @@ class SimulationRun {
       if (laggingWatches().length > 0) return false;
       if (this.#simulation.nowMs - checkedAtMs < convergenceCheckIntervalMs) return false;
       checkedAtMs = this.#simulation.nowMs;
-      return this.#store.haveConverged();
+      return this.#etcdCluster.haveConverged();
     };
     await this.#simulation.run({ untilMs, until: () => hasConverged() || this.#hasViolation() });
     if (this.#hasViolation()) return undefined;
-    if (laggingWatches().length === 0 && this.#store.haveConverged()) return this.#checkAvailability(store);
+    if (laggingWatches().length === 0 && this.#etcdCluster.haveConverged()) return this.#checkAvailability(store);
     const [watch] = laggingWatches();
     if (watch !== undefined)
       return timeoutViolation(
         'watch',
         `${watch.options.name} came to ${watch.completeRevision}, not to ${revision},`,
       );
-    return timeoutViolation('convergence', `members did not converge (${this.#store.describeStates()})`);
+    return timeoutViolation('convergence', `members did not converge (${this.#etcdCluster.describeStates()})`);
   }
 
   /** Crashes one member permanently. The remaining members must still accept writes. */
   async #checkAvailability(store: Store): Promise<Violation | undefined> {
-    const members = this.#store.members();
+    const members = this.#etcdCluster.members();
     const name = members[Math.floor(this.#settings.lastCrash * members.length)] ?? '';
-    if (members.some((member) => this.#store.hasCorruptLog(member)) || !this.#store.hasQuorumWithout(name))
+    if (members.some((member) => this.#etcdCluster.hasCorruptLog(member)) || !this.#etcdCluster.hasQuorumWithout(name))
       return undefined;
-    this.#store.note(`${name} crashes for good`);
-    this.#store.crash(name);
+    this.#etcdCluster.note(`${name} crashes for good`);
+    this.#etcdCluster.crash(name);
     const revision = await this.#writeWithRetries(store, this.#simulation.nowMs + recoveryTimeoutMs);
     if (revision !== undefined || this.#hasViolation()) return undefined;
     const message = `no write went through in ${recoveryTimeoutMs / 1000} s without ${name}, of ${members.join(', ')}`;
@@ -347,7 +347,7 @@ class SimulationRun {
   }
 
   async #retryUntil<T>(untilMs: number, query: () => Promise<T>): Promise<T | undefined> {
-    const { world } = this.#store.client('last');
+    const { world } = this.#etcdCluster.client('last');
     let result: T | undefined;
     const retryLoop = async () => {
       while (result === undefined && this.#simulation.nowMs < untilMs) {

@@ -60,7 +60,7 @@ function assertReportsMatchEvents(
     [],
     'no step is missing',
   );
-  const actualElectionTimes = fixture.cluster.store.electedAtMs
+  const actualElectionTimes = fixture.cluster.etcd.electedAtMs
     .map((ms) => fixture.simulation.startMs + ms)
     .filter((ms) => ms >= fromMs);
   const reportedElectionTimes = new Set(
@@ -135,7 +135,7 @@ for (const seed of seeds)
     t.strictSame(await fixture.fetchIncidents(), [], 'the start of a cluster and a rollout are not incidents');
 
     await t.test('the leader crashes', async (t) => {
-      const leader = cluster.store.leader() ?? '';
+      const leader = cluster.etcd.leader() ?? '';
       const incident = expectOneIncident(
         t,
         await runFault(t, fixture, async () => {
@@ -149,7 +149,7 @@ for (const seed of seeds)
         open: [`${leader} is down`],
       });
       t.strictSame(mainStepKinds(incident), ['component.ended', 'raft.leaderLost', ...electionSteps]);
-      t.equal(findStep(incident, 'raft.elected')?.instance, cluster.store.leader());
+      t.equal(findStep(incident, 'raft.elected')?.instance, cluster.etcd.leader());
       t.strictSame(
         incident.steps.filter(({ causes }) => causes.some(({ inferred }) => inferred)),
         [],
@@ -168,7 +168,7 @@ for (const seed of seeds)
     });
 
     await t.test('the leader is paused', async (t) => {
-      const leader = cluster.store.leader() ?? '';
+      const leader = cluster.etcd.leader() ?? '';
       const incident = expectOneIncident(
         t,
         await runFault(t, fixture, async () => {
@@ -297,7 +297,7 @@ for (const seed of seeds)
     });
 
     await t.test('etcd loses its quorum', async (t) => {
-      const followers = cluster.store.members().filter((name) => name !== cluster.store.leader());
+      const followers = cluster.etcd.members().filter((name) => name !== cluster.etcd.leader());
       const incident = expectOneIncident(
         t,
         await runFault(t, fixture, async () => {

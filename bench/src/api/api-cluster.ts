@@ -16,7 +16,7 @@ import {
   kubernetesPrograms,
   type Program,
   type Programs,
-  storePort,
+  etcdPort,
 } from './programs.js';
 
 export interface ApiClusterOptions {
@@ -89,7 +89,7 @@ export class ApiCluster {
    * time that it used.
    */
   async start(): Promise<{ readonly readyMs: number; readonly cpuMs: number }> {
-    await this.#spawn('etcd-raft', this.#programs.store);
+    await this.#spawn('etcd-raft', this.#programs.etcd);
     // Gives etcd time to start, so that the measurement covers only the apiserver.
     await sleep(1_500);
     const startedAtMs = performance.now();
@@ -102,9 +102,9 @@ export class ApiCluster {
    * responds. Resolves when the apiserver is ready.
    */
   async startControlPlane(): Promise<void> {
-    await this.#spawn('etcd-raft', this.#programs.store);
+    await this.#spawn('etcd-raft', this.#programs.etcd);
     await this.#waitUntilReady(async () => {
-      const socket = connect(storePort, '127.0.0.1');
+      const socket = connect(etcdPort, '127.0.0.1');
       await once(socket, 'connect');
       socket.destroy();
       return true;

@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { allocatorOverrides, allocatorSettings, memoryFlags } from '@kubelab/supervisor/processes';
 import { flagArgs } from '../flags.js';
 
-export const storePort = 19_510;
+export const etcdPort = 19_510;
 /** With kubelab, the port of the apiserver's internal wire protocol. With Kubernetes, etcd's peer port. */
 const internalPort = 19_511;
 export const httpsPort = 19_512;
@@ -24,7 +24,7 @@ export interface Program {
  * The command lines of the control plane under test. Certificates and keys are read from `<directory>/pki`.
  */
 export interface Programs extends Readonly<Record<ControllerKind, Program>> {
-  readonly store: Program;
+  readonly etcd: Program;
   readonly apiserver: Program;
 }
 
@@ -76,20 +76,20 @@ export function kubelabPrograms(options: {
       '--node-monitor-grace-period-ms': String(nodeGraceMs),
     }),
     scheduler: buildController('scheduler'),
-    store: buildComponent(
+    etcd: buildComponent(
       'etcd-raft',
       join(root, 'dist/etcd-raft.mjs'),
       flagArgs({
-        '--listen': loopbackAddress(storePort),
+        '--listen': loopbackAddress(etcdPort),
         '--data-dir': join(directory, 'store'),
-        '--initial-cluster': `etcd-raft-0=${loopbackAddress(storePort)}`,
+        '--initial-cluster': `etcd-raft-0=${loopbackAddress(etcdPort)}`,
       }),
     ),
     apiserver: buildComponent('apiserver', main, [
       ...flagArgs({
         '--listen': loopbackAddress(internalPort),
         '--secure-listen': loopbackAddress(httpsPort),
-        '--etcd-servers': loopbackAddress(storePort),
+        '--etcd-servers': loopbackAddress(etcdPort),
         '--advertise-address': loopbackAddress(httpsPort),
       }),
       ...args,
@@ -107,9 +107,9 @@ export function kubernetesPrograms(options: {
   readonly kubeApiserver: string;
 }): Programs {
   const pkiPath = (file: string) => join(options.directory, 'pki', file);
-  const clientUrl = `https://${loopbackAddress(storePort)}`;
+  const clientUrl = `https://${loopbackAddress(etcdPort)}`;
   const peerUrl = `http://${loopbackAddress(internalPort)}`;
-  const storeArgs = [
+  const etcdArgs = [
     ...flagArgs({
       '--data-dir': join(options.directory, 'store'),
       '--initial-cluster': `default=${peerUrl}`,
@@ -163,7 +163,7 @@ export function kubernetesPrograms(options: {
       `--flex-volume-plugin-dir=${join(options.directory, 'volume-plugins')}`,
     ]),
     scheduler: buildController('scheduler'),
-    store: { command: 'etcd', args: storeArgs, env: process.env },
+    etcd: { command: 'etcd', args: etcdArgs, env: process.env },
     apiserver: { command: options.kubeApiserver, args: apiserverArgs, env: process.env },
   };
 }

@@ -1,5 +1,5 @@
 import type { Simulation } from '@kubelab/world';
-import type { SimulatedStore } from '../cluster.js';
+import type { SimulatedEtcdCluster } from '../cluster.js';
 import type { EtcdAdmin } from '../operator.js';
 import type { SimulationRecorder } from '../recording.js';
 import { partitionHost } from './host-fault.js';
@@ -23,7 +23,7 @@ const corruptionDownMs = 120;
  */
 export class FaultRunner {
   readonly #simulation: Simulation;
-  readonly #store: SimulatedStore;
+  readonly #etcdCluster: SimulatedEtcdCluster;
   readonly #admin: EtcdAdmin;
   readonly injector: FaultInjector;
   /** The deadline of the current series of leader crashes. No other series starts while one is running. */
@@ -32,20 +32,20 @@ export class FaultRunner {
 
   constructor(
     simulation: Simulation,
-    store: SimulatedStore,
+    etcdCluster: SimulatedEtcdCluster,
     admin: EtcdAdmin,
     recorder: SimulationRecorder | undefined,
   ) {
     this.injector = new FaultInjector({
       simulation,
       recorder,
-      hosts: () => store.members(),
-      crash: (name) => store.crash(name),
-      restart: (name) => store.restart(name),
-      note: (text) => store.note(text),
+      hosts: () => etcdCluster.members(),
+      crash: (name) => etcdCluster.crash(name),
+      restart: (name) => etcdCluster.restart(name),
+      note: (text) => etcdCluster.note(text),
     });
     this.#simulation = simulation;
-    this.#store = store;
+    this.#etcdCluster = etcdCluster;
     this.#admin = admin;
   }
 
@@ -61,7 +61,7 @@ export class FaultRunner {
       const hadDiskFault = disk.failing || disk.full;
       Object.assign(disk, { failing: false, full: false, syncMsMax: healthySyncMsMax });
       // A member whose disk failed has stopped permanently and must be restarted.
-      if (hadDiskFault || !this.#store.isServing(name)) this.injector.crashAndRestart(name);
+      if (hadDiskFault || !this.#etcdCluster.isServing(name)) this.injector.crashAndRestart(name);
     });
     this.#rollingRestart();
   }
@@ -71,14 +71,14 @@ export class FaultRunner {
    * may have stopped some of them.
    */
   #rollingRestart(): void {
-    this.#store.members().forEach((name, index) => {
+    this.#etcdCluster.members().forEach((name, index) => {
       this.#simulation.schedule(1_500 + index * 1_500, () => this.injector.crashAndRestart(name));
     });
   }
 
   #startFault({ id, target, fault }: StoreFaultEntry): void {
-    const members = this.#store.members();
-    const name = target === 'leader' ? this.#store.leader() : members[target ?? 0];
+    const members = this.#etcdCluster.members();
+    const name = target === 'leader' ? this.#etcdCluster.leader() : members[target ?? 0];
     if (name === undefined) return;
     if (typeof fault === 'function') this.injector.startFaults(id, fault(name, members));
     else this.#startSimulatedFault(id, fault, name);
@@ -111,7 +111,7 @@ export class FaultRunner {
     this.#crashSeriesUntilMs = this.#simulation.nowMs + crashSeriesMsMax;
     const crashNextLeader = () => {
       if (this.#simulation.nowMs >= this.#crashSeriesUntilMs) return;
-      const leader = this.#store.leader();
+      const leader = this.#etcdCluster.leader();
       if (leader === undefined) return this.#simulation.schedule(leaderPollMs, crashNextLeader);
       const crash = crashes.shift();
       if (crash === undefined) {
@@ -120,10 +120,10 @@ export class FaultRunner {
       }
       // `cut` means that the leader is partitioned for the `aliveMs` until it crashes.
       if (crash.cut)
-        this.injector.inject(partitionHost(leader, this.#store.members(), 'both', crash.aliveMs));
+        this.injector.inject(partitionHost(leader, this.#etcdCluster.members(), 'both', crash.aliveMs));
       return this.#simulation.schedule(crash.aliveMs, () => {
         if (this.#simulation.nowMs >= this.#crashSeriesUntilMs) return;
-        this.#store.note(`the hunted ${leader} crashes`);
+        this.#etcdCluster.note(`the hunted ${leader} crashes`);
         this.injector.inject({ kind: 'kill', target: leader, durationMs: crash.downMs });
         this.#simulation.schedule(leaderPollMs, crashNextLeader);
       });
@@ -136,18 +136,18 @@ export class FaultRunner {
    * corruption and refuse to start. Skipped if the cluster would lose its quorum.
    */
   #corruptLog(name: string, position: number): void {
-    const isMember = this.#store.members().includes(name);
-    if (this.#isHealed || !isMember || !this.#store.hasQuorumWithout(name)) return;
+    const isMember = this.#etcdCluster.members().includes(name);
+    if (this.#isHealed || !isMember || !this.#etcdCluster.hasQuorumWithout(name)) return;
     if (this.#admin.busy) {
       this.#simulation.schedule(corruptionDownMs, () => this.#corruptLog(name, position));
       return;
     }
-    this.#store.markCorrupt(name);
-    this.#store.crash(name);
+    this.#etcdCluster.markCorrupt(name);
+    this.#etcdCluster.crash(name);
     this.#simulation.schedule(corruptionDownMs / 2, () => {
-      const corruptionText = this.#store.corruptLog(name, position);
-      this.#store.note(corruptionText ?? 'its log is still too short for that');
+      const corruptionText = this.#etcdCluster.corruptLog(name, position);
+      this.#etcdCluster.note(corruptionText ?? 'its log is still too short for that');
     });
-    this.#simulation.schedule(corruptionDownMs, () => this.#store.restart(name));
+    this.#simulation.schedule(corruptionDownMs, () => this.#etcdCluster.restart(name));
   }
 }

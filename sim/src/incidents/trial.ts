@@ -84,7 +84,7 @@ export class IncidentTrial {
       if (plannedFault.gapMs > 0) earlierReports.push(...(await incidentCluster.listSummaries(startedAtMs)));
       const isUnaffected = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < incidentCluster.nowMs - 3_000);
-      const fallbackVictims = plannedFault.action === 'change' ? [] : incidentCluster.cluster.store.members();
+      const fallbackVictims = plannedFault.action === 'change' ? [] : incidentCluster.cluster.etcd.members();
       const victim = [...this.#candidateVictims(plannedFault), ...fallbackVictims].find(isUnaffected) ?? '';
       const fault = { ...plannedFault, victim, fromMs: incidentCluster.nowMs, toMs: Number.POSITIVE_INFINITY };
       faults.push(fault);
@@ -102,7 +102,7 @@ export class IncidentTrial {
       faults,
       earlierReports,
       observedEvents: incidentCluster.observedEvents.splice(0),
-      electionTimesMs: incidentCluster.cluster.store.electedAtMs
+      electionTimesMs: incidentCluster.cluster.etcd.electedAtMs
         .map((ms) => incidentCluster.simulation.startMs + ms)
         .filter((ms) => ms > startedAtMs),
       writeWaits: this.#writer.pendingPeriods.splice(0),
@@ -142,10 +142,10 @@ export class IncidentTrial {
 
   /** Returns the hosts or Services that a fault can target, in order of preference. */
   #candidateVictims({ role, action }: PlannedFault): string[] {
-    const { store, machines } = this.incidentCluster.cluster;
+    const { etcd, machines } = this.incidentCluster.cluster;
     if (action === 'change') return patchedServices;
     if (role === 'leader' || role === 'follower')
-      return store.members().filter((name) => (name === store.leader()) === (role === 'leader'));
+      return etcd.members().filter((name) => (name === etcd.leader()) === (role === 'leader'));
     const podsOn = (name: string) => machines.get(name)?.runningSandboxes().length ?? 0;
     if (role === 'node') return ['node-1', 'node-2'].sort((a, b) => podsOn(b) - podsOn(a));
     return [this.incidentCluster.leaderOf(role), `${role}-0`, `${role}-1`].filter((name) => name !== '');

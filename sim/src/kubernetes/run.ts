@@ -163,7 +163,7 @@ class ClusterRun {
       nowMs: () => simulation.nowMs,
       fail: (violation) => this.#fail(violation),
     });
-    const observer = cluster.store.client('judge');
+    const observer = cluster.etcd.client('judge');
     void this.#history.watchStore(observer.world, observer.store);
     if (!(await this.#runUntil(readyTimeoutMs, () => cluster.isReady())))
       return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
@@ -234,9 +234,9 @@ class ClusterRun {
       ...leaseProblems,
       ...convergenceProblems(this.#history, cluster.machines),
       ...this.#watchers.flatMap((watcher) => watcher.findMismatches(this.#history)),
-      ...(cluster.store.haveConverged()
+      ...(cluster.etcd.haveConverged()
         ? []
-        : [`the store's members differ: ${cluster.store.describeStates()}`]),
+        : [`the store's members differ: ${cluster.etcd.describeStates()}`]),
     ];
   }
 
@@ -265,7 +265,7 @@ class ClusterRun {
         until: () => simulation.events > eventLimit || this.#violation !== undefined,
       });
       this.#cluster.recordStatus();
-      const { violation } = this.#cluster.store;
+      const { violation } = this.#cluster.etcd;
       if (violation !== undefined) this.#fail(violation);
       if (simulation.events > eventLimit)
         this.#fail(new Violation('livelock', `more than ${eventsPerSecondMax} events in a second`));

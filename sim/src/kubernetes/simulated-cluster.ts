@@ -6,7 +6,7 @@ import type { startHistory } from '@kubelab/history-service';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import type { Address, Simulation, TlsMaterial, World } from '@kubelab/world';
-import { SimulatedStore } from '../cluster.js';
+import { SimulatedEtcdCluster } from '../cluster.js';
 import {
   type ComponentDependencies,
   type ObservationOptions,
@@ -55,7 +55,7 @@ let tokenConfig: ReturnType<typeof defaultTokenConfig> | undefined;
  * separate simulated host.
  */
 export class SimulatedCluster {
-  readonly store: SimulatedStore;
+  readonly etcd: SimulatedEtcdCluster;
   readonly machines = new Map<string, Machine>();
   readonly #simulation: Simulation;
   readonly #options: ClusterOptions;
@@ -66,7 +66,7 @@ export class SimulatedCluster {
     this.#options = options;
     const { settings, withLogs, withHistory } = options;
     // The two settings with the value 0 are placeholders. Only the etcd-only simulation reads them.
-    this.store = new SimulatedStore(simulation, {
+    this.etcd = new SimulatedEtcdCluster(simulation, {
       settings: { ...settings.store, faultEveryMsMax: 0, lastCrash: 0 },
       withLogs,
       withHistory,
@@ -99,11 +99,11 @@ export class SimulatedCluster {
 
   /** All hosts that faults may affect. */
   hosts(): string[] {
-    return [...this.store.members(), ...this.#hosts.keys()];
+    return [...this.etcd.members(), ...this.#hosts.keys()];
   }
 
   start(): void {
-    this.store.start();
+    this.etcd.start();
     for (const name of this.#hosts.keys()) this.restart(name);
   }
 
@@ -111,7 +111,7 @@ export class SimulatedCluster {
   crash(name: string, wholeNode = false): void {
     const host = this.#hosts.get(name);
     if (host === undefined) {
-      this.store.crash(name);
+      this.etcd.crash(name);
       return;
     }
     host.runningComponent = undefined;
@@ -123,7 +123,7 @@ export class SimulatedCluster {
   restart(name: string): void {
     const host = this.#hosts.get(name);
     if (host === undefined) {
-      this.store.restart(name);
+      this.etcd.restart(name);
       return;
     }
     host.startCount += 1;

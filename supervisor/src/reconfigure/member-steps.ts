@@ -3,11 +3,11 @@
 
 import { WireError } from '@kubelab/wire';
 import { components } from '../cluster/topology.js';
-import { connectMembers, type MemberAddress, type MembershipClient, type StoreMember } from './members.js';
+import { connectMembers, type MemberAddress, type MembershipClient, type EtcdMemberStatus } from './members.js';
 import type { Step, StepDependencies } from './step.js';
 
 /** Returns the reason why a member must not leave now, or undefined if the others keep a quorum. */
-export function findQuorumProblem(members: readonly StoreMember[], name: string): string | undefined {
+export function findQuorumProblem(members: readonly EtcdMemberStatus[], name: string): string | undefined {
   if (members.find((member) => member.name === name)?.isLearner !== false) return undefined;
   const otherVoters = members.filter((member) => !member.isLearner && member.name !== name);
   const downNames = otherVoters.filter(({ isHealthy }) => !isHealthy).map((member) => member.name);
@@ -22,15 +22,15 @@ export function findQuorumProblem(members: readonly StoreMember[], name: string)
 
 interface Membership {
   readonly client: MembershipClient;
-  readonly members: readonly StoreMember[];
+  readonly members: readonly EtcdMemberStatus[];
   /** The instance's entry in the etcd member list, if any. */
-  readonly targetMember: StoreMember | undefined;
+  readonly targetMember: EtcdMemberStatus | undefined;
   readonly address: MemberAddress | undefined;
 }
 
 async function withMembership<T>(
   dependencies: StepDependencies,
-  action: (store: Membership) => Promise<T>,
+  action: (membership: Membership) => Promise<T>,
 ): Promise<T> {
   const specs = components(dependencies.cluster()).filter(({ kind }) => kind === 'etcd-raft');
   const client = connectMembers(dependencies.context, dependencies.tls, specs);

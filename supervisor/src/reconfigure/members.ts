@@ -13,7 +13,7 @@ export interface MemberAddress {
   readonly listen: Address;
 }
 
-export interface StoreMember extends Pick<Member, 'id' | 'isLearner'> {
+export interface EtcdMemberStatus extends Pick<Member, 'id' | 'isLearner'> {
   /** The member's instance name, or its peer URL if kubelab does not know the member. */
   readonly name: string;
   /** Whether the member responds and has a leader. */
@@ -26,7 +26,7 @@ export interface StoreMember extends Pick<Member, 'id' | 'isLearner'> {
  * leader.
  */
 export interface MembershipClient {
-  list(): Promise<StoreMember[]>;
+  list(): Promise<EtcdMemberStatus[]>;
   addLearner(member: MemberAddress): Promise<void>;
   /** Rejects while the learner has not caught up. */
   promote(id: string): Promise<void>;

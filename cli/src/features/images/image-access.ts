@@ -63,11 +63,11 @@ export function withLocalImages<T>(
 
 function createImageManager(
   { world, env, terminal }: CommandHost,
-  { dataDirectory, store }: Readonly<Record<'dataDirectory' | 'store', string>>,
+  { dataDirectory, store: storePath }: Readonly<Record<'dataDirectory' | 'store', string>>,
 ): ImageManager {
   return manageImages({
     world,
-    store: new ImageStore(world, store),
+    store: new ImageStore(world, storePath),
     architecture: machineArchitecture,
     hostsFolders: registryFolders(env, [registryConfigPath(dataDirectory)]),
     warn: (text) => terminal.progress(`warning: ${text}`),

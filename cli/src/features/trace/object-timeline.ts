@@ -62,7 +62,7 @@ export async function readTimeline(request: TimelineRequest): Promise<Timeline> 
   if (objectStates.states.length === 0) {
     const scope = location.namespace === '' ? '' : ` in namespace ${location.namespace}`;
     throw new UsageError(
-      objectStates.isStoreRead
+      objectStates.didEtcdRespond
         ? `there is no ${singular} "${location.name}"${scope}`
         : `etcd is not responding, and no change of ${singular} "${location.name}"${scope} is recorded`,
     );
@@ -122,7 +122,7 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
     }
     return {
       ...(await reconstructStates({ recordedRevisions, currentEntry, store })),
-      isStoreRead: currentEntry !== undefined,
+      didEtcdRespond: currentEntry !== undefined,
     };
   } finally {
     await connection.close();

@@ -127,7 +127,7 @@ function toCommandHost({ tls, namespace, addresses, ...tabHost }: TabHost): Acti
   };
   return {
     ...tabHost,
-    actions,
+    preloadedActions: actions,
     simulatedCluster: { cluster, tls, namespace },
     dataDirectory,
     root: '',

@@ -40,7 +40,7 @@ function setUp(target: KnownCluster) {
     sleep: (ms: number) => context.world.timers.sleep(ms),
     startSupervisor: (service: WireService = { stream: { [lockMethod]: createLockHandler() } }) =>
       serveWire(supervisorContext, { address, tls, services: [service] }),
-    command: (command: string, waitMs: number, work?: (lock: CommandLock) => Promise<unknown>) =>
+    runLockedCommand: (command: string, waitMs: number, work?: (lock: CommandLock) => Promise<unknown>) =>
       withCommandLock(host, { target, command, waitMs }, async (lock) => work?.(lock)).then(
         () => recordLine(`${command} done`),
         (error: Error) => recordLine(error.message),
@@ -57,30 +57,30 @@ const inUseMessage = "the cluster is in use by 'kubelab backup'. Try again when 
 
 for (const [name, cluster] of Object.entries({ processes, containers }))
   t.test(`with ${name}, a second command waits for the lock or is refused`, async (t) => {
-    const { lines, sleep, startSupervisor, command, runSimulation } = setUp(cluster);
+    const { lines, sleep, startSupervisor, runLockedCommand, runSimulation } = setUp(cluster);
     await runSimulation(async () => {
       await startSupervisor();
-      const runningBackup = command('backup', 0, () => sleep(5_000));
+      const runningBackup = runLockedCommand('backup', 0, () => sleep(5_000));
       await sleep(1_000);
-      await command('restore', 0);
-      await Promise.all([runningBackup, command('add', 10_000)]);
+      await runLockedCommand('restore', 0);
+      await Promise.all([runningBackup, runLockedCommand('add', 10_000)]);
     });
     t.strictSame(lines, [inUseMessage, "waiting for 'kubelab backup'", 'backup done', 'add done']);
   });
 
 t.test('a command starts without a supervisor, and keeps the lock across supervisor restarts', async (t) => {
-  const { lines, sleep, startSupervisor, command, runSimulation } = setUp(containers);
+  const { lines, sleep, startSupervisor, runLockedCommand, runSimulation } = setUp(containers);
   await runSimulation(async () => {
-    await command('backup', 0, async () => {
+    await runLockedCommand('backup', 0, async () => {
       for (let starts = 0; starts < 2; starts += 1) {
         const server = await startSupervisor();
         await sleep(5_000);
-        await command('restore', 0);
+        await runLockedCommand('restore', 0);
         await server.close(0);
       }
     });
     await startSupervisor({});
-    await command('add', 0);
+    await runLockedCommand('add', 0);
   });
   t.strictSame(lines, [inUseMessage, inUseMessage, 'backup done', 'add done']);
 });

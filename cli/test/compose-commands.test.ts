@@ -162,20 +162,20 @@ t.test('commands prefer a running cluster (processes first), then the one starte
     published,
     startedAtMs: 2,
   });
-  const chosen = async (startedAtMs: number) => {
+  const selectedClusterType = async (startedAtMs: number) => {
     await writeCluster(world, { ...processCluster, port, startedAtMs });
     return (await selectCluster(world, hostDirectory))?.cluster.containers === true ? 'compose' : 'processes';
   };
-  t.equal(await chosen(1), 'processes', 'both run');
+  t.equal(await selectedClusterType(1), 'processes', 'both run');
   t.match(
     await runKubelab(hostDirectory, 'clusters'),
     /running +https:\/\/127.0.0.1:26443 +2 +\S+out\/compose\n/,
   );
   await processSupervisor.close(0);
-  t.equal(await chosen(3), 'compose', 'only the containers run');
+  t.equal(await selectedClusterType(3), 'compose', 'only the containers run');
   await t.rejects(runKubelab(hostDirectory, 'down', '--wipe'), /'docker compose down --volumes'/);
   await composeSupervisor.close(0);
-  t.strictSame([await chosen(1), await chosen(3)], ['compose', 'processes'], 'neither cluster runs');
+  t.strictSame([await selectedClusterType(1), await selectedClusterType(3)], ['compose', 'processes'], 'neither cluster runs');
 });
 
 t.test('if no container runs, the error says how to start the containers', async (t) => {

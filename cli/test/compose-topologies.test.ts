@@ -162,7 +162,7 @@ const net = '172.30.64';
 const folder = t.testdir({ pki: {} });
 const tls = await prepareContainerPki(world, folder, topologyOfFile({ nodes: 1, members: 1 }), {
   net,
-  anyAddress: false,
+  hasDynamicAddresses: false,
   address: '127.0.0.1',
 });
 
@@ -253,7 +253,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   const cluster = { ...defaultCluster, dataDirectory: `${root}/state` };
   await writeCluster(world, cluster);
   const printedLines: string[] = [];
-  const print = (composeFileValue: string) => void printedLines.push(composeFileValue);
+  const print = (line: string) => void printedLines.push(line);
   const terminal = {
     print,
     progress: print,

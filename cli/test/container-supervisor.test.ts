@@ -104,7 +104,7 @@ const supervisor = await startContainerSupervisor({
   tls,
   specs,
   address: local(port),
-  api: 'https://127.0.0.1:6443',
+  apiUrl: 'https://127.0.0.1:6443',
   reissueCertificate: async (name) => void reissuedNames.push(name),
 });
 const cluster: ClusterOptions = {

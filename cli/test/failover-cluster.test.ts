@@ -9,7 +9,7 @@ import { buildStrictConfig, withOverrides } from '../src/features/failover/clust
 import { describeDifferences, requireStrict } from '../src/features/failover/cluster/fidelity.js';
 import { checkMachineRequirements } from '../src/features/failover/cluster/requirements.js';
 import { planStorage } from '../src/features/failover/cluster/storage-plan.js';
-import { clientKey } from '../src/features/failover/contract.js';
+import { clientLabelKey } from '../src/features/failover/contract.js';
 import { readFailoverTest } from '../src/features/failover/file/read.js';
 
 const world = createRealWorld({ host: 'test' });
@@ -138,9 +138,9 @@ t.test("pods that tolerate every taint avoid the client's node", async (t) => {
     valueAt(excludeClientNode(makeWorkload(1, spec)), 'spec', 'template', 'spec', 'affinity');
   t.match(
     JSON.stringify(affinityOf({ tolerations: [{ operator: 'Exists' }] })),
-    `"${clientKey}","operator":"DoesNotExist"`,
+    `"${clientLabelKey}","operator":"DoesNotExist"`,
   );
-  t.equal(affinityOf({ tolerations: [{ key: clientKey, operator: 'Exists' }] }), undefined);
+  t.equal(affinityOf({ tolerations: [{ key: clientLabelKey, operator: 'Exists' }] }), undefined);
 });
 
 t.test('a substitute StorageClass is planned for each class name that the manifests need', async (t) => {

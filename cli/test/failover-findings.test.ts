@@ -8,7 +8,7 @@ import { redactOutput } from '@kubelab/telemetry/redaction';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { redactLines } from '../src/features/failover/client/output.js';
-import { clientKey } from '../src/features/failover/contract.js';
+import { clientLabelKey } from '../src/features/failover/contract.js';
 import { describePodState } from '../src/features/failover/readiness.js';
 import {
   findFaultDefect,
@@ -34,7 +34,7 @@ function makePod(nodeName: string, owner: string, metadata = {}): Pod {
   };
 }
 
-const clientPod = makePod('node-2', 'Job/client', { labels: { [clientKey]: 'true' } });
+const clientPod = makePod('node-2', 'Job/client', { labels: { [clientLabelKey]: 'true' } });
 
 t.test('a node fault must hit the application, but not the test client', async (t) => {
   const pods = [

@@ -1,7 +1,7 @@
 // Runs strict failover test cases in virtual time, against simple models of how an application reacts to a
 // fault.
 import t from 'tap';
-import { cellsOf } from '../src/features/failover/report/summary.js';
+import { resultTableCells } from '../src/features/failover/report/summary.js';
 import {
   type Injection,
   labels,
@@ -97,7 +97,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
   return {
     ...result,
     outcome: [
-      cellsOf({ ...result, incidents: [], rerun: '' }).at(-1),
+      resultTableCells({ ...result, incidents: [], rerun: '' }).at(-1),
       ...new Set(result.violations.map(({ rule }) => rule)),
     ].join(' '),
     tested: result.replicas.flatMap(({ tested }) => tested).join(),

@@ -6,14 +6,14 @@ import type { Node } from '@kubelab/api';
 import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
 import {
   blockRangesScript,
-  countIcmpErrors,
+  includeIcmpErrorsInLeaks,
   createTwoMachines,
   sysctlCommandsOf,
 } from '@kubelab/supervisor/two-machines';
 import t from 'tap';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../src/features/join/advertise.js';
 import {
-  containerJoinNetwork,
+  composeJoinNetwork,
   networkCommands,
   processJoinNetwork,
 } from '../src/features/join/join-network.js';
@@ -87,7 +87,7 @@ t.test('a new node gets routes to the pods of all other nodes', async (t) => {
     makeNode('0.0.0.0/0', '172.30.64.201', 'v1.34.3'),
     makeNode('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
   ];
-  t.strictSame(routesIn(networkCommands(containerJoinNetwork('172.30.64.10:6443'), composeNodes)), [
+  t.strictSame(routesIn(networkCommands(composeJoinNetwork('172.30.64.10:6443'), composeNodes)), [
     'unreachable 10.244.0.0/16',
     '10.244.1.0/24 via 172.30.64.101',
   ]);
@@ -105,7 +105,7 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
     ip addr add 192.0.2.1/24 dev out; ip route add default dev out
     nft 'table ip test { chain out { type filter hook postrouting priority 0; oif out udp dport 9 counter drop; }; }'
     ${sendPacketsScript}
-    ${networkCommands(containerJoinNetwork('192.0.2.2:6443'), []).join('\n')}
+    ${networkCommands(composeJoinNetwork('192.0.2.2:6443'), []).join('\n')}
     ${sendPacketsScript}
     iptables -t nat -A OUTPUT -d 10.96.0.10 -j DNAT --to-destination 192.0.2.2
     ${sendPacketsScript}`);
@@ -117,10 +117,10 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
 t.test("a starting Compose node never forwards a new node's pod traffic out of the cluster", async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
   const { router, firstMachine: joinedNode, secondMachine: machine, countLeaks } = await createTwoMachines(t);
-  countIcmpErrors(router);
+  includeIcmpErrorsInLeaks(router);
   machine.run(sysctlCommandsOf('docker-compose.yml'));
   const nodes = [makeNode('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];
-  const commands = networkCommands(containerJoinNetwork('192.0.2.2:6443'), nodes).join('\n');
+  const commands = networkCommands(composeJoinNetwork('192.0.2.2:6443'), nodes).join('\n');
   joinedNode.run(`nft() { false; }; ${commands}`);
   t.equal(countLeaks('10.244.2.6'), 1, 'without nftables, the node still gets its routes');
   joinedNode.run(commands);

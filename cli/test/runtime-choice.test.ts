@@ -29,10 +29,10 @@ t.test('the runtime comes from the flags or the existing cluster, and conflicts 
     [{ containerRuntimeEndpoint }, { runtime: 'namespace' }, /created with --runtime namespace/],
     [{ containerRuntimeEndpoint }, { runtime: 'process' }, /created with --runtime process/],
   ] as const;
-  for (const [flags, before, expected] of cases) {
-    const name = JSON.stringify([flags, before]);
-    if (expected instanceof RegExp) t.throws(() => chooseRuntime(flags, before), expected, name);
-    else t.strictSame(chooseRuntime(flags, before), expected, name);
+  for (const [flags, previousOptions, expected] of cases) {
+    const name = JSON.stringify([flags, previousOptions]);
+    if (expected instanceof RegExp) t.throws(() => chooseRuntime(flags, previousOptions), expected, name);
+    else t.strictSame(chooseRuntime(flags, previousOptions), expected, name);
   }
 });
 

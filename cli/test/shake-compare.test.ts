@@ -6,7 +6,7 @@ import { Baseline } from '../src/features/shake/baseline.js';
 import type { ChangeType, Entry, Plan } from '../src/features/shake/contract.js';
 import { builtInIgnores, parseIgnore } from '../src/features/shake/ignores.js';
 import { Recorder } from '../src/features/shake/recorder.js';
-import { change, makeRun, stages } from './shake-records.js';
+import { configMapChange, makeRun, stages } from './shake-records.js';
 
 /**
  * Compares `actualEntries` against two baseline runs of `scenario`. The `digit` argument differs in each run,
@@ -29,22 +29,22 @@ const objectA = { name: 'a' };
 
 t.test('generated and random names, uids, times and random keys do not count as differences', async (t) => {
   const scenario = (digit: number) => [
-    change(1, { name: `web-abcd${digit}`, generateName: 'web-', uid: makeUid(digit) }),
-    change(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
-    change(1, objectA, {
+    configMapChange(1, { name: `web-abcd${digit}`, generateName: 'web-', uid: makeUid(digit) }),
+    configMapChange(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
+    configMapChange(1, objectA, {
       data: { child: `web-abcd${digit}`, uid: makeUid(digit), at: `2026-01-0${digit}T00:00:00Z` },
     }),
   ];
   t.strictSame(findDifferences(scenario), []);
-  t.strictSame(findDifferences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
+  t.strictSame(findDifferences(scenario, [...scenario(3), configMapChange(2, { name: 'job-77' })]), [
     'job-* exists 2 times instead of once',
   ]);
 });
 
 t.test('generated names are distinguished by their owners', async (t) => {
   const childChange = (name: string, owner: string): Entry => {
-    const entry = change(1, { name, generateName: 'web-' });
-    return { ...entry, target: { ...entry.target, owner: change(1, { name: owner }).target } };
+    const entry = configMapChange(1, { name, generateName: 'web-' });
+    return { ...entry, target: { ...entry.target, owner: configMapChange(1, { name: owner }).target } };
   };
   t.strictSame(
     findDifferences(
@@ -57,10 +57,10 @@ t.test('generated names are distinguished by their owners', async (t) => {
 
 t.test('a reference to the uid of a deleted object with the same name is reported', async (t) => {
   const scenario = (digit: number, referencedDigit = digit + 5) => [
-    change(1, { ...objectA, uid: makeUid(digit) }),
-    change(2, { ...objectA, uid: makeUid(digit) }, {}, 'DELETED'),
-    change(2, { ...objectA, uid: makeUid(digit + 5) }),
-    change(2, { name: 'b' }, { owner: makeUid(referencedDigit) }),
+    configMapChange(1, { ...objectA, uid: makeUid(digit) }),
+    configMapChange(2, { ...objectA, uid: makeUid(digit) }, {}, 'DELETED'),
+    configMapChange(2, { ...objectA, uid: makeUid(digit + 5) }),
+    configMapChange(2, { name: 'b' }, { owner: makeUid(referencedDigit) }),
   ];
   t.strictSame(findDifferences(scenario, scenario(3, 3)), [
     'b .owner is "<uid of a deleted a>" instead of "<uid of a>"',
@@ -70,19 +70,19 @@ t.test('a reference to the uid of a deleted object with the same name is reporte
 t.test('a random value must be present, equal its copies, and not change', async (t) => {
   const secretFields = (digit: number) => ({ key: `secret${digit}` });
   const scenario = (digit: number, copy: object = secretFields(digit)) => [
-    change(2, objectA, secretFields(digit)),
-    change(2, { name: 'b' }, copy),
+    configMapChange(2, objectA, secretFields(digit)),
+    configMapChange(2, { name: 'b' }, copy),
   ];
   t.strictSame(findDifferences(scenario), []);
   t.strictSame(findDifferences(scenario, scenario(3, {})), ['b .key is absent']);
   t.strictSame(findDifferences(scenario, scenario(3, secretFields(4))), [
     'b .key differs from a .key; without faults they are equal',
   ]);
-  const unchangedScenario = (digit: number) => [change(1, objectA, secretFields(digit))];
+  const unchangedScenario = (digit: number) => [configMapChange(1, objectA, secretFields(digit))];
   t.match(
     findDifferences(unchangedScenario, [
       ...unchangedScenario(3),
-      change(2, objectA, secretFields(4), 'MODIFIED'),
+      configMapChange(2, objectA, secretFields(4), 'MODIFIED'),
     ]),
     [/^a \.key has a new value/],
   );
@@ -93,13 +93,13 @@ t.test('list order is not a difference, and ignore rules exclude only matching f
     { type: 'Ready', status: 'True' },
     { type: 'Full', status: 'False' },
   ];
-  const scenario = () => [change(1, objectA, { conditions: [readyCondition, fullCondition] })];
+  const scenario = () => [configMapChange(1, objectA, { conditions: [readyCondition, fullCondition] })];
   t.strictSame(
-    findDifferences(scenario, [change(1, objectA, { conditions: [fullCondition, readyCondition] })]),
+    findDifferences(scenario, [configMapChange(1, objectA, { conditions: [fullCondition, readyCondition] })]),
     [],
   );
   const actualEntries = [
-    change(1, objectA, { conditions: [fullCondition, { ...readyCondition, status: 'False' }] }),
+    configMapChange(1, objectA, { conditions: [fullCondition, { ...readyCondition, status: 'False' }] }),
   ];
   t.strictSame(findDifferences(scenario, actualEntries), [
     'a .conditions[Ready].status is "False" instead of "True"',
@@ -115,31 +115,31 @@ t.test('list order is not a difference, and ignore rules exclude only matching f
 });
 
 t.test('an operator may skip a state that it missed, and revisit one that a stale list showed', async (t) => {
-  const scenario = () => [change(1, objectA), change(2, objectA, {}, 'DELETED')];
+  const scenario = () => [configMapChange(1, objectA), configMapChange(2, objectA, {}, 'DELETED')];
   const trigger = { action: 'ADDED', object: 'configmaps/default/a', occurrence: 1 };
   t.strictSame(findDifferences(scenario, []), ['a was created 0 times instead of once']);
   t.strictSame(findDifferences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
   const plan: Plan = { kind: 'stale', step: 2, from: 2, side: 'before', resource: 'shops' };
   t.strictSame(findDifferences(scenario, [...scenario(), ...scenario()], { plan }), []);
-  const recreatedEntries = [change(1, objectA), change(1, objectA, {}, 'DELETED'), change(2, objectA)];
+  const recreatedEntries = [configMapChange(1, objectA), configMapChange(1, objectA, {}, 'DELETED'), configMapChange(2, objectA)];
   t.strictSame(
-    findDifferences(() => [change(2, objectA)], recreatedEntries, { plan: { ...plan, step: 1, from: 1 } }),
+    findDifferences(() => [configMapChange(2, objectA)], recreatedEntries, { plan: { ...plan, step: 1, from: 1 } }),
     [],
   );
   t.strictSame(
-    findDifferences(() => [change(1, objectA)], [...scenario(), change(2, objectA)], { plan }),
+    findDifferences(() => [configMapChange(1, objectA)], [...scenario(), configMapChange(2, objectA)], { plan }),
     ['a was created 2 times instead of once'],
   );
 });
 
 t.test('a stale list may roll a Deployment back and forth, but no pod may stay missing', async (t) => {
-  const owner = { ...change(1, objectA).target, resource: 'replicasets.apps' };
+  const owner = { ...configMapChange(1, objectA).target, resource: 'replicasets.apps' };
   const podChange = (name: string, type: ChangeType): Entry => {
-    const entry = change(1, { name, generateName: 'a-' }, {}, type);
+    const entry = configMapChange(1, { name, generateName: 'a-' }, {}, type);
     return { ...entry, target: { ...entry.target, resource: 'pods', owner } };
   };
   const revisionChange = (value: string, type: ChangeType) =>
-    change(1, { ...objectA, annotations: { 'deployment.kubernetes.io/revision': value } }, {}, type);
+    configMapChange(1, { ...objectA, annotations: { 'deployment.kubernetes.io/revision': value } }, {}, type);
   const scenario = () => [revisionChange('2', 'ADDED'), podChange('a-1', 'ADDED')];
   const rolloutEntries = [
     ...scenario(),
@@ -156,7 +156,7 @@ t.test('a stale list may roll a Deployment back and forth, but no pod may stay m
 t.test('Events and the Leases of elections do not count as activity', async (t) => {
   const activityOf = (resource: string, fields: object) => {
     const recorder = new Recorder(builtInIgnores, () => 0);
-    recorder.recordChange({ ...change(1, objectA, fields), resource });
+    recorder.recordChange({ ...configMapChange(1, objectA, fields), resource });
     return recorder.activityCount;
   };
   t.equal(activityOf('events.events.k8s.io', {}), 0);

@@ -4,7 +4,7 @@ import type { ObjectMeta } from '@kubelab/api';
 import type { ChangeType, Entry, Run, Stage } from '../src/features/shake/contract.js';
 
 /** A recorded write to a ConfigMap during the scenario step `step`. */
-export function change(
+export function configMapChange(
   step: number,
   metadata: ObjectMeta,
   fields: object = {},

@@ -6,7 +6,7 @@ import { type Entry, planKinds, type Run } from '../src/features/shake/contract.
 import { parsePlan, planText } from '../src/features/shake/plan-text.js';
 import { exitCodeOf } from '../src/features/shake/report.js';
 import { type RunRequest, type SearchOptions, search } from '../src/features/shake/search.js';
-import { change, makeRun, stages } from './shake-records.js';
+import { configMapChange, makeRun, stages } from './shake-records.js';
 
 /** A sample difference, whose text needs escaping in XML. */
 const missingObject = {
@@ -18,7 +18,7 @@ const missingObject = {
 
 function entriesOf(step: number): Entry[] {
   if (step === 0) return [{ is: 'read', step, verb: 'list', resource: 'configmaps', allowsStale: true }];
-  const creation = change(step, { name: `a${step}` });
+  const creation = configMapChange(step, { name: `a${step}` });
   const { target } = creation;
   return [
     creation,

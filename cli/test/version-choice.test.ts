@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { newestVersion, parseVersion } from '@kubelab/api/version';
-import { composeDeployment, readCluster, topologyOf, writeCluster } from '@kubelab/supervisor/cluster';
+import { composeLayoutOf, readCluster, topologyOf, writeCluster } from '@kubelab/supervisor/cluster';
 import { instancesOf, peerFlagsOf } from '@kubelab/topology';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
@@ -61,7 +61,7 @@ t.test('cluster.json stores the version, and uses the old format only for Kubern
 t.test('under Compose, --kubernetes-version is passed to the components that need it', async (t) => {
   const topology = topologyOf({ nodes: 1, containers: true, kubernetesVersion });
   const versionedInstances = instancesOf(topology).filter(
-    (instance) => peerFlagsOf(composeDeployment(topology), instance)['kubernetes-version'] === '1.36',
+    (instance) => peerFlagsOf(composeLayoutOf(topology), instance)['kubernetes-version'] === '1.36',
   );
   t.strictSame(
     new Set(versionedInstances.map(({ description }) => description.kind)),

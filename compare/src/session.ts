@@ -112,12 +112,12 @@ export class RecordingSession implements Session {
 
   async request(request: Request): Promise<ApiResult> {
     const { method = 'GET', path, label = `${method} ${path}`, select = (response) => response } = request;
-    const { response: answer, changedCounters } = await this.#writeTracker.send(request);
-    if (isKubeObject(answer.body) && answer.body.metadata.generateName !== undefined)
-      this.#mask.observe(answer.body);
-    this.record(label, select(answer));
+    const { response: apiResult, changedCounters } = await this.#writeTracker.send(request);
+    if (isKubeObject(apiResult.body) && apiResult.body.metadata.generateName !== undefined)
+      this.#mask.observe(apiResult.body);
+    this.record(label, select(apiResult));
     if (changedCounters !== undefined) this.record(`moved by ${label}`, changedCounters.join(', '));
-    return answer;
+    return apiResult;
   }
 
   async create(...objects: readonly (object | string)[]): Promise<void> {

@@ -20,7 +20,7 @@ export type Need =
 /**
  * One conformance check: kubelab's test of a behaviour that Kubernetes' official conformance suite requires.
  */
-export interface Behaviour {
+export interface ConformanceCheck {
   readonly area: string;
   /** Unique within its area. It is the key that matches a result to its entry in record.json. */
   readonly title: string;
@@ -36,7 +36,7 @@ export interface Behaviour {
   readonly run: (lab: Lab) => Promise<void>;
 }
 
-export interface BehaviourOptions {
+export interface CheckOptions {
   readonly needs?: readonly Need[];
   readonly since?: number;
   readonly limitMs?: number;
@@ -44,7 +44,7 @@ export interface BehaviourOptions {
 
 /** Returns a function that defines checks in an area, such as `apps` or `network`. */
 export function checkFactoryFor(area: string) {
-  return (title: string, run: (lab: Lab) => Promise<void>, options: BehaviourOptions = {}): Behaviour => ({
+  return (title: string, run: (lab: Lab) => Promise<void>, options: CheckOptions = {}): ConformanceCheck => ({
     area,
     title,
     needs: options.needs ?? [],

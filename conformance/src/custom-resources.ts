@@ -64,7 +64,7 @@ export async function installCrd(
   await untilEstablished(lab, crd.metadata.name);
   useVersion(lab, versions[0]?.name ?? 'v1', plural);
   await lab.wait(async () => {
-    const { code } = await lab.call('GET', lab.path(plural));
+    const { code } = await lab.rawRequest('GET', lab.path(plural));
     return code === 200 ? undefined : `answers ${code}`;
   }, plural);
   return crd;

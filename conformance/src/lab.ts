@@ -72,7 +72,7 @@ export class Lab {
   }
 
   /** Like `request`, but returns the HTTP result instead of throwing for an error status. */
-  call(method: string, path: string, callOptions?: CallOptions): Promise<HttpResult> {
+  rawRequest(method: string, path: string, callOptions?: CallOptions): Promise<HttpResult> {
     return this.connection.call(method, path, callOptions);
   }
 
@@ -95,7 +95,7 @@ export class Lab {
       await this.request('POST', this.path(plural, undefined, target), { body, query: target.query }),
     );
     if (!namespaced && target.query?.dryRun === undefined)
-      this.onTeardown(() => this.call('DELETE', this.path(plural, createdObject.metadata.name)));
+      this.onTeardown(() => this.rawRequest('DELETE', this.path(plural, createdObject.metadata.name)));
     return createdObject;
   }
 
@@ -216,7 +216,7 @@ export class Lab {
   ): Promise<void> {
     await this.wait(
       async () => {
-        const { code } = await this.call('GET', this.path(plural, name, target));
+        const { code } = await this.rawRequest('GET', this.path(plural, name, target));
         return code === 404 ? undefined : `still there (${code})`;
       },
       `${plural} ${name}`,

@@ -8,8 +8,8 @@ import { testCluster } from '@kubelab/e2e';
 import { Connection } from '@kubelab/e2e/connection';
 import { messageOf } from '@kubelab/world/helpers';
 import { startCluster } from 'kubelab';
-import { behaviours } from './areas/index.js';
-import { type Behaviour, type Outcome, outcomeStates } from './contract.js';
+import { allChecks } from './areas/index.js';
+import { type ConformanceCheck, type Outcome, outcomeStates } from './contract.js';
 import { withKubernetes } from './kubernetes.js';
 import { detectClusterFacts } from './needs.js';
 import {
@@ -25,7 +25,7 @@ import { runBehaviours } from './run.js';
 
 const root = resolve(fileURLToPath(import.meta.url), '../../../..');
 const recordPath = join(root, 'conformance/record.json');
-const areas = [...new Set(behaviours.map(({ area }) => area))];
+const areas = [...new Set(allChecks.map(({ area }) => area))];
 const helpText = `Runs kubelab's own checks, which are modelled on Kubernetes' conformance suite. This is not the official suite.
 
 Usage: npm run conformance -- [flags] [WORD...]
@@ -92,7 +92,7 @@ if (!Number.isInteger(jobs) || jobs < 1 || jobs > 64)
 if (values.output !== undefined && !printsJson) exitWithUsageError(`-o must be json, not ${values.output}`);
 if (values.area !== undefined && !areas.includes(values.area))
   exitWithUsageError(`there is no area '${values.area}'; there are: ${areas.join(', ')}`);
-const selectedChecks = behaviours.filter(
+const selectedChecks = allChecks.filter(
   ({ area, title }) =>
     (values.area === undefined || area === values.area) &&
     (titleFilters.length === 0 || titleFilters.some((word) => title.toLowerCase().includes(word))),
@@ -121,7 +121,7 @@ interface RunResult {
  * Whether a check should run in real containers. Under the process runtime, pods have no separate mounts or
  * network, so storage and network checks would prove little.
  */
-function needsContainers({ area, needs }: Behaviour): boolean {
+function needsContainers({ area, needs }: ConformanceCheck): boolean {
   const startsPods = needs.includes('nodes') || needs.includes('two nodes');
   return needs.includes('isolated containers') || (startsPods && ['storage', 'network'].includes(area));
 }
@@ -133,7 +133,7 @@ function needsContainers({ area, needs }: Behaviour): boolean {
 async function runOnTemporaryClusters(): Promise<RunResult> {
   const containerOutcomes = await runInContainers(selectedChecks.filter(needsContainers));
   const remainingChecks = selectedChecks.filter(
-    (behaviour) => findOutcome(containerOutcomes, behaviour) === undefined,
+    (check) => findOutcome(containerOutcomes, check) === undefined,
   );
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
   const { version, outcomes } = await runChecks(cluster.kubeconfig.path, remainingChecks).finally(() =>
@@ -142,12 +142,12 @@ async function runOnTemporaryClusters(): Promise<RunResult> {
   const allOutcomes = [...containerOutcomes, ...outcomes];
   return {
     version,
-    outcomes: selectedChecks.flatMap((behaviour) => findOutcome(allOutcomes, behaviour) ?? []),
+    outcomes: selectedChecks.flatMap((check) => findOutcome(allOutcomes, check) ?? []),
   };
 }
 
 /** Returns no outcomes if this machine cannot run containers. */
-async function runInContainers(checks: readonly Behaviour[]): Promise<readonly Outcome[]> {
+async function runInContainers(checks: readonly ConformanceCheck[]): Promise<readonly Outcome[]> {
   if (checks.length === 0) return [];
   const cluster = testCluster({ port: 29_443 });
   try {
@@ -160,7 +160,7 @@ async function runInContainers(checks: readonly Behaviour[]): Promise<readonly O
   return (await runChecks(cluster.kubeconfig, checks).finally(() => cluster.remove())).outcomes;
 }
 
-async function runChecks(kubeconfigPath: string, checks: readonly Behaviour[]): Promise<RunResult> {
+async function runChecks(kubeconfigPath: string, checks: readonly ConformanceCheck[]): Promise<RunResult> {
   const connection = await Connection.open(kubeconfigPath);
   const facts = await detectClusterFacts(connection, values);
   if (!printsJson) print(`${checks.length} checks, ${connection.server.href} (${facts.version})`);
@@ -183,7 +183,7 @@ async function runChecks(kubeconfigPath: string, checks: readonly Behaviour[]): 
  */
 async function checkKubernetes(kubeconfigPath: string): Promise<number> {
   const { version, outcomes } = await runChecks(kubeconfigPath, selectedChecks);
-  if (selectedChecks.length === behaviours.length)
+  if (selectedChecks.length === allChecks.length)
     writeFileSync(
       join(root, 'docs/design/conformance-kubernetes.md'),
       renderKubernetesReport(outcomes, version),
@@ -199,8 +199,8 @@ function reportResult({ version, outcomes }: RunResult): number {
   const regressedChecks = findRegressions(previousOutcomes, outcomes);
   const shouldWrite = titleFilters.length === 0 && (regressedChecks.length === 0 || values.accept);
   // Keeps the rows of other areas, including rows that another run has written meanwhile.
-  const rows = behaviours.flatMap(
-    (behaviour) => findOutcome(outcomes, behaviour) ?? findOutcome(previousOutcomes, behaviour) ?? [],
+  const rows = allChecks.flatMap(
+    (check) => findOutcome(outcomes, check) ?? findOutcome(previousOutcomes, check) ?? [],
   );
   if (shouldWrite) {
     writeFileSync(recordPath, serializeRecord(rows));

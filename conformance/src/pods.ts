@@ -37,7 +37,7 @@ export function untilRunning(lab: Lab, name = 'pod'): Promise<ApiObject> {
 
 export async function readLog(lab: Lab, name = 'pod', query = {}): Promise<string> {
   const path = lab.path('pods', name, { sub: 'log' });
-  const { code, text } = await lab.call('GET', path, { query });
+  const { code, text } = await lab.rawRequest('GET', path, { query });
   if (code !== 200) throw new Error(`the log of ${name} is ${code}: ${text}`);
   return text;
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from '@kubelab/e2e/connection';
 import { messageOf } from '@kubelab/world/helpers';
-import type { Behaviour, Outcome } from './contract.js';
+import type { ConformanceCheck, Outcome } from './contract.js';
 import { Lab } from './lab.js';
 import type { ClusterFacts } from './needs.js';
 import { WebhookServer } from './webhook-server.js';
@@ -30,21 +30,21 @@ const newerVersionTimeoutMs = 30_000;
 export async function runBehaviours(
   connection: Connection,
   facts: ClusterFacts,
-  behaviours: readonly Behaviour[],
+  checks: readonly ConformanceCheck[],
   { jobs, runId, report, onRetry, isKnownFailure = () => false }: RunOptions,
 ): Promise<Outcome[]> {
-  const outcomes = new Map<Behaviour, Outcome>();
+  const outcomes = new Map<ConformanceCheck, Outcome>();
   const servers = { connection, webhooks: await WebhookServer.start() };
   let attemptCount = 0;
-  const runAttempt = async (behaviour: Behaviour) => {
+  const runAttempt = async (check: ConformanceCheck) => {
     attemptCount += 1;
-    const latestOutcome = await runCheck(servers, facts, behaviour, `conformance-${runId}-${attemptCount}`);
-    const outcome = mergeAttempts(outcomes.get(behaviour), latestOutcome);
-    outcomes.set(behaviour, outcome);
+    const latestOutcome = await runCheck(servers, facts, check, `conformance-${runId}-${attemptCount}`);
+    const outcome = mergeAttempts(outcomes.get(check), latestOutcome);
+    outcomes.set(check, outcome);
     return outcome;
   };
-  const queue = [...behaviours].sort((a, b) => b.limitMs - a.limitMs);
-  const retryQueue: Behaviour[] = [];
+  const queue = [...checks].sort((a, b) => b.limitMs - a.limitMs);
+  const retryQueue: ConformanceCheck[] = [];
   const runWorker = async () => {
     for (let nextCheck = queue.shift(); nextCheck !== undefined; nextCheck = queue.shift()) {
       const outcome = await runAttempt(nextCheck);
@@ -55,9 +55,9 @@ export async function runBehaviours(
     }
   };
   await Promise.all(Array.from({ length: jobs }, runWorker));
-  for (const behaviour of retryQueue) report(await runAttempt(behaviour));
+  for (const check of retryQueue) report(await runAttempt(check));
   servers.webhooks.stop();
-  return behaviours.flatMap((behaviour) => outcomes.get(behaviour) ?? []);
+  return checks.flatMap((check) => outcomes.get(check) ?? []);
 }
 
 /** A check that passes only when it is repeated keeps the reason of its first failure. */
@@ -69,7 +69,7 @@ export function mergeAttempts(firstOutcome: Outcome | undefined, latestOutcome: 
 async function runCheck(
   servers: Pick<Lab, 'connection' | 'webhooks'>,
   facts: ClusterFacts,
-  { area, title, needs, since, limitMs, run }: Behaviour,
+  { area, title, needs, since, limitMs, run }: ConformanceCheck,
   id: string,
 ): Promise<Outcome> {
   const skipReason = needs.map((need) => facts.unmetNeeds.get(need)).find((reason) => reason !== undefined);

@@ -87,7 +87,7 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   await watch.until({ type: 'MODIFIED', object: change });
   await putAnnotation(lab, plural, name);
   if (status !== undefined)
-    await checkStatus(lab, plural, name, status, { annotations: sample.statusUpdatesMetadata ?? true });
+    await checkStatusSubresource(lab, plural, name, status, { annotations: sample.statusUpdatesMetadata ?? true });
 
   await lab.remove(plural, name);
   await watch.until({ type: 'DELETED', object: { metadata: { name } } });
@@ -107,7 +107,7 @@ async function putAnnotation(lab: Lab, plural: string, name: string): Promise<vo
 }
 
 /** Sends `status` by PATCH, with an annotation, and by PUT. Checks that both responses contain it. */
-export async function checkStatus(
+export async function checkStatusSubresource(
   lab: Lab,
   plural: string,
   name: string,

@@ -3,7 +3,7 @@ import { newestVersion, versionText } from '@kubelab/api';
 import { Connection } from '@kubelab/e2e/connection';
 import { startCluster } from 'kubelab';
 import t from 'tap';
-import { behaviours } from '../src/areas/index.js';
+import { allChecks } from '../src/areas/index.js';
 import { detectClusterFacts } from '../src/needs.js';
 import { findOutcome, findRegressions, parseRecord } from '../src/record.js';
 import { runBehaviours } from '../src/run.js';
@@ -15,7 +15,7 @@ t.test('conformance checks that need no nodes have the results recorded in recor
   t.teardown(() => cluster.stop());
   const connection = await Connection.open(cluster.kubeconfig.path);
   t.teardown(() => connection.close());
-  const apiChecks = behaviours.filter(({ needs }) => needs.every((need) => need === 'webhooks'));
+  const apiChecks = allChecks.filter(({ needs }) => needs.every((need) => need === 'webhooks'));
   const facts = await detectClusterFacts(connection, { slow: false });
   const outcomes = await runBehaviours(connection, facts, apiChecks, {
     jobs: 4,

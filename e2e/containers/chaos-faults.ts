@@ -3,7 +3,7 @@
 import { isBrief } from '../src/brief.js';
 import {
   checkMeasuredFaults,
-  checkRow,
+  checkFaultEffects,
   removeServers,
   startServer,
 } from '../src/fault-contract/on-cluster.js';
@@ -130,20 +130,20 @@ const faultObjectsTest: ClusterTest = {
 export const chaosFaultTests: readonly ClusterTest[] = [...commandTests, apiFaultTest, faultObjectsTest];
 
 /** Each row of `faultContract` specifies one fault and the effects that it must have. */
-const contractTest: ClusterTest = {
+const faultEffectsTest: ClusterTest = {
   title: 'node faults and pod faults have their specified effects',
   run: async (t, cluster) => {
     await startServer(cluster, 'client', 'node-1');
     await Promise.all(
-      faultContract.filter((row) => !isNodeFault(row)).map((row) => checkRow(t, cluster, row, 'node-2')),
+      faultContract.filter((row) => !isNodeFault(row)).map((row) => checkFaultEffects(t, cluster, row, 'node-2')),
     );
     await checkMeasuredFaults(t, cluster);
     for (const row of faultContract.filter(isNodeFault)) {
-      await checkRow(t, cluster, row, 'node-2');
+      await checkFaultEffects(t, cluster, row, 'node-2');
       await cluster.untilReady();
     }
     await removeServers(cluster);
   },
 };
 
-export const faultContractTests: readonly ClusterTest[] = isBrief ? [] : [contractTest];
+export const faultContractTests: readonly ClusterTest[] = isBrief ? [] : [faultEffectsTest];

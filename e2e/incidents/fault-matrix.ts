@@ -73,7 +73,7 @@ const dockerActions: Readonly<Record<string, DockerAction>> = {
   },
 };
 
-function buildDockerRows({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
+function buildDockerCases({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
   const usableActions = Object.entries(dockerActions).filter(
     ([verb]) => hasOwnNetwork || verb !== 'disconnect',
   );
@@ -107,7 +107,7 @@ const chaosArgsByName = {
   'pod-link': 'pod-link app=echo app=echo --loss 50%',
 };
 
-const chaosRows = Object.entries(chaosArgsByName).map(
+const chaosCases = Object.entries(chaosArgsByName).map(
   ([name, chaosArgs]): MatrixRow => ({
     name: `fault-${name}`,
     inject: async ({ kubelab, kubectl }) => {
@@ -120,4 +120,4 @@ const chaosRows = Object.entries(chaosArgsByName).map(
   }),
 );
 
-export const matrixRows: readonly MatrixRow[] = [...containerTypes.flatMap(buildDockerRows), ...chaosRows];
+export const matrixRows: readonly MatrixRow[] = [...containerTypes.flatMap(buildDockerCases), ...chaosCases];

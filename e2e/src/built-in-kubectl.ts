@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
-import { builtInKubectl, createFileReader, createHttpsLink, type Server } from '@kubelab/kubectl';
+import { builtInKubectl, createFileReader, createHttpsConnection, type Server } from '@kubelab/kubectl';
 import { createRealWorld } from '@kubelab/world';
 
 const world = createRealWorld({ host: 'test' });
@@ -44,7 +44,7 @@ export function startBuiltInKubectl(
   };
   const abortController = new AbortController();
   const connectionTo = (url = server.url) => {
-    const { transport, ...link } = createHttpsLink({ ...server, url }, stdio);
+    const { transport, ...link } = createHttpsConnection({ ...server, url }, stdio);
     const stream: typeof transport.stream = (request) =>
       transport.stream({ signal: abortController.signal, ...request });
     return { ...link, transport: { ...transport, stream }, inputIsTerminal };
@@ -52,7 +52,7 @@ export function startBuiltInKubectl(
   const context = {
     connectionTo,
     version: '1.2.3',
-    command: './kubelab',
+    kubelabCommand: './kubelab',
     terminal: {
       print: (line: string) => write(`${line}\n`),
       progress: (line: string) => writeStderr(`${line}\n`),

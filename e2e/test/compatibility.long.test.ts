@@ -24,7 +24,7 @@ await withSession(root, async ({ cluster, observe }) => {
     checkRedaction(t, cluster),
   );
   await t.test("a name is looked up in the context's namespace, then in default", (t) =>
-    checkNamespaces(t, cluster),
+    checkNamespaceFallback(t, cluster),
   );
 });
 
@@ -54,7 +54,7 @@ async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
   t.match(outputs.why, 'server (not kept)');
 }
 
-async function checkNamespaces(t: Test, cluster: TestCluster): Promise<void> {
+async function checkNamespaceFallback(t: Test, cluster: TestCluster): Promise<void> {
   const kubectl = cluster.kubelab.bind(cluster, 'kubectl');
   const exitCodeOf = async (line: string) => (await cluster.kubelabResult(...line.split(' '))).code;
   await kubectl('config', 'set-context', '--current', '--namespace=kube-public');

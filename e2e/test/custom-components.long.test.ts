@@ -146,15 +146,15 @@ t.test('the replacement components roll out a Deployment with a local volume, in
   );
   await waitForRollout('web');
   /** Returns the component and the user that sent the request with this span name. */
-  const causeOf = (name: string) => {
+  const senderOf = (name: string) => {
     const { parentSpanId, attributes } = spans.find((span) => span.name === name) ?? {};
     return [spans.find(({ spanId }) => spanId === parentSpanId)?.instance, attributes?.['enduser.id']];
   };
-  t.strictSame(causeOf('POST pods'), [
+  t.strictSame(senderOf('POST pods'), [
     'controller-manager-2',
     'system:serviceaccount:kube-system:replicaset-controller',
   ]);
-  t.strictSame(causeOf('POST pods/binding'), ['scheduler-2', 'system:kube-scheduler']);
+  t.strictSame(senderOf('POST pods/binding'), ['scheduler-2', 'system:kube-scheduler']);
   const [pod] = (await kubectl.json('get', 'pods', '-l', 'app=web')).items();
   t.match(
     (await cluster.kubelabResult('why', String(pod?.at('metadata.name')))).stderr,

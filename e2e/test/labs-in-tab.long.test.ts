@@ -38,7 +38,7 @@ async function startCommand(line: string) {
     if (event.type === 'output') command.output += event.text;
     if (event.type === 'exit') command.code = event.code;
   });
-  await simulation.apply({ type: 'command', line });
+  await simulation.applyInput({ type: 'command', line });
   return command;
 }
 
@@ -67,13 +67,13 @@ for (const { name, look: inspectionCommands, show: diagramParts } of labs)
       t,
       {
         read: readUntilPrompt,
-        pressEnter: () => simulation.apply({ type: 'typed', of: lab.id, text: '\n' }),
+        pressEnter: () => simulation.applyInput({ type: 'typed', of: lab.id, text: '\n' }),
       },
       runCommand,
     );
     for (const { line, watch } of watches) {
       t.ok(!watch.code && watch.output.trim().includes('\n'), line, watch);
-      await simulation.apply({ type: 'cancel', of: watch.id });
+      await simulation.applyInput({ type: 'cancel', of: watch.id });
     }
   });
 
@@ -133,7 +133,7 @@ for (const abortCause of ['an interruption', 'a crash of chaos-0'])
         'patch clusterroles/kubelab:scenario-loan',
       ])
         t.notOk(await isAllowed(request), request);
-      if (abortCause === 'an interruption') await simulation.apply({ type: 'cancel', of: scenario.id });
+      if (abortCause === 'an interruption') await simulation.applyInput({ type: 'cancel', of: scenario.id });
       else await mustSucceed('kubelab kill chaos-0');
       await advanceTime(simulation, 12_000);
       await expectNoLabLeftovers(t, runCommand);

@@ -96,14 +96,14 @@ t.test(
     writeFileSync(join(folder, 'main.js'), mainScript);
     const runNode = (...args: readonly string[]) => ({
       tag: spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' }).stdout,
-      cacheFile: statSync(join(folder, 'part.cjs.cache')).ino,
+      cacheInode: statSync(join(folder, 'part.cjs.cache')).ino,
     });
     const startWithHeapFlag = () => runNode('--heap-growing-percent=50', 'main.js', '2500');
     const firstRun = startWithHeapFlag();
     const runWithoutFlags = runNode('main.js', '0');
     t.not(firstRun.tag, runWithoutFlags.tag, 'the flag is in effect after the start');
-    t.equal(runWithoutFlags.cacheFile, firstRun.cacheFile, 'the cache file is reused, not replaced');
-    t.equal(startWithHeapFlag().cacheFile, firstRun.cacheFile);
+    t.equal(runWithoutFlags.cacheInode, firstRun.cacheInode, 'the cache file is reused, not replaced');
+    t.equal(startWithHeapFlag().cacheInode, firstRun.cacheInode);
   },
 );
 

@@ -112,7 +112,7 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
       ...flags,
     ]);
   const schedulerLog = startComponent('scheduler');
-  const controllerLog = startComponent('controller-manager', '--node-monitor-grace-period-ms=600000');
+  const readControllerLog = startComponent('controller-manager', '--node-monitor-grace-period-ms=600000');
   const allocatable = { cpu: '2', memory: '2Gi', pods: '20' };
   const status = { allocatable, capacity: allocatable, conditions: [{ type: 'Ready', status: 'True' }] };
   await controlPlane.client
@@ -141,6 +141,6 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
   await until('the ReplicaSets and pods are gone', isGarbageCollected, waitOptions);
   t.match(await kubectl('get', 'configmap', 'kube-root-ca.crt', '-o', 'yaml'), /BEGIN CERTIFICATE/);
   t.match(await kubectl('get', 'clusterrole', 'view', '-o', 'yaml'), /- deployments/, 'roles are aggregated');
-  t.match(controllerLog(), /horizontalpodautoscalers.*does not serve this kind/);
-  t.notMatch(schedulerLog() + controllerLog(), /forbidden|"level":(50|"error")/);
+  t.match(readControllerLog(), /horizontalpodautoscalers.*does not serve this kind/);
+  t.notMatch(schedulerLog() + readControllerLog(), /forbidden|"level":(50|"error")/);
 });

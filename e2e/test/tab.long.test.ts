@@ -51,7 +51,7 @@ async function recordRunInNodeJs(): Promise<string> {
   // dropping a message.
   await callComponent(simulation, 'chaos-0', 'verdict.start');
   const [heartbeat] = (await simulation.step('all')).pending;
-  await simulation.apply({ type: 'drop', message: heartbeat?.id ?? 0 });
+  await simulation.applyInput({ type: 'drop', message: heartbeat?.id ?? 0 });
   await advanceTime(simulation, 2_000);
   return linkOf(simulation);
 }

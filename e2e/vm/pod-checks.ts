@@ -15,7 +15,7 @@ function buildPod(name: string, script: string, containerOverrides: object = {})
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
 }
 
-const createScript = (...items: object[]) =>
+const kubectlCreateScript = (...items: object[]) =>
   `kubectl create -f - <<'END'\n${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })}\nEND`;
 const waitForPhaseScript = (phase: string, name: string) =>
   `wait_for '--for=jsonpath={.status.phase}=${phase}' pod/${name}`;
@@ -35,7 +35,7 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
   });
   await shell('kubelab image load pod-image');
   await shell(
-    createScript(
+    kubectlCreateScript(
       webService,
       buildPod('web', 'httpd -f -p 8080 -h /www', resourceFields('500m')),
       buildPod('greedy', 'tail /dev/zero', resourceFields('1')),
@@ -63,7 +63,7 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
   const buildBusyPod = (name: string, resources: object) =>
     buildPod(name, `: ${name}; trap 'while :; do :; done' USR1; sleep 3600 & wait`, { resources });
   await shell(
-    createScript(
+    kubectlCreateScript(
       buildBusyPod('small', { requests: { cpu: '100m' } }),
       buildBusyPod('large', { requests: { cpu: '800m' } }),
       buildBusyPod('capped', { requests: { cpu: '10m' }, limits: { cpu: '100m' } }),
@@ -96,7 +96,7 @@ export async function checkAppArmorProfile(t: Test, shell: Shell): Promise<void>
   const script =
     'mkdir -p /usr/bin; cp /bin/busybox /usr/bin/passt; exec -a cat /usr/bin/passt /proc/self/attr/current';
   const appArmorProfile = { type: 'Localhost', localhostProfile: 'docker-default' };
-  await shell(createScript(buildPod('confined', script, { securityContext: { appArmorProfile } })));
+  await shell(kubectlCreateScript(buildPod('confined', script, { securityContext: { appArmorProfile } })));
   await shell(waitForPhaseScript('Succeeded', 'confined'));
   t.equal(await shell('kubectl logs confined'), 'docker-default (enforce)\n');
 }

@@ -92,13 +92,13 @@ function splitLeadingWords(argv: readonly string[]): { words: string[]; remainin
   return { words, remainingArgs: [...globalFlags, ...rest] };
 }
 
-function programName({ command }: KubectlContext): string {
-  return command === undefined ? 'kubectl' : `${command} kubectl`;
+function programName({ kubelabCommand }: KubectlContext): string {
+  return kubelabCommand === undefined ? 'kubectl' : `${kubelabCommand} kubectl`;
 }
 
-function stockKubectlHint({ command }: KubectlContext): string {
-  if (command === undefined) return 'Everything else needs stock kubectl and a real cluster.';
-  return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${command} env' prints the KUBECONFIG that it needs.`;
+function stockKubectlHint({ kubelabCommand }: KubectlContext): string {
+  if (kubelabCommand === undefined) return 'Everything else needs stock kubectl and a real cluster.';
+  return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${kubelabCommand} env' prints the KUBECONFIG that it needs.`;
 }
 
 function unknownCommandError(
@@ -122,9 +122,9 @@ function formatCommandList(context: ContextWithVerbs, group: string): string {
     .filter(({ name }) => name.startsWith(group))
     .map((verb) => [`  ${titleOf(verb)}`, verb.usage]);
   return [
-    context.command === undefined
+    context.kubelabCommand === undefined
       ? 'The built-in kubectl supports these commands:\n'
-      : `kubectl is not on your PATH, so '${context.command} kubectl' runs the built-in kubectl. It supports these commands:\n`,
+      : `kubectl is not on your PATH, so '${context.kubelabCommand} kubectl' runs the built-in kubectl. It supports these commands:\n`,
     ...columns(rows).map((line) => line.trimEnd()),
     `\n'${programName(context)} COMMAND --help' lists the flags of a command.`,
     stockKubectlHint(context),

@@ -13,7 +13,7 @@ export interface KubectlContext {
    * How the user calls kubelab, such as `./kubelab`. Undefined in a browser tab, where the user types plain
    * `kubectl`.
    */
-  readonly command: string | undefined;
+  readonly kubelabCommand: string | undefined;
   /** The namespace to use if `-n` is not given. Default: `default`. */
   readonly namespace?: string;
   readonly terminal: Terminal;

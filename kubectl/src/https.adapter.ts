@@ -24,7 +24,7 @@ export interface Stdio {
 }
 
 /** Connects to the cluster as kubectl does: HTTPS, and WebSocket for `exec` and `attach`. */
-export function createHttpsLink(server: Server, stdio: Stdio = process): ServerConnection {
+export function createHttpsConnection(server: Server, stdio: Stdio = process): ServerConnection {
   const transport = httpsTransport({
     url: server.url,
     tls: tlsOptions(server),

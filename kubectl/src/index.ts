@@ -1,7 +1,7 @@
 export { builtInKubectl, commonFlags } from './built-in.js';
 export { ConnectionError, KubectlError, type ServerConnection, type StreamRequest } from './contract.js';
 export { isStatus, upgradeError } from './errors.js';
-export { createHttpsLink, type Server } from './https.adapter.js';
+export { createHttpsConnection, type Server } from './https.adapter.js';
 export { buildKustomization } from './kustomize/build.js';
 export { resolvePods } from './pods.js';
 export { outputFlag, type Session, titleOf, type Verb } from './session.js';

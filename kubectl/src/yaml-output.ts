@@ -69,8 +69,8 @@ function renderString(text: string, indent: string, column: number): string {
   if (unprintable.test(text) || (isMultiline && / (\n|$)/.test(text)) || looksLikeNonString(text))
     return foldLines(doubleQuoted(text).split(/(?<! |^") (?!"$)/), indent, column);
   if (isMultiline) {
-    const chomp = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
-    return `|${/^[ \n]/.test(text) ? '2' : ''}${chomp}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
+    const chompingIndicator = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
+    return `|${/^[ \n]/.test(text) ? '2' : ''}${chompingIndicator}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
   }
   if (!looksLikeSyntax.test(text)) return foldLines(text.split(/(?<! ) (?! )/), indent, column);
   return foldLines(`'${text.replaceAll("'", "''")}'`.split(/(?<! |^') (?! |'$)/), indent, column);

@@ -14,7 +14,7 @@ import { isCrd, type SourcedObject } from './manifest-files.js';
 const fieldManager = 'kubelab';
 
 /** What `applyAll` needs from a running cluster. */
-export interface ApplyTools {
+export interface ApplyContext {
   readonly client: Client;
   /** Resolves when the condition is true. Rejects after the cluster's time limit. */
   readonly until: (description: string, condition: () => Promise<boolean>) => Promise<void>;
@@ -26,7 +26,7 @@ export interface ApplyTools {
  * Applies the objects in order with server-side apply. After a CRD, waits until it is served. After a
  * Namespace, waits until it accepts pods. Throws ManifestError for the first object that the API refuses.
  */
-export async function applyAll(tools: ApplyTools, objects: readonly SourcedObject[]): Promise<void> {
+export async function applyAll(tools: ApplyContext, objects: readonly SourcedObject[]): Promise<void> {
   for (const { object, file } of objects) {
     try {
       await applyObject(tools, object);
@@ -38,7 +38,7 @@ export async function applyAll(tools: ApplyTools, objects: readonly SourcedObjec
   }
 }
 
-async function applyObject(tools: ApplyTools, object: KubeObject): Promise<void> {
+async function applyObject(tools: ApplyContext, object: KubeObject): Promise<void> {
   const { client, until, createsServiceAccounts } = tools;
   const kind = await resolveKind(client, object);
   const { name, namespace = 'default' } = object.metadata;

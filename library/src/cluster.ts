@@ -18,7 +18,7 @@ import type { Store } from '@kubelab/store';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
-import { type ApplyTools, applyAll, hasDefaultServiceAccount } from './apply.js';
+import { type ApplyContext, applyAll, hasDefaultServiceAccount } from './apply.js';
 import type { Cluster } from './contract.js';
 import { adminUser, Credentials } from './credentials.js';
 import { ClusterOptionError, ClusterTimeoutError } from './errors.js';
@@ -124,7 +124,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
       credentials.kubeconfig({ cluster: options.name, server, directory, ...checkUser(identity) });
     const kubeconfig = await kubeconfigFor(adminUser);
     await untilReady(startup);
-    const tools = createApplyTools(startup, internals.handler);
+    const tools = createApplyContext(startup, internals.handler);
     controls = createControls(startup, tools, server, internals);
     if (options.podRules !== undefined) await controls.setPodRules(options.podRules);
     await prepareCluster(startup, tools, controls, objects);
@@ -164,8 +164,8 @@ interface StartupState extends Host {
 
 async function startControlPlane(startup: StartupState): Promise<Internals & { readonly server: string }> {
   const { world, credentials, options, runningComponents } = startup;
-  const componentOf = componentConfigFactory(startup);
-  const { apiserver, store } = await startApi(startup, componentOf);
+  const componentConfigOf = componentConfigFactory(startup);
+  const { apiserver, store } = await startApi(startup, componentConfigOf);
   runningComponents.push(apiserver);
   const { port } = apiserver.secureAddress;
   // Waits for the apiserver. A component that started earlier would be refused and lose time in backoff.
@@ -174,7 +174,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
   if (options.controllers.length > 0)
     runningComponents.push(
       await startControllerManager(world, {
-        ...componentOf(
+        ...componentConfigOf(
           'controller-manager',
           'controller-manager-0',
           credentials.inProcessIdentity('system:kube-controller-manager'),
@@ -190,11 +190,11 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
   if (options.scheduler)
     runningComponents.push(
       await startScheduler(world, {
-        ...componentOf('scheduler', 'scheduler-0', credentials.inProcessIdentity('system:kube-scheduler')),
+        ...componentConfigOf('scheduler', 'scheduler-0', credentials.inProcessIdentity('system:kube-scheduler')),
         ...sharedConfig,
       }),
     );
-  await startNodes(startup, componentOf, apiserver.address);
+  await startNodes(startup, componentConfigOf, apiserver.address);
   return {
     server: `https://${host}:${port}`,
     handler: apiserver.handler,
@@ -205,7 +205,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
 
 async function startApi(
   startup: StartupState,
-  componentOf: ComponentConfigFactory,
+  componentConfigOf: ComponentConfigFactory,
 ): Promise<{ readonly apiserver: RunningApiserver } & Pick<Internals, 'store'>> {
   const { world, credentials, options, subnet, apiserverOverrides } = startup;
   const name = 'apiserver-0';
@@ -217,7 +217,7 @@ async function startApi(
   ]);
   const secureListen = { host, port: options.port };
   const defaults: ApiserverConfig = {
-    ...componentOf('apiserver', name, tls),
+    ...componentConfigOf('apiserver', name, tls),
     secureListen,
     advertise: secureListen,
     serviceCidr: subnet.serviceCidr,
@@ -241,7 +241,7 @@ async function startApi(
  */
 async function prepareCluster(
   startup: StartupState,
-  tools: ApplyTools,
+  tools: ApplyContext,
   { faults }: Controls,
   objects: readonly SourcedObject[],
 ): Promise<void> {
@@ -263,7 +263,7 @@ async function prepareCluster(
   await startup.faultObjects?.untilHandled();
 }
 
-function createApplyTools({ world, options }: StartupState, handler: ApiHandler): ApplyTools {
+function createApplyContext({ world, options }: StartupState, handler: ApiHandler): ApplyContext {
   const user = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] };
   return {
     client: new Client(createInProcessTransport(world, handler, user)),
@@ -284,7 +284,7 @@ interface Controls extends Pick<Cluster, 'setPodRules' | 'dashboardLink' | 'heal
 
 function createControls(
   startup: StartupState,
-  tools: ApplyTools,
+  tools: ApplyContext,
   server: string,
   { apiFaults }: Internals,
 ): Controls {

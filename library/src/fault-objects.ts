@@ -2,7 +2,7 @@ import { EmbeddedEngine, FaultController, type FaultObject, faultKind } from '@k
 import type { Telemetry } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
-import type { ApplyTools } from './apply.js';
+import type { ApplyContext } from './apply.js';
 import { ClusterOptionError } from './errors.js';
 import type { FaultInjector } from './faults.js';
 
@@ -21,7 +21,7 @@ export interface FaultObjects {
 export function startFaultObjects(
   world: World,
   telemetry: Telemetry,
-  { client, until }: ApplyTools,
+  { client, until }: ApplyContext,
   injector: FaultInjector,
 ): FaultObjects {
   let isStopped = false;

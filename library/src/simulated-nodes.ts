@@ -7,7 +7,7 @@ import {
 } from '@kubelab/kubelet/hollow';
 import { groups } from '@kubelab/pki';
 import { type Disk, DiskError, readUserFile, UserFileError } from '@kubelab/world';
-import type { ApplyTools } from './apply.js';
+import type { ApplyContext } from './apply.js';
 import { NamedOptionError } from './errors.js';
 import type { NodeOptions } from './nodes.js';
 import type { CheckedOptions } from './options.js';
@@ -53,7 +53,7 @@ export function startSimulatedNodes(
 
 /** Writes the pod rules to their ConfigMap, and waits until the hollow kubelet has loaded them. */
 export async function writePodRules(
-  { client, until }: ApplyTools,
+  { client, until }: ApplyContext,
   kubelet: RunningHollowKubelet,
   rulesText: string,
 ): Promise<void> {

@@ -47,12 +47,12 @@ const sampleObjects = [
 ];
 
 /** Returns a function that navigates to `hash` and waits until `selector` appears. */
-const createOpener = (hash, selector) => async (page) => {
+const viewOpener = (hash, selector) => async (page) => {
   await page.goto(`${origin}/${hash}`);
   await page.locator(selector).first().waitFor();
 };
 const showTrace = async (page) => {
-  await createOpener('#/traces', 'h1')(page);
+  await viewOpener('#/traces', 'h1')(page);
   await page.getByRole('button', { name: 'Trace a Deployment' }).click();
   await page.locator('.tree-span', { hasText: 'container start' }).first().waitFor();
   await page.waitForTimeout(4_000);
@@ -60,7 +60,7 @@ const showTrace = async (page) => {
 
 async function showHealthyTopology(page) {
   runKubelab(['chaos', 'heal']);
-  await createOpener('#/', '.node-leads')(page);
+  await viewOpener('#/', '.node-leads')(page);
   await page.locator('.health-good').waitFor();
   await page.locator('.machine-lost').waitFor({ state: 'detached' });
   // Spreads the pods again, because an earlier picture has moved them all to one node.
@@ -85,7 +85,7 @@ const views = {
   },
   pod: async (page) => {
     runKubelab(['chaos', 'heal']);
-    await createOpener('#/', '.pod')(page);
+    await viewOpener('#/', '.pod')(page);
     await page.locator('.machine-lost').waitFor({ state: 'detached' });
     await page.locator('.pod-failed[aria-label^=crashing-]').click();
     await page.locator('.pod-last-lines').waitFor();
@@ -93,18 +93,18 @@ const views = {
   incident: async (page) => {
     const incidents = JSON.parse(runKubelab(['incidents', '-o', 'json']));
     const { id } = incidents.find(({ subjects }) => subjects.includes('component/node-1'));
-    await createOpener(`#/incidents/${id}`, '.story-facts')(page);
+    await viewOpener(`#/incidents/${id}`, '.story-facts')(page);
   },
   usage: (page) => {
     const [{ startMs }] = JSON.parse(runKubelab(['incidents', '-o', 'json']));
-    return createOpener(
+    return viewOpener(
       `#/usage?sinceMs=${Math.round(startMs) - 10_000}&untilMs=${Math.round(startMs) + 110_000}`,
       '.uplot',
     )(page);
   },
-  search: createOpener('#/logs?namespace=default', '.l-bars'),
+  search: viewOpener('#/logs?namespace=default', '.l-bars'),
   raft: async (page) => {
-    await createOpener('#/raft', '.raft-leader')(page);
+    await viewOpener('#/raft', '.raft-leader')(page);
     runKubelab(['kill', 'leader']);
     await page.locator('.raft-events li').first().waitFor();
   },
@@ -115,7 +115,7 @@ const views = {
     await page.locator('.sequence-label').first().waitFor();
   },
   chaos: async (page) => {
-    await createOpener('#/chaos', '.fault-kinds')(page);
+    await viewOpener('#/chaos', '.fault-kinds')(page);
     const startButton = page.getByRole('button', { name: 'Start watching' });
     if (await startButton.isVisible()) await startButton.click();
     await page.getByText('Services respond').waitFor();
@@ -126,17 +126,17 @@ const views = {
     await page.locator('.fault-active').waitFor();
     await page.waitForTimeout(8_000);
   },
-  workloads: createOpener('#/workloads?ns=default', '.o-cell'),
-  nodes: createOpener('#/nodes', '.o-node'),
-  objects: createOpener('#/objects/pods', '.o-grid-row'),
-  logs: createOpener('#/objects/pods/default/db-0?tab=logs', '.o-log-line'),
+  workloads: viewOpener('#/workloads?ns=default', '.o-cell'),
+  nodes: viewOpener('#/nodes', '.o-node'),
+  objects: viewOpener('#/objects/pods', '.o-grid-row'),
+  logs: viewOpener('#/objects/pods/default/db-0?tab=logs', '.o-log-line'),
   history: async (page) => {
-    await createOpener('#/history?ns=default', '.o-changes tbody tr')(page);
+    await viewOpener('#/history?ns=default', '.o-changes tbody tr')(page);
     await page.locator('.o-detail .o-yaml').waitFor();
   },
-  why: createOpener('#/why?pod=default%2Fdb-0', '.o-chosen'),
+  why: viewOpener('#/why?pod=default%2Fdb-0', '.o-chosen'),
   lab: async (page) => {
-    await createOpener('#/labs/leader-failover', '.slide')(page);
+    await viewOpener('#/labs/leader-failover', '.slide')(page);
     await page.getByRole('button', { name: 'Step by step' }).click();
     await page.locator('.lab-question').waitFor();
   },

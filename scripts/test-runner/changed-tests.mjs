@@ -1,7 +1,7 @@
 // @ts-check
 // Selects the tests for `npm test -- --changed`, and finds the tests and steps of CI that it leaves out.
 import { spawnSync } from 'node:child_process';
-import { bundles, workspaceOf } from './file-graph.mjs';
+import { bundlesPseudoPath, workspaceOf } from './file-graph.mjs';
 
 /** A change to one of these files can break any test. */
 const globalFiles = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
@@ -61,14 +61,14 @@ export function testsForChange(graph, changedPaths) {
   const paths = changedPaths.flatMap((path) => affectedPaths(graph, path));
   const affectedFiles = graph.usersOf(paths);
   const isPackageOrService = (/** @type {string} */ path) => /^(packages|services)\//.test(path);
-  const affectedByOtherChanges = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));
+  const affectedByTopLevelWorkspaces = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));
   // Tests that use the bundled programs or the simulated control plane count as whole-cluster tests.
-  const clusterDependents = graph.usersOf([bundles, 'sim/src/kubernetes/control-plane.ts']);
+  const clusterDependents = graph.usersOf([bundlesPseudoPath, 'sim/src/kubernetes/control-plane.ts']);
   const changedWorkspaces = new Set(paths.map(workspaceOf));
   const shouldRunNow = (/** @type {string} */ test) =>
     !clusterDependents.has(test) ||
     changedWorkspaces.has(workspaceOf(test)) ||
-    (affectedByOtherChanges.has(test) && !(test.startsWith('e2e/') && affectedByOtherChanges.has(bundles)));
+    (affectedByTopLevelWorkspaces.has(test) && !(test.startsWith('e2e/') && affectedByTopLevelWorkspaces.has(bundlesPseudoPath)));
   const tests = testsOf(graph).filter((test) => affectedFiles.has(test));
   const long = tests.filter(isLong);
   const near = tests.filter((test) => !isLong(test) && shouldRunNow(test));

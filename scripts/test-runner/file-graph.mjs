@@ -11,9 +11,9 @@ const { dirname, join } = posix;
  * Stands for the output of the bundlers: the programs, the dashboard and the web worker of the in-browser
  * cluster.
  */
-export const bundles = '(bundles)';
-const bundledEntry = /^(packages|services|cli|tab)\/.*src\/.*main\.tsx?$|^library\/src\/index\.ts$/;
-const bundledData =
+export const bundlesPseudoPath = '(bundles)';
+const bundledEntryPattern = /^(packages|services|cli|tab)\/.*src\/.*main\.tsx?$|^library\/src\/index\.ts$/;
+const bundledDataPattern =
   /^(examples|images|deploy|docs\/course|services\/dashboard\/page)\/|^scripts\/build(\/|\.mjs$)/;
 
 const isCode = (/** @type {string} */ path) => /\.(c?ts|tsx|mjs)$/.test(path);
@@ -44,7 +44,7 @@ export class FileGraph {
     const packageExports = exportedFiles([...this.files], read);
     const knownFiles = new Set([...this.files, ...deletedFiles]);
     for (const file of this.files) {
-      if (bundledEntry.test(file) || bundledData.test(file)) this.#addDependency(file, bundles);
+      if (bundledEntryPattern.test(file) || bundledDataPattern.test(file)) this.#addDependency(file, bundlesPseudoPath);
       if (!isCode(file)) continue;
       const text = read(file);
       for (const path of [...importedPaths(file, text, packageExports), ...pathsInStrings(file, text)])
@@ -150,5 +150,5 @@ function pathsInStrings(file, text) {
   );
   const needsBundles =
     paths.some((path) => /^dist($|\/[\w-]+\.mjs$)/.test(path)) || /\/dist\/(site|worker)\b/.test(text);
-  return needsBundles ? [...paths, bundles] : paths;
+  return needsBundles ? [...paths, bundlesPseudoPath] : paths;
 }

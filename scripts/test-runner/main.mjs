@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { compile, root } from '../prepare.mjs';
 import { changedFiles, isLong, testsForChange, testsOf } from './changed-tests.mjs';
 import { fetchEtcd, pathWithEtcd } from './fetch-etcd.mjs';
-import { bundles, compiledPathOf, FileGraph, workspaceOf } from './file-graph.mjs';
+import { bundlesPseudoPath, compiledPathOf, FileGraph, workspaceOf } from './file-graph.mjs';
 import { platformAdvice } from './platform.mjs';
 import { isRedundant } from './redundant-tests.mjs';
 import { runTests, testEnvironment } from './run-tests.mjs';
@@ -67,7 +67,7 @@ process.exit(failedFiles.length === 0 ? 0 : 1);
 async function buildAndRun(tests) {
   compile();
   if (tests.length === 0) return [];
-  const bundleDependents = graph.usersOf([bundles]);
+  const bundleDependents = graph.usersOf([bundlesPseudoPath]);
   const testsNeedingBundles = new Set(tests.filter((test) => bundleDependents.has(test)).map(compiledPathOf));
   const bundleBuild = testsNeedingBundles.size > 0 ? buildBundles() : undefined;
   const orderedTests = new Set([...tests.filter((test) => simulationTests.test(test)), ...tests]);

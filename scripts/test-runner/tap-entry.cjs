@@ -6,7 +6,7 @@ const { spawnSync } = require('node:child_process');
 const { join, relative } = require('node:path');
 const { compile, prepare, root } = require('../prepare.mjs');
 const { pathWithEtcd } = require('./fetch-etcd.mjs');
-const { bundles, compiledPathOf, FileGraph } = require('./file-graph.mjs');
+const { bundlesPseudoPath, compiledPathOf, FileGraph } = require('./file-graph.mjs');
 const { testEnvironment } = require('./run-tests.mjs');
 
 // tap also passes its loaders in this variable.
@@ -16,7 +16,7 @@ const path = relative(root, file).replaceAll('\\', '/');
 const source = path.replace(/\/dist\/(.*)\.js$/, '/$1.ts');
 const graph = new FileGraph(root);
 const isCompiled = source.endsWith('.ts') && graph.files.has(source);
-if (graph.usersOf([bundles]).has(source)) prepare();
+if (graph.usersOf([bundlesPseudoPath]).has(source)) prepare();
 else if (isCompiled) compile();
 
 const entry = isCompiled ? join(root, compiledPathOf(source)) : file;

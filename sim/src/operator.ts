@@ -30,7 +30,7 @@ export class EtcdAdmin {
     this.#isStopped = true;
   }
 
-  get busy(): boolean {
+  get isBusy(): boolean {
     return this.#isBusy;
   }
 

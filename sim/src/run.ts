@@ -100,7 +100,7 @@ class SimulationRun {
     this.#options = options;
     this.#simulation = createSimulation({ seed: options.seed });
     this.#settings = drawSettings(this.#simulation.random);
-    this.#traceRecorder = createRecorder(options, this.#simulation);
+    this.#traceRecorder = createTraceRecorder(options, this.#simulation);
     this.#etcdCluster = new SimulatedEtcdCluster(this.#simulation, {
       startEtcdRaft,
       settings: this.#settings,
@@ -368,7 +368,7 @@ function messageWithoutProperty({ message, property }: Violation): string {
   return message.startsWith(`${property}: `) ? message.slice(property.length + 2) : message;
 }
 
-function createRecorder(
+function createTraceRecorder(
   { seed, record }: RunOptions,
   simulation: Simulation,
 ): SimulationRecorder | undefined {

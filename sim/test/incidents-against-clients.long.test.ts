@@ -58,7 +58,7 @@ await t.test('reports of a node crash and a paused leader match what clients obs
     },
   ]);
   // Deliberate bugs in the history service, each with the name of the check that must detect it.
-  const checksByBug: readonly (readonly [HistoryBug, RegExp])[] = [
+  const checkNamesByBug: readonly (readonly [HistoryBug, RegExp])[] = [
     ['recoveryAtRepair', /^workedAgain/m],
     ['outageBeginsLate', /^toldWrites/m],
     ['majorityOfAll', /^trueSteps/m],
@@ -72,7 +72,7 @@ await t.test('reports of a node crash and a paused leader match what clients obs
     [],
     'the reports still match after the history service restarts',
   );
-  for (const [bug, checkPattern] of checksByBug)
+  for (const [bug, checkPattern] of checkNamesByBug)
     t.match(
       findMismatches(truth, await trial.replayIncidents(incidents, bug)).join('\n'),
       checkPattern,

@@ -12,7 +12,7 @@ import { containerRanges } from '../src/cluster/container-deployment.js';
 import { blockRanges, unblockRanges } from '../src/processes/blocked-ranges.js';
 import {
   blockRangesScript,
-  countIcmpErrors,
+  includeIcmpErrorsInLeaks,
   createNetworkNamespace,
   createTwoMachines,
   readProjectFile,
@@ -39,7 +39,7 @@ async function testContainerCluster(t: Test) {
 
 async function testIcmpErrors(t: Test) {
   const { router, firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
-  countIcmpErrors(router);
+  includeIcmpErrorsInLeaks(router);
   firstMachine.run(
     `'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo; ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`,
   );
@@ -62,7 +62,7 @@ async function testInterruptedScript(t: Test) {
 
 async function testResponsePackets(t: Test) {
   const { router, firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
-  countIcmpErrors(router);
+  includeIcmpErrorsInLeaks(router);
   firstMachine.run(`${sysctlCommandsOf('docker-compose.yml')}; '${blockRangesScript}'
     ip addr add 10.244.1.5 dev lo; ip route add 192.0.2.2 dev eth0 src 10.244.1.5`);
   t.equal(countLeaks('192.0.2.2'), 1, 'the counter works');
@@ -85,7 +85,7 @@ async function testOtherNetworks(t: Test) {
 
 async function testSwarm(t: Test) {
   const { router, firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
-  countIcmpErrors(router);
+  includeIcmpErrorsInLeaks(router);
   for (const { run } of [firstMachine, secondMachine]) run(sysctlCommandsOf('deploy/swarm/stack.yml'));
   firstMachine.run(`'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo
     ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`);

@@ -1,10 +1,10 @@
 import { instancesOf, peerFlagsOf } from '@kubelab/topology';
 import t from 'tap';
 import { topologyOf } from '../src/cluster/cluster-options.js';
-import { composeDeployment } from '../src/cluster/container-deployment.js';
+import { composeLayoutOf } from '../src/cluster/container-deployment.js';
 
 t.test('in docker compose, only the history service has the supervisor in its list of peer addresses', async (t) => {
-  const deployment = composeDeployment(topologyOf({ nodes: 1 }));
+  const deployment = composeLayoutOf(topologyOf({ nodes: 1 }));
   const instancesWithSupervisorAddress = instancesOf(deployment.topology).filter((instance) =>
     JSON.stringify(peerFlagsOf(deployment, instance)).includes('supervisor=supervisor:'),
   );

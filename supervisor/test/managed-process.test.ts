@@ -6,7 +6,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { ManagedProcess } from '../src/processes/managed-process.js';
 import { statusFromNotification } from '../src/processes/prober.js';
-import { createProgress } from '../src/processes/progress.js';
+import { createStartupProgress } from '../src/processes/progress.js';
 import { recordDataLoss, restartDelayMs } from '../src/processes/restarts.js';
 
 t.test('an oversized output file is truncated, and still shows why the component exited', async (t) => {
@@ -71,7 +71,7 @@ t.test('a component reports that it is ready, and waiting callers get a response
     api: '',
     components: getReportedStatuses().map((status) => ({ ...status, ready: passesStatusCheck })),
   });
-  const progress = createProgress(timers, getReportedStatuses, queryStatus, '');
+  const progress = createStartupProgress(timers, getReportedStatuses, queryStatus, '');
   const component = new ManagedProcess(
     {
       world,

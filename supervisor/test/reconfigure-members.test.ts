@@ -7,7 +7,7 @@ import type { Change } from '../src/control/reconfigure-contract.js';
 import { SimulatedStore } from './reconfigure-store.js';
 
 // `own` has the new instance's settings.
-const addMember: Change = { action: 'add', kind: 'etcd-raft', own: {} };
+const memberAddition: Change = { action: 'add', kind: 'etcd-raft', own: {} };
 const removeMember = (number: number): Change => ({
   action: 'remove',
   name: `etcd-raft-${number}`,
@@ -61,8 +61,8 @@ t.test(
       const finishWriting = startWriting(store);
       const { random } = store.simulation.world('killer');
       for (const change of [
-        addMember,
-        addMember,
+        memberAddition,
+        memberAddition,
         removeMember(0),
         replaceMember(1),
         removeMember(2),
@@ -73,7 +73,7 @@ t.test(
         // (up to a second).
         for (let kills = 0; kills < 3; kills += 1) {
           await store.advanceTime(
-            (change === addMember || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
+            (change === memberAddition || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
           );
           for (const name of ['supervisor', ...(random.int(3) === 0 ? store.memberNames : [])])
             store.kill(name);
@@ -111,7 +111,7 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
   }
   t.strictSame(await store.listMembers(), memberNames(1));
   await t.rejects(store.runUntilSettled(store.reconfigurer.accept(removeMember(1))), /etcd-raft-1 is the last member/);
-  await store.runUntilSettled(store.reconfigurer.accept(addMember));
+  await store.runUntilSettled(store.reconfigurer.accept(memberAddition));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1));
 });
@@ -132,17 +132,17 @@ t.test('without a quorum, all membership changes are refused', async (t) => {
   const store = await startStore(3);
   for (const name of memberNames(1, 2)) store.kill(name);
   await store.advanceTime(5_000);
-  for (const change of [addMember, removeMember(1), replaceMember(1)])
+  for (const change of [memberAddition, removeMember(1), replaceMember(1)])
     await t.rejects(store.runUntilSettled(store.reconfigurer.accept(change)), /change only while there is a quorum/);
 });
 
 t.test('a member that cannot start stays a learner, blocks further joins, and can be removed', async (t) => {
   const store = await startStore(4);
   store.brokenMembers.add('etcd-raft-3');
-  await store.runUntilSettled(store.reconfigurer.accept(addMember));
+  await store.runUntilSettled(store.reconfigurer.accept(memberAddition));
   await store.advanceTime(10_000);
   t.strictSame(await store.listMembers(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
-  await t.rejects(store.runUntilSettled(store.reconfigurer.accept(addMember)), /etcd-raft-3 is still joining/);
+  await t.rejects(store.runUntilSettled(store.reconfigurer.accept(memberAddition)), /etcd-raft-3 is still joining/);
   await store.runUntilSettled(store.reconfigurer.accept(removeMember(3)));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1, 2));

@@ -63,7 +63,7 @@ export async function createTwoMachines(t: Test) {
  * Changes the router's counter to count only packets for 10.0.0.0/8, including the ICMP errors that the
  * router itself sends.
  */
-export function countIcmpErrors(router: { run(commands: string): string }): void {
+export function includeIcmpErrorsInLeaks(router: { run(commands: string): string }): void {
   router.run(`nft 'delete table ip test; table ip test { chain out {
     type filter hook postrouting priority 0; oifname "out" ip daddr 10.0.0.0/8 counter drop; }; }'`);
 }

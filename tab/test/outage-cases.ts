@@ -85,7 +85,7 @@ const pvcSpec = {
 };
 
 /** Commands that create broken StatefulSets, a DaemonSet, a CronJob and a PVC. */
-export const breakOtherKinds = [
+export const breakOtherKindsScript = [
   applyWorkload('StatefulSet', 'undone'),
   applyWorkload('StatefulSet', 'canary', { updateStrategy: { rollingUpdate: { partition: 1 } } }),
   applyWorkload('StatefulSet', 'manual', { updateStrategy: { type: 'OnDelete' } }),

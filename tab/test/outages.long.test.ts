@@ -2,7 +2,7 @@
 // reports. Each case runs in a namespace with the case's name, such as `image` or `good`.
 
 import t from 'tap';
-import { breakOtherKinds, deployApplication, outageCases } from './outage-cases.js';
+import { breakOtherKindsScript, deployApplication, outageCases } from './outage-cases.js';
 import { advanceTime, runShell, startSimulation } from './support.js';
 
 const simulation = await startSimulation();
@@ -106,7 +106,7 @@ t.test('`kubelab logs` looks for a pod in the namespace of the context', async (
 });
 
 t.test('`kubelab why` explains StatefulSets, DaemonSets, CronJobs and unbound PVCs', async (t) => {
-  await sh(breakOtherKinds);
+  await sh(breakOtherKindsScript);
   for (const [object, expected] of Object.entries({
     'sts/undone': /-> "missing:2".*has changed since.*kubectl delete pod\/undone-0/s,
     'sts/canary': /0 of 1 updated: its partition/,

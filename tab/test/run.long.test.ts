@@ -21,12 +21,12 @@ async function stepUntilPending(kind: string): Promise<PendingMessage> {
 t.test('an election advances message by message, and a dropped vote forces another term', async (t) => {
   await advanceTime(simulation, 3_000);
   const fault = { kind: 'pause', target: 'leader' };
-  await simulation.apply({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
+  await simulation.applyInput({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
   const vote = await stepUntilPending('RequestVoteReply');
   t.match(vote, { isDatagram: true, raft: { rejected: false } });
   t.equal(currentLeaders().length, 0);
   const momentBefore = simulation.moment();
-  await simulation.apply({ type: 'drop', message: vote.id });
+  await simulation.applyInput({ type: 'drop', message: vote.id });
   const nextVote = await stepUntilPending('RequestVoteReply');
   t.equal(nextVote.raft?.term, Number(vote.raft?.term) + 1);
   const { delivered, pending } = await simulation.step('election');
@@ -36,7 +36,7 @@ t.test('an election advances message by message, and a dropped vote forces anoth
     currentLeaders().map(({ definition }) => definition.name),
     [nextVote.to],
   );
-  await simulation.apply({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
+  await simulation.applyInput({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
   await advanceTime(simulation, 3_000);
 
   const rewoundRun = await startSimulation(3);
@@ -60,13 +60,13 @@ t.test('a dropped request breaks its connection, and never arrives', async (t) =
   const body = JSON.stringify({ metadata: { name: 'lost' } });
   const replies: unknown[] = [];
   await runShell(simulation, 'kubectl get namespaces');
-  await simulation.apply(
+  await simulation.applyInput(
     { type: 'request', method: 'POST', url: '/api/v1/namespaces', headers: {}, body },
     (reply) => void replies.push(reply),
   );
   const request = simulation.messages.pending('all').find(({ from }) => from === 'kubectl');
   t.match(request, { kind: 'POST', key: '/api/v1/namespaces', isDatagram: false });
-  await simulation.apply({ type: 'drop', message: request?.id ?? 0 });
+  await simulation.applyInput({ type: 'drop', message: request?.id ?? 0 });
   await advanceTime(simulation, 500);
   t.match(replies[0], { status: 503 });
   t.match(await runShell(simulation, 'kubectl get namespace lost'), { code: 1, output: 'NotFound' });
@@ -75,7 +75,7 @@ t.test('a dropped request breaks its connection, and never arrives', async (t) =
 t.test('an input that is too large for a link is refused', async (t) => {
   const momentBefore = simulation.moment();
   await t.rejects(
-    simulation.apply({ type: 'file', name: 'large', text: 'x'.repeat(runLimits.inputBytesMax) }),
+    simulation.applyInput({ type: 'file', name: 'large', text: 'x'.repeat(runLimits.inputBytesMax) }),
     /512 KiB/,
   );
   t.strictSame(simulation.moment(), momentBefore);

@@ -57,7 +57,7 @@ export async function sendInput(run: SimulationRun, input: Input): Promise<strin
   const texts: string[] = [];
   let status = 200;
   let hasEnded = false;
-  await run.apply(input, (reply) => {
+  await run.applyInput(input, (reply) => {
     if (reply.type === 'head') status = reply.status;
     else if (reply.type === 'data') texts.push(reply.text);
     else hasEnded = true;
@@ -81,7 +81,7 @@ export async function runShell(run: SimulationRun, line: string): Promise<{ code
   const events: ShellEvent[] = [];
   const listener = (event: ShellEvent) => void events.push(event);
   run.shellListeners.add(listener);
-  const id = await run.apply({ type: 'command', line });
+  const id = await run.applyInput({ type: 'command', line });
   await advanceUntil(run, () => !run.user.isRunning(id));
   run.shellListeners.delete(listener);
   const commandEvents = events.filter((event) => event.id === id);

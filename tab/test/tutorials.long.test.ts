@@ -23,12 +23,12 @@ async function sh(line: string): Promise<string> {
  */
 async function runInteractive(line: string, inputLines: readonly string[]): Promise<string> {
   const outputStart = terminalOutput.length;
-  const commandId = await simulation.apply({ type: 'command', line });
+  const commandId = await simulation.applyInput({ type: 'command', line });
   for (const text of [...inputLines.map((entry) => `${entry}\n`), '\x04']) {
     await advanceUntil(simulation, () => /[#>] $/.test(terminalOutput.slice(outputStart)));
-    await simulation.apply({ type: 'typed', of: commandId, text });
+    await simulation.applyInput({ type: 'typed', of: commandId, text });
     await advanceTime(simulation, 50);
-    if (text.startsWith('sleep')) await simulation.apply({ type: 'cancel', of: commandId });
+    if (text.startsWith('sleep')) await simulation.applyInput({ type: 'cancel', of: commandId });
   }
   await advanceUntil(simulation, () => !simulation.user.isRunning(commandId));
   return terminalOutput.slice(outputStart);

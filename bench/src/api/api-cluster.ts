@@ -94,7 +94,7 @@ export class ApiCluster {
     await sleep(1_500);
     const startedAtMs = performance.now();
     await this.#startApiserver();
-    return { readyMs: performance.now() - startedAtMs, cpuMs: this.cpuMs() };
+    return { readyMs: performance.now() - startedAtMs, cpuMs: this.apiserverCpuMs() };
   }
 
   /**
@@ -201,7 +201,7 @@ export class ApiCluster {
   }
 
   /** User and system time of the apiserver. Linux counts it in hundredths of a second. */
-  cpuMs(): number {
+  apiserverCpuMs(): number {
     const stat = readFileSync(`/proc/${this.#processes[1]?.pid}/stat`, 'utf8').split(' ');
     // These two fields are utime and stime.
     return (Number(stat[13]) + Number(stat[14])) * 10;

@@ -8,7 +8,7 @@ import {
 
 export interface HttpResult {
   readonly code: number;
-  readonly bytes: number;
+  readonly bodyBytes: number;
   readonly body: Buffer;
 }
 
@@ -197,6 +197,6 @@ class Connection {
     this.#inBody = false;
     const handler = this.#handler;
     this.#handler = undefined;
-    handler?.onEnd({ code: this.#statusCode, bytes: body.byteLength, body });
+    handler?.onEnd({ code: this.#statusCode, bodyBytes: body.byteLength, body });
   }
 }

@@ -160,7 +160,7 @@ export const apiRows: readonly ApiRow[] = [
     measure: async (cluster, seconds) => {
       let bytes = 0;
       const measurement = await runLoad(1, { seconds: Math.max(3, seconds) }, async (_n, latencies) => {
-        bytes = (await timeRequest(cluster.call('GET', podsPath), latencies)).bytes;
+        bytes = (await timeRequest(cluster.call('GET', podsPath), latencies)).bodyBytes;
       });
       return { ...measurement, note: `${(bytes / 2 ** 20).toFixed(1)} MiB each` };
     },

@@ -12,10 +12,10 @@ import type { BenchCluster } from '../workloads/bench-cluster.js';
  * five times a second.
  */
 const podCount = 50;
-const batchLines = 20;
-const batchMs = 200;
+const linesPerBatch = 20;
+const batchIntervalMs = 200;
 
-export const msPerLine = batchMs / (podCount * batchLines);
+export const msPerLine = batchIntervalMs / (podCount * linesPerBatch);
 
 /**
  * Generates a log line of about 100 bytes. One line in 100,003 is an error. The other primes only vary the
@@ -32,13 +32,13 @@ function buildLogBatch(
   firstLine: number,
   startMs: number,
 ): { readonly head: LinesMessage; readonly payload: Uint8Array } {
-  const batchIndex = firstLine / batchLines;
+  const batchIndex = firstLine / linesPerBatch;
   const pod = `web-7d4f8c9b65-${batchIndex % podCount}`;
-  const fromMs = startMs + Math.floor(batchIndex / podCount) * batchMs;
+  const fromMs = startMs + Math.floor(batchIndex / podCount) * batchIntervalMs;
   // Each line begins with its timestamp and its stream, where 'o' means stdout.
   let lines = '';
-  for (let line = 0; line < batchLines; line++)
-    lines += `${linePrefix(fromMs + line * (batchMs / batchLines), 'o')}${logLineText(firstLine + line)}\n`;
+  for (let line = 0; line < linesPerBatch; line++)
+    lines += `${linePrefix(fromMs + line * (batchIntervalMs / linesPerBatch), 'o')}${logLineText(firstLine + line)}\n`;
   const origin = {
     namespace: 'bench',
     pod,
@@ -55,7 +55,7 @@ function buildLogBatch(
     origin,
     cursor,
     fromMs,
-    toMs: fromMs + batchMs,
+    toMs: fromMs + batchIntervalMs,
     dropped: 0,
   } as const;
   return { head, payload: Buffer.from(lines) };
@@ -89,7 +89,7 @@ export async function fillLogHistory(
   });
   try {
     const stream = await connection;
-    for (let firstLine = from; firstLine < to; firstLine += batchLines) {
+    for (let firstLine = from; firstLine < to; firstLine += linesPerBatch) {
       if (!stream.send(buildLogBatch(firstLine, startMs))) throw new Error('history-0 has ended the stream');
       await stream.waitUntilWritable();
     }

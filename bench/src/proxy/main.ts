@@ -16,7 +16,7 @@ export interface ProxyBenchOptions {
   readonly json: boolean;
 }
 
-const clients = 50;
+const clientCount = 50;
 
 /** The benchmark cases. `goal` is the fraction of HAProxy's rate that kube-proxy should reach. */
 const rows = [
@@ -70,7 +70,7 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
     }
     const selectedRows = rows.filter(({ name }) => options.only === undefined || name.includes(options.only));
     const nftables = await benchNftables(selectedRows, options);
-    const report = { ...describeMachine(options.root), clients, results, nftables };
+    const report = { ...describeMachine(options.root), clients: clientCount, results, nftables };
     if (options.json) process.stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
     else process.stdout.write(`${formatReport(report)}\n${formatNftablesResults(nftables)}`);
   } finally {
@@ -99,7 +99,7 @@ async function measure(proxy: ProxyServer, row: Row): Promise<Sample> {
   const cpuSecondsBefore = proxy.cpuSeconds();
   const headerArgs = row.headers.flatMap((header) => ['-H', header]);
   const url = `http://127.0.0.1:${proxy.port}${row.path}`;
-  const output = await run('wrk', ['-t1', `-c${clients}`, '-d1s', ...headerArgs, url]);
+  const output = await run('wrk', ['-t1', `-c${clientCount}`, '-d1s', ...headerArgs, url]);
   const cpuSeconds = proxy.cpuSeconds() - cpuSecondsBefore;
   const requestCount = Number(/(\d+) requests in/.exec(output)?.[1]);
   const elapsedSeconds = Number(/requests in ([\d.]+)s/.exec(output)?.[1]);
@@ -146,5 +146,5 @@ function formatReport({ machine, commit, results }: Report): string {
     ].join(''),
   );
   const headerRow = `${' '.repeat(35)}HAProxy  kube-proxy  ratio  per CPU time  goal`;
-  return `${machine}, ${commit}, ${clients} clients\n${headerRow}\n${lines.join('\n')}\n`;
+  return `${machine}, ${commit}, ${clientCount} clients\n${headerRow}\n${lines.join('\n')}\n`;
 }

@@ -31,7 +31,7 @@ export interface NftablesResult {
   readonly ratio: number;
 }
 
-const clients = 50;
+const clientCount = 50;
 const nodeIp = '10.94.1.1';
 const serverIp = '10.94.1.3';
 const clientIp = '10.94.1.2';
@@ -70,7 +70,7 @@ export async function benchNftables(
     const clientPid = await startTestNetwork(directory, children);
     const measureRate = async (targetAddress: string, { path, headers }: RequestRow) => {
       const headerArgs = headers.flatMap((header) => ['-H', header]);
-      const args = ['-t1', `-c${clients}`, `-d${seconds}s`, ...headerArgs, `http://${targetAddress}${path}`];
+      const args = ['-t1', `-c${clientCount}`, `-d${seconds}s`, ...headerArgs, `http://${targetAddress}${path}`];
       const output = await run('nsenter', [`--net=/proc/${clientPid}/ns/net`, 'wrk', ...args]);
       const rate = Number(/Requests\/sec:\s*([\d.]+)/.exec(output)?.[1]);
       if (!(rate > 0)) throw new Error(`unexpected output of wrk:\n${output}`);

@@ -7,5 +7,5 @@ import type * as actions from './in-tab.js';
  * in-browser simulator passes the actions in preloaded.
  */
 export interface ActionHost extends CommandHost {
-  readonly actions?: typeof actions;
+  readonly preloadedActions?: typeof actions;
 }

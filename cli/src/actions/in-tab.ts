@@ -17,4 +17,4 @@ export { metrics } from './metrics/metrics.js';
 export { trace } from './trace/trace.js';
 export { traceApply } from './trace/trace-apply.js';
 export { traceObject } from './trace/trace-object.js';
-export { answerWhy } from './why/why-query.js';
+export { runWhy } from './why/why-query.js';

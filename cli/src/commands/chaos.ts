@@ -20,7 +20,7 @@ export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDi
   )
     .addOption(outputOption('table'))
     .action(async (options: EngineOptions & OutputOptions) => {
-      const { chaosList } = host.actions ?? (await import('../actions/faults/chaos.js'));
+      const { chaosList } = host.preloadedActions ?? (await import('../actions/faults/chaos.js'));
       await chaosList(host, getDataDirectory(), options);
     });
   withEngineOptions(
@@ -37,7 +37,7 @@ export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDi
       examples('kubelab verdict start', 'kubelab chaos inject kill leader', 'kubelab chaos report'),
     )
     .action(async (id: string | undefined, options: EngineOptions & { output: 'text' | 'json' }) => {
-      const { chaosReport } = host.actions ?? (await import('../actions/faults/chaos-report.js'));
+      const { chaosReport } = host.preloadedActions ?? (await import('../actions/faults/chaos-report.js'));
       await chaosReport(host, getDataDirectory(), { ...options, id });
     });
   withEngineOptions(
@@ -49,7 +49,7 @@ export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDi
     .addOption(outputOption('table'))
     .addHelpText('after', examples('kubelab chaos heal', 'kubelab chaos heal f3'))
     .action(async (id: string | undefined, options: EngineOptions & OutputOptions) => {
-      const { chaosHeal } = host.actions ?? (await import('../actions/faults/chaos.js'));
+      const { chaosHeal } = host.preloadedActions ?? (await import('../actions/faults/chaos.js'));
       await withExitCode(chaosHeal(host, getDataDirectory(), { ...options, id }));
     });
 };
@@ -82,7 +82,7 @@ function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: 
     .action(async (faultArgs: string[], options: InjectOptions) => {
       const { engine, kubeconfig, output, reason, ...faultOptions } = options;
       const fault = parseFaultArguments(faultArgs, faultOptions);
-      const { chaosInject } = host.actions ?? (await import('../actions/faults/chaos.js'));
+      const { chaosInject } = host.preloadedActions ?? (await import('../actions/faults/chaos.js'));
       await chaosInject(host, getDataDirectory(), {
         ...options,
         fault,

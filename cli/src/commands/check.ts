@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { type FaultKind, faultKinds } from '../features/check/plan.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
-import { choice, duration, parseWholeNumber } from '../host/option-values.js';
+import { choiceParser, duration, parseWholeNumber } from '../host/option-values.js';
 
 interface CheckCommandOptions {
   readonly duration: number;
@@ -16,7 +16,7 @@ interface CheckCommandOptions {
 
 function parseFaultKinds(text: string): FaultKind[] {
   if (text === 'none') return [];
-  return text.split(',').map((name) => choice(faultKinds)(name.trim()));
+  return text.split(',').map((name) => choiceParser(faultKinds)(name.trim()));
 }
 
 export const addCheckCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {

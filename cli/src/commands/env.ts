@@ -1,6 +1,6 @@
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
-import { choice } from '../host/option-values.js';
+import { choiceParser } from '../host/option-values.js';
 
 export const addEnvCommand: AddCommand = (program, host, getDataDirectory) => {
   program
@@ -9,7 +9,7 @@ export const addEnvCommand: AddCommand = (program, host, getDataDirectory) => {
     .argument(
       '[for]',
       'kubectl, etcdctl or prometheus',
-      choice(['kubectl', 'etcdctl', 'prometheus']),
+      choiceParser(['kubectl', 'etcdctl', 'prometheus']),
       'kubectl',
     )
     .addHelpText(

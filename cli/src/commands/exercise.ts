@@ -23,7 +23,7 @@ export function defineExerciseCommand(backup?: ExerciseCaller['backup']): AddCom
       .description('list the exercises and show which you have solved')
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
-        const { listExercises } = host.actions ?? (await import('../actions/exercise/exercise.js'));
+        const { listExercises } = host.preloadedActions ?? (await import('../actions/exercise/exercise.js'));
         await listExercises(host, getDataDirectory(), options);
       });
     exercise
@@ -36,7 +36,7 @@ export function defineExerciseCommand(backup?: ExerciseCaller['backup']): AddCom
         examples('kubelab exercise start no-answer', 'kubelab exercise start ./mine.yaml'),
       )
       .action(async (nameOrPath: string) => {
-        const { openExercise } = host.actions ?? (await import('../actions/exercise/start.js'));
+        const { openExercise } = host.preloadedActions ?? (await import('../actions/exercise/start.js'));
         await openExercise(host, getDataDirectory(), { nameOrPath, backup });
       });
     exercise
@@ -46,14 +46,14 @@ export function defineExerciseCommand(backup?: ExerciseCaller['backup']): AddCom
       .addOption(outputOption('text'))
       .addHelpText('after', examples('kubelab exercise check', 'kubelab exercise check --wait 30s'))
       .action(async (options: OutputOptions & { wait?: number }) => {
-        const { checkExercise } = host.actions ?? (await import('../actions/exercise/exercise.js'));
+        const { checkExercise } = host.preloadedActions ?? (await import('../actions/exercise/exercise.js'));
         await withExitCode(checkExercise(host, getDataDirectory(), options));
       });
     exercise
       .command('hint')
       .description('print the next hint, along with the earlier ones')
       .action(async () => {
-        const { showHint } = host.actions ?? (await import('../actions/exercise/exercise.js'));
+        const { showHint } = host.preloadedActions ?? (await import('../actions/exercise/exercise.js'));
         await showHint(host, getDataDirectory());
       });
     exercise
@@ -61,7 +61,7 @@ export function defineExerciseCommand(backup?: ExerciseCaller['backup']): AddCom
       .description('print a solution and its explanation, without running the commands')
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
-        const { showSolution } = host.actions ?? (await import('../actions/exercise/exercise.js'));
+        const { showSolution } = host.preloadedActions ?? (await import('../actions/exercise/exercise.js'));
         await showSolution(host, getDataDirectory(), options);
       });
     exercise
@@ -70,7 +70,7 @@ export function defineExerciseCommand(backup?: ExerciseCaller['backup']): AddCom
         "undo the exercise: delete its namespace, heal its faults, and reset the nodes' labels and taints",
       )
       .action(async () => {
-        const { endExercise } = host.actions ?? (await import('../actions/exercise/exercise.js'));
+        const { endExercise } = host.preloadedActions ?? (await import('../actions/exercise/exercise.js'));
         await endExercise(host, getDataDirectory());
       });
   };

@@ -27,7 +27,7 @@ export const addIncidentsCommand: AddCommand<ActionHost> = (program, host, getDa
       ),
     )
     .action(async (id: IncidentsOptions['id'], options: Omit<IncidentsOptions, 'id'>) => {
-      const { incidents } = host.actions ?? (await import('../actions/incidents/incidents.js'));
+      const { incidents } = host.preloadedActions ?? (await import('../actions/incidents/incidents.js'));
       await incidents(host, getDataDirectory(), { ...options, id });
     });
 };

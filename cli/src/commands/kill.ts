@@ -38,7 +38,7 @@ function defineControlCommand(action: keyof typeof descriptions): AddCommand<Act
       .addHelpText('after', examples(`kubelab ${action} leader`, `kubelab ${action} node-2 --whole-node`))
       .action(async (targetArgs: string[], options: { wholeNode: boolean; wait?: boolean }) => {
         if (targetArgs.length === 0) throw new UsageError(missingComponentMessage(action), 2);
-        const { control } = host.actions ?? (await import('../actions/faults/control.js'));
+        const { control } = host.preloadedActions ?? (await import('../actions/faults/control.js'));
         await control(host, getDataDirectory(), { action, names: parseTargets(targetArgs), ...options });
       });
     if (action === 'kill')

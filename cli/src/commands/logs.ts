@@ -52,7 +52,7 @@ export const addLogsCommand: AddCommand<ActionHost> = (program, host, getDataDir
       ),
     )
     .action(async (target: string | undefined, options: Omit<LogsOptions, 'target'>) => {
-      const { logs } = host.actions ?? (await import('../actions/logs/logs.js'));
+      const { logs } = host.preloadedActions ?? (await import('../actions/logs/logs.js'));
       await logs(host, getDataDirectory(), { ...options, target });
     });
 };

@@ -7,7 +7,7 @@ export const addMetricsCommand: AddCommand<ActionHost> = (program, host, getData
     .description("print a component's metrics in Prometheus' text format")
     .argument('<component>', 'component name, such as scheduler-0, controller-manager-1, apiserver-0, node-1')
     .action(async (name: string) => {
-      const { metrics } = host.actions ?? (await import('../actions/metrics/metrics.js'));
+      const { metrics } = host.preloadedActions ?? (await import('../actions/metrics/metrics.js'));
       await metrics(host, getDataDirectory(), name);
     });
 };

@@ -52,7 +52,7 @@ export const defineScenarioCommand =
             return withExitCode(runWithTests({ ...options, scenario }));
           if (scenario === undefined)
             return runCommand.error("error: missing required argument 'file-or-lab'");
-          const { runScenario } = host.actions ?? (await import('../actions/faults/scenario.js'));
+          const { runScenario } = host.preloadedActions ?? (await import('../actions/faults/scenario.js'));
           await withExitCode(runScenario(host, getDataDirectory(), { ...options, scenario }));
         },
       );
@@ -61,7 +61,7 @@ export const defineScenarioCommand =
       .description('list the labs, which are the built-in scenarios in examples/labs')
       .addOption(outputOption('text'))
       .action(async (options: EngineOptions & { output: 'text' | 'json' }) => {
-        const { listLabs } = host.actions ?? (await import('../actions/faults/scenario.js'));
+        const { listLabs } = host.preloadedActions ?? (await import('../actions/faults/scenario.js'));
         await listLabs(host, getDataDirectory(), options);
       });
   };

@@ -8,7 +8,7 @@ export const addStatusCommand: AddCommand<ActionHost> = (program, host, getDataD
     .description('show the status of all components; exits with 1 if the cluster is not ready')
     .addOption(outputOption('table'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {
-      const { status } = host.actions ?? (await import('../actions/lifecycle/status.js'));
+      const { status } = host.preloadedActions ?? (await import('../actions/lifecycle/status.js'));
       await withExitCode(status(host, getDataDirectory(), output));
     });
 };

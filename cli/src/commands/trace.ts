@@ -78,12 +78,12 @@ export const addTraceCommand: AddCommand<ActionHost> = (program, host, getDataDi
         );
         const options = { ...flags, namespace };
         if (object === undefined) {
-          const { trace } = host.actions ?? (await import('../actions/trace/trace.js'));
+          const { trace } = host.preloadedActions ?? (await import('../actions/trace/trace.js'));
           return trace(host, getDataDirectory(), { ...options, object: options.about });
         }
         if (options.bodies)
           throw new UsageError(`--bodies shows new messages; try --bodies --about ${object}`, 2);
-        const { traceObject } = host.actions ?? (await import('../actions/trace/trace-object.js'));
+        const { traceObject } = host.preloadedActions ?? (await import('../actions/trace/trace-object.js'));
         return withExitCode(traceObject(host, getDataDirectory(), { object, ...options }));
       },
     );
@@ -112,7 +112,7 @@ const addApplyCommand: AddCommand<ActionHost> = (command, host, getDataDirectory
       ),
     )
     .action(async ({ filename: file, timeout, ...options }: ApplyOptions) => {
-      const { traceApply } = host.actions ?? (await import('../actions/trace/trace-apply.js'));
+      const { traceApply } = host.preloadedActions ?? (await import('../actions/trace/trace-apply.js'));
       const namespace = await resolveNamespace(host, getDataDirectory(), options.namespace);
       await withExitCode(
         traceApply(host, getDataDirectory(), { ...options, namespace, file, timeoutMs: timeout * 1_000 }),

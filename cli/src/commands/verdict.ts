@@ -42,7 +42,7 @@ export const addVerdictCommand: AddCommand<ActionHost> = (program, host, getData
     )
     .action(
       async (requestedAction: 'start' | 'stop' | undefined, { picture, clients, ...flags }: VerdictFlags) => {
-        const { verdict } = host.actions ?? (await import('../actions/faults/verdict.js'));
+        const { verdict } = host.preloadedActions ?? (await import('../actions/faults/verdict.js'));
         const options = { ...flags, action: requestedAction, clients, picture: host.resolvePath(picture) };
         await withExitCode(verdict(host, getDataDirectory(), options));
       },

@@ -13,7 +13,7 @@ export const addWhichCommand: AddCommand<ActionHost> = (program, host, getDataDi
     )
     .addHelpText('after', examples('kubelab which leader', 'docker compose kill "$(kubelab which leader)"'))
     .action(async (targetArgs: string[]) => {
-      const { which } = host.actions ?? (await import('../actions/faults/which.js'));
+      const { which } = host.preloadedActions ?? (await import('../actions/faults/which.js'));
       await which(host, getDataDirectory(), parseTargets(targetArgs));
     });
 };

@@ -40,11 +40,11 @@ export const addWhyCommand: AddCommand<ActionHost> = (program, host, getDataDire
       ),
     )
     .action(async (object: string | undefined, options: WhyCommandOptions) => {
-      const { answerWhy } = host.actions ?? (await import('../actions/why/why-query.js'));
+      const { runWhy } = host.preloadedActions ?? (await import('../actions/why/why-query.js'));
       const namespace = await resolveNamespace(host, getDataDirectory(), options.namespace);
       const isNamespaceImplicit = options.namespace === undefined;
       await withExitCode(
-        answerWhy(host, getDataDirectory(), { ...options, object, namespace, isNamespaceImplicit }),
+        runWhy(host, getDataDirectory(), { ...options, object, namespace, isNamespaceImplicit }),
       );
     });
 };

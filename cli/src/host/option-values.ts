@@ -33,7 +33,7 @@ export const collectValues = (text: string, previousValues: readonly string[] = 
   text,
 ];
 
-export function choice<T extends string>(allowedValues: readonly T[]): (text: string) => T {
+export function choiceParser<T extends string>(allowedValues: readonly T[]): (text: string) => T {
   return (text) => {
     const found = allowedValues.find((known) => known === text);
     if (found === undefined) throw new InvalidArgumentError(`expected one of ${allowedValues.join(', ')}.`);

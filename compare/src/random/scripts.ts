@@ -160,7 +160,7 @@ export function webhookScript(pick: RandomChoice): ScriptGenerator {
  * Creates zero or more default StorageClasses, IngressClasses and PriorityClasses, and then dry-runs the
  * creation of an object that names no class.
  */
-export function classScript(pick: RandomChoice): ScriptGenerator {
+export function defaultClassScript(pick: RandomChoice): ScriptGenerator {
   const nextStep = () => {
     const [name, isDefault] = [`$NS-${pick('a', 'b', 'c')}`, pick('true', 'true', 'true', 'false')];
     const [group, kind, fields, resource, spec] = pick(

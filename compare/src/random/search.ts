@@ -10,7 +10,7 @@ import { type Operation, randomOperations } from './operations.js';
 import { type RandomChoice, seededChoice } from './pick.js';
 import {
   buildScriptScenario,
-  classScript,
+  defaultClassScript,
   crdScript,
   managerScript,
   type ScriptGenerator,
@@ -78,7 +78,7 @@ export const subjects: readonly [Subject, ...Subject[]] = [
   { name: 'workloads', generateSequence: workloadSequence },
   { name: 'definitions', generateSequence: (pick) => scriptSequence(crdScript(pick)) },
   { name: 'webhooks', generateSequence: (pick) => scriptSequence(webhookScript(pick)) },
-  { name: 'classes', isSerial: true, generateSequence: (pick) => scriptSequence(classScript(pick)) },
+  { name: 'classes', isSerial: true, generateSequence: (pick) => scriptSequence(defaultClassScript(pick)) },
   { name: 'managers', generateSequence: (pick) => scriptSequence(managerScript(pick)) },
   { name: 'patches', generateSequence: (pick) => fixedSequence(generatePatchScript(pick)) },
   { name: 'selectors', generateSequence: (pick) => fixedSequence(generateSelectorScript(pick)) },

@@ -1,7 +1,7 @@
 // Conformance check for API aggregation. Flunder is the example kind of Kubernetes' sample-apiserver. `lab`
 // is the check's API client, and `lab.id` is the name of its namespace.
 
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect, fieldAt, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
@@ -56,7 +56,7 @@ async function startApiServer(lab: Lab, group: string): Promise<string> {
   return caBundle;
 }
 
-export const aggregationChecks: readonly Behaviour[] = [
+export const aggregationChecks: readonly ConformanceCheck[] = [
   check(
     'an API server in a pod serves a group of its own',
     async (lab) => {

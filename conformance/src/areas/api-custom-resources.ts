@@ -4,7 +4,7 @@
 
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObject } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import {
   anySchema,
   crdManifest,
@@ -27,7 +27,7 @@ function setSchema(lab: Lab, openAPIV3Schema: object): Promise<ApiObject> {
   return lab.patch(crds, `labs.${groupOf(lab)}`, patch, { type: 'json' });
 }
 
-export const customResourceChecks: readonly Behaviour[] = [
+export const customResourceChecks: readonly ConformanceCheck[] = [
   check('a watch reports changes to custom resources', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
     const watch = await lab.watch('labs');
@@ -126,7 +126,7 @@ function buildDeploymentJson(metadata: object, spec: string): string {
   return `${header.slice(0, -1)},"spec":{${spec}${specJson.slice(1)}}`;
 }
 
-export const fieldValidationChecks: readonly Behaviour[] = [
+export const fieldValidationChecks: readonly ConformanceCheck[] = [
   check('strict apply takes any field without a schema', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
     expect(await applyStrictly(lab, 'one', { spec: { any: 'thing' } }), { spec: { any: 'thing' } });

@@ -3,7 +3,7 @@
 // patterns, so `{}` matches any object.
 
 import type { ApiObject } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
 import { idleContainer, makeWorkload, podTemplate } from '../samples.js';
@@ -18,7 +18,7 @@ function hasLength(count: number) {
   return (items: unknown) => Array.isArray(items) && items.length === count;
 }
 
-async function createController(lab: Lab, name = 'web', replicas = 2): Promise<ApiObject> {
+async function createReplicationController(lab: Lab, name = 'web', replicas = 2): Promise<ApiObject> {
   const controller = await lab.create('replicationcontrollers', {
     metadata: { name },
     spec: { replicas, selector: { app: name }, template: podTemplate(name, unscheduledSpec) },
@@ -62,7 +62,7 @@ async function checkNamespaceEmptied(lab: Lab, plural: string, fields: object): 
   expect((await lab.list(plural, {}, options)).items, []);
 }
 
-export const garbageCollectionChecks: readonly Behaviour[] = [
+export const garbageCollectionChecks: readonly ConformanceCheck[] = [
   check('a Deployment deleted in the background takes all along', async (lab) => {
     await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Background' });
@@ -70,12 +70,12 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
     await lab.untilList('pods', appSelector, []);
   }),
   check('a ReplicationController deleted in the background takes its pods along', async (lab) => {
-    await createController(lab);
+    await createReplicationController(lab);
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Background' });
     await lab.untilList('pods', appSelector, []);
   }),
   check('a ReplicationController deleted in the foreground goes after its pods', async (lab) => {
-    await createController(lab);
+    await createReplicationController(lab);
     const [firstPod] = (await lab.list('pods')).items;
     const { name = '' } = firstPod?.metadata ?? {};
     await lab.patch('pods', name, { metadata: { finalizers: ['example.com/lab'] } });
@@ -99,8 +99,8 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
     await lab.untilList('pods', appSelector, []);
   }),
   check('a pod with a second owner stays', async (lab) => {
-    const deletedOwner = await createController(lab, 'goes', 1);
-    const remainingOwner = await createController(lab, 'stays', 0);
+    const deletedOwner = await createReplicationController(lab, 'goes', 1);
+    const remainingOwner = await createReplicationController(lab, 'stays', 0);
     const blocking = { blockOwnerDeletion: true };
     await createPod(lab, 'shared', [
       ownerReferenceTo(deletedOwner, blocking),
@@ -121,7 +121,7 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
     expect((await lab.list('pods')).items, [{}, {}]);
   }),
   check('a ReplicationController that orphans leaves its pods', async (lab) => {
-    await createController(lab);
+    await createReplicationController(lab);
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Orphan' });
     await lab.untilGone('replicationcontrollers', 'web');
     const orphan = { metadata: { ownerReferences: absent } };
@@ -129,7 +129,7 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
   }),
 ];
 
-export const namespaceChecks: readonly Behaviour[] = [
+export const namespaceChecks: readonly ConformanceCheck[] = [
   check('a namespace takes finalizers at /finalize', async (lab) => {
     const options = { sub: 'finalize' };
     const path = lab.path('namespaces', lab.id, options);

@@ -2,7 +2,7 @@
 // separate namespace. A check that needs `patience` takes minutes, and runs only with --slow.
 
 import type { ApiObjectList } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import { groupOf, installCrd } from '../custom-resources.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
@@ -58,7 +58,7 @@ async function listPages(lab: Lab, plural: string, limit: number): Promise<ApiOb
   return pages;
 }
 
-export const discoveryChecks: readonly Behaviour[] = [
+export const discoveryChecks: readonly ConformanceCheck[] = [
   check('webhook configurations are in discovery', async (lab) => {
     const names = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations'];
     expect(await listGroups(lab), including({ name: 'admissionregistration.k8s.io' }));
@@ -95,7 +95,7 @@ export const discoveryChecks: readonly Behaviour[] = [
   check('every group lists resources in its preferred version', async (lab) => {
     for (const { name, preferredVersion } of await listGroups(lab)) {
       const groupVersion = String(fieldAt(preferredVersion, 'groupVersion'));
-      const response = await lab.call('GET', `/apis/${groupVersion}`);
+      const response = await lab.rawRequest('GET', `/apis/${groupVersion}`);
       // Another check's custom resource may have been deleted meanwhile.
       if (response.code === 404 && name.endsWith('.example.com')) continue;
       expect(response.body, { groupVersion, resources: including({ name: /./ }) }, name);
@@ -103,7 +103,7 @@ export const discoveryChecks: readonly Behaviour[] = [
   }),
   check('a preferred version is one of its group', async (lab) => {
     for (const { name } of await listGroups(lab)) {
-      const { body, code } = await lab.call('GET', `/apis/${name}`);
+      const { body, code } = await lab.rawRequest('GET', `/apis/${name}`);
       if (code === 404 && name.endsWith('.example.com')) continue;
       const version = fieldAt(body, 'preferredVersion.version');
       expect(fieldAt(body, 'versions'), including({ version }), name);
@@ -114,7 +114,7 @@ export const discoveryChecks: readonly Behaviour[] = [
   }),
   check('a review has no table', async (lab) => {
     const { apiVersion, kind } = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview' };
-    const response = await lab.call('POST', `/apis/${apiVersion}/selfsubjectaccessreviews`, {
+    const response = await lab.rawRequest('POST', `/apis/${apiVersion}/selfsubjectaccessreviews`, {
       body: { apiVersion, kind, spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } },
       headers: { Accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
     });
@@ -156,7 +156,7 @@ export const discoveryChecks: readonly Behaviour[] = [
       await lab.wait(
         async () => {
           await lab.sleep(10_000);
-          const { code, body } = await lab.call('GET', path, { query: { limit: 1, continue: oldToken } });
+          const { code, body } = await lab.rawRequest('GET', path, { query: { limit: 1, continue: oldToken } });
           newToken = fieldAt(body, 'metadata.continue');
           return code === 410 ? undefined : `still ${code}`;
         },

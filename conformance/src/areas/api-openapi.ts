@@ -1,7 +1,7 @@
 // Conformance checks for the OpenAPI schemas of CRDs. `lab` is the check's API client, and `labs` is the
 // plural of the test custom resource, whose kind is Lab.
 
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import { anySchema, groupOf, installCrd, objectSchema } from '../custom-resources.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
@@ -21,7 +21,7 @@ async function untilPublished(
 ): Promise<void> {
   const definitionKeyOf = (name: string) => `"com.example.${lab.id}.${name}"`;
   await lab.wait(async () => {
-    const { text } = await lab.call('GET', '/openapi/v2');
+    const { text } = await lab.rawRequest('GET', '/openapi/v2');
     const missing = expectedNames.find((name) => !text.includes(`${definitionKeyOf(name)}:`));
     if (missing !== undefined) return `${missing} is missing`;
     const staleName = removedNames.find((name) => text.includes(`${definitionKeyOf(name)}:`));
@@ -61,7 +61,7 @@ async function untilExplained(lab: Lab, path: string, patterns: readonly RegExp[
   );
 }
 
-export const openApiChecks: readonly Behaviour[] = [
+export const openApiChecks: readonly ConformanceCheck[] = [
   check('OpenAPI loses a version that is no longer served', async (lab) => {
     const crd = await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
@@ -138,7 +138,7 @@ export const openApiChecks: readonly Behaviour[] = [
     });
     await untilPublished(lab, ['v1.Lab']);
     await lab.wait(async () => {
-      const { text } = await lab.call('GET', '/openapi/v2');
+      const { text } = await lab.rawRequest('GET', '/openapi/v2');
       return text.includes(`"com.example.${lab.id}-two.v1.Cup":`) ? undefined : 'v1.Cup is missing';
     }, '/openapi/v2');
   }),
@@ -150,6 +150,6 @@ export const openApiChecks: readonly Behaviour[] = [
   check('OpenAPI has two versions of one kind', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
-    expect((await lab.call('GET', `/apis/${groupOf(lab)}`)).code, 200);
+    expect((await lab.rawRequest('GET', `/apis/${groupOf(lab)}`)).code, 200);
   }),
 ];

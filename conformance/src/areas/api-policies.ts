@@ -2,7 +2,7 @@
 // client with a separate namespace, named `lab.id`. Object names also default to `lab.id`.
 
 import type { Manifest } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { makeWorkload } from '../samples.js';
@@ -111,7 +111,7 @@ const matchConditionChecks = webhookKinds.flatMap((kind) => [
   }),
 ]);
 
-export const policyChecks: readonly Behaviour[] = [
+export const policyChecks: readonly ConformanceCheck[] = [
   ...matchConditionChecks,
   check('a policy validates with variables', async (lab) => {
     await installPolicy(lab, 'validating', {

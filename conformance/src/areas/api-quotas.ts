@@ -3,7 +3,7 @@
 
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { Manifest } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { idleContainer, makeWorkload, sampleFor } from '../samples.js';
@@ -68,7 +68,7 @@ async function checkScopes(
 
 const burstableResources = { resources: { requests: { cpu: '100m', memory: '10Mi' } } };
 
-export const quotaChecks: readonly Behaviour[] = [
+export const quotaChecks: readonly ConformanceCheck[] = [
   check('a quota counts ConfigMaps', async (lab) => {
     // Waits for the namespace's automatic ConfigMap, which would otherwise change the count during the check.
     await lab.until('configmaps', 'kube-root-ca.crt', {});

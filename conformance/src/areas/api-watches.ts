@@ -1,6 +1,6 @@
 // Conformance checks for watches. Each check receives a `Lab`: an API client with a separate namespace.
 
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 
@@ -17,7 +17,7 @@ async function setStep(lab: Lab, name: string, value: number): Promise<string> {
 
 const labelSelector = 'group in (a, b)';
 
-export const watchChecks: readonly Behaviour[] = [
+export const watchChecks: readonly ConformanceCheck[] = [
   check('a watch goes on from the last event seen', async (lab) => {
     const firstWatch = await lab.watch('configmaps', { labelSelector });
     await createConfigMap(lab, 'one');

@@ -12,7 +12,7 @@ import {
   untilAdmittedWith,
   type Verdict,
 } from '../admission.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import { crdManifest, groupOf, installCrd, objectSchema, useVersion } from '../custom-resources.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
@@ -107,7 +107,7 @@ function makePod(name: string) {
   return { metadata: { name }, spec };
 }
 
-const denialChecks: readonly Behaviour[] = [
+const denialChecks: readonly ConformanceCheck[] = [
   check('webhooks refuse creation, change and deletion of custom resources', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
     // Each object's `refuse` field names the operation that the webhook denies for that object.
@@ -244,7 +244,7 @@ function isErrorCode(code: unknown): boolean {
 
 const stringSchema = { type: 'string' };
 
-const mutationChecks: readonly Behaviour[] = [
+const mutationChecks: readonly ConformanceCheck[] = [
   check('a second webhook sees the changes of the first', async (lab) => {
     const respondSecond = ({ object: sentObject }: AdmissionRequest): Verdict =>
       propertiesOf(sentObject?.data).first === 'yes' ? patchAdding('/data/second', 'yes') : {};
@@ -342,7 +342,7 @@ function makeTwoVersions(more: object = {}, v2Fields: object = {}) {
   ];
 }
 
-const conversionChecks: readonly Behaviour[] = [
+const conversionChecks: readonly ConformanceCheck[] = [
   check('a custom resource is converted by a webhook', async (lab) => {
     await installCrd(lab, makeTwoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { size: 'big' });
@@ -383,7 +383,7 @@ const conversionChecks: readonly Behaviour[] = [
   }),
 ];
 
-export const webhookChecks: readonly Behaviour[] = [
+export const webhookChecks: readonly ConformanceCheck[] = [
   ...configurationChecks,
   ...denialChecks,
   ...mutationChecks,

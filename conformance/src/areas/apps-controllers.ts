@@ -2,11 +2,11 @@
 // a `Lab`: an API client with a separate namespace.
 
 import type { ApiObject, Manifest } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
 import { idleContainer, makeWorkload, podTemplate } from '../samples.js';
-import { checkStatus, testStatus } from '../verbs.js';
+import { checkStatusSubresource, testStatus } from '../verbs.js';
 
 const check = checkFactoryFor('apps');
 const needs = ['nodes'] as const;
@@ -78,7 +78,7 @@ async function checkAdoption(
   await lab.untilList('pods', 'app=web', [ownedPod]);
 }
 
-export const replicaChecks: readonly Behaviour[] = [
+export const replicaChecks: readonly ConformanceCheck[] = [
   check('Deployments are scaled at /scale', async (lab) => {
     await createWorkload(lab, 'deployments', { replicas: 1 }, unscheduledSpec);
     await checkScale(lab, 'deployments');
@@ -131,7 +131,7 @@ export const replicaChecks: readonly Behaviour[] = [
       await watch.until({ object: { status: { readyReplicas: 1 } } });
       const change = { metadata: { labels: { lab: lab.id } } };
       expect(await lab.patch('replicationcontrollers', 'web', change), change);
-      await checkStatus(lab, 'replicationcontrollers', 'web', testStatus);
+      await checkStatusSubresource(lab, 'replicationcontrollers', 'web', testStatus);
       await lab.patch('replicationcontrollers', 'web', { spec: { replicas: 2 } }, { sub: 'scale' });
       await watch.until({ object: { status: { readyReplicas: 2 } } });
       await lab.removeAll('replicationcontrollers', `lab=${lab.id}`);
@@ -155,7 +155,7 @@ const rolloutComplete = (replicas: number, extraStatus: object = {}) => ({
   status: { replicas, updatedReplicas: replicas, availableReplicas: replicas, ...extraStatus },
 });
 
-export const deploymentChecks: readonly Behaviour[] = [
+export const deploymentChecks: readonly ConformanceCheck[] = [
   check(
     'Recreate ends the old pods first',
     async (lab) => {
@@ -254,7 +254,7 @@ export const deploymentChecks: readonly Behaviour[] = [
       await lab.patch('deployments', 'web', { spec: { replicas: 2 } });
       await setTemplate(lab, 'deployments', stepEnvPatch('two'));
       await watch.until({ object: rolloutComplete(2) });
-      await checkStatus(lab, 'deployments', 'web', testStatus);
+      await checkStatusSubresource(lab, 'deployments', 'web', testStatus);
       await lab.removeAll('deployments', `lab=${lab.id}`);
       await watch.until({ type: 'DELETED' });
     },
@@ -278,7 +278,7 @@ async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<Api
   return lab.until('daemonsets', 'web', { status: { numberReady: nodes, updatedNumberScheduled: nodes } });
 }
 
-export const daemonSetChecks: readonly Behaviour[] = [
+export const daemonSetChecks: readonly ConformanceCheck[] = [
   check(
     'a DaemonSet has a pod on each node',
     async (lab) => {

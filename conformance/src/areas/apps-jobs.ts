@@ -3,11 +3,11 @@
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObject, Manifest } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
 import { busybox, podTemplate } from '../samples.js';
-import { checkStatus, testStatus } from '../verbs.js';
+import { checkStatusSubresource, testStatus } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('apps');
 /** Defines a check that needs nodes, unlike `baseCheck`. */
@@ -63,7 +63,7 @@ async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndex
   );
 }
 
-export const jobChecks: readonly Behaviour[] = [
+export const jobChecks: readonly ConformanceCheck[] = [
   check('a Job adopts and releases pods', async (lab) => {
     const { metadata } = await lab.create('jobs', makeJob('sleep 3600', { parallelism: 1 }));
     const [pod] = await lab.untilList('pods', 'app=job', [{ status: { phase: 'Running' } }]);
@@ -102,7 +102,7 @@ export const jobChecks: readonly Behaviour[] = [
   }),
   baseCheck('Jobs take conditions and annotations at /status', async (lab) => {
     await lab.create('jobs', makeJob('true', { suspend: true }));
-    await checkStatus(lab, 'jobs', 'job', testStatus);
+    await checkStatusSubresource(lab, 'jobs', 'job', testStatus);
   }),
   check('pods of an Indexed Job know their index', async (lab) => {
     await createIndexedJob(lab, 'echo "index $JOB_COMPLETION_INDEX"', 2);
@@ -111,7 +111,7 @@ export const jobChecks: readonly Behaviour[] = [
     for (const pod of (await lab.list('pods')).items) {
       const index = pod.metadata.annotations?.[indexAnnotation];
       expect(fieldAt(pod, 'spec.hostname'), `job-${index}`, 'the host name');
-      const { text } = await lab.call('GET', lab.path('pods', pod.metadata.name, { sub: 'log' }));
+      const { text } = await lab.rawRequest('GET', lab.path('pods', pod.metadata.name, { sub: 'log' }));
       expect(text, `index ${index}\n`, 'the variable');
     }
   }),
@@ -218,7 +218,7 @@ function sleepUntilNextMinute(lab: Lab, marginMs = 3_000): Promise<void> {
 const cronCheck = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes'], limitMs: 110_000 });
 
-export const cronJobChecks: readonly Behaviour[] = [
+export const cronJobChecks: readonly ConformanceCheck[] = [
   cronCheck('a suspended CronJob starts nothing', async (lab) => {
     await createCronJob(lab, 'Allow', { suspend: true });
     await sleepUntilNextMinute(lab);

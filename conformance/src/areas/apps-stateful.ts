@@ -3,7 +3,7 @@
 
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { ApiObject } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
@@ -81,7 +81,7 @@ async function untilSteps(lab: Lab, expectedSteps: readonly unknown[]): Promise<
   );
 }
 
-const statefulSetChecks: readonly Behaviour[] = [
+const statefulSetChecks: readonly ConformanceCheck[] = [
   check('a StatefulSet starts and ends pods in order', async (lab) => {
     const watch = await lab.watch('pods');
     await createStatefulSet(lab);
@@ -168,7 +168,7 @@ async function createBudget(lab: Lab, minAvailable: number): Promise<void> {
   });
 }
 
-const budgetChecks: readonly Behaviour[] = [
+const budgetChecks: readonly ConformanceCheck[] = [
   check('a PodDisruptionBudget blocks an eviction', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
@@ -234,7 +234,7 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
       });
       const readyPod = { status: { conditions: including({ type: 'Ready', status: 'True' }) } };
       for (const { metadata } of await lab.untilList('pods', 'app=web', [readyPod, readyPod])) {
-        const { text } = await lab.call(
+        const { text } = await lab.rawRequest(
           'GET',
           `${lab.path('pods', `${metadata.name}:8080`, { sub: 'proxy' })}/`,
         );
@@ -244,7 +244,7 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
   ),
 );
 
-export const statefulAppChecks: readonly Behaviour[] = [
+export const statefulAppChecks: readonly ConformanceCheck[] = [
   ...statefulSetChecks,
   ...budgetChecks,
   ...proxyChecks,

@@ -4,7 +4,7 @@
 import { createPublicKey, type JsonWebKey, verify } from 'node:crypto';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObject } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, formatValue, including } from '../match.js';
 import { createUnscheduledPod, exec, runInPod, startPod, untilRunning } from '../pods.js';
@@ -76,7 +76,7 @@ const automountCases = [undefined, true, false].flatMap((account) =>
   [undefined, true, false].map((pod) => ({ account, pod, isMounted: pod ?? account ?? true })),
 );
 
-export const authChecks: readonly Behaviour[] = [
+export const authChecks: readonly ConformanceCheck[] = [
   check('certificate requests take approvals and status', checkCsrSubresources),
   check('the keys of tokens are published', async (lab) => {
     const token = await requestToken(lab);
@@ -192,7 +192,7 @@ export const authChecks: readonly Behaviour[] = [
           : `${resource}: not ${formatValue(expectedReview)}`;
       }, 'the reviews');
       const headers = { 'Impersonate-User': user };
-      const { code } = await lab.call('GET', lab.path(resource), { headers });
+      const { code } = await lab.rawRequest('GET', lab.path(resource), { headers });
       expect(code, isAllowed ? 200 : 403, `a list of ${resource}`);
     }
   }),

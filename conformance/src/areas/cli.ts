@@ -7,7 +7,7 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, formatValue, nslookupAddress } from '../match.js';
@@ -20,7 +20,7 @@ const check = (title: string, run: (lab: Lab) => Promise<void>) =>
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['kubectl', 'nodes'] });
 
-function createController(lab: Lab, replicas: number, podSpec: object = {}) {
+function createReplicationController(lab: Lab, replicas: number, podSpec: object = {}) {
   const spec = { replicas, selector: { app: 'web' }, template: podTemplate('web', podSpec) };
   return lab.create('replicationcontrollers', { metadata: { name: 'web', labels: { app: 'web' } }, spec });
 }
@@ -61,7 +61,7 @@ async function checkProxy(
   expect(JSON.parse(text), { kind: 'APIVersions', versions: ['v1'] });
 }
 
-export const cliChecks: readonly Behaviour[] = [
+export const cliChecks: readonly ConformanceCheck[] = [
   check('kubectl api-versions lists v1', async (lab) => {
     expect(await kubectlOutput(lab, ['api-versions']), /^v1$/m);
   }),
@@ -71,7 +71,7 @@ export const cliChecks: readonly Behaviour[] = [
   checkOnNodes(
     'kubectl describe tells about pods, controllers, Services, nodes and namespaces',
     async (lab) => {
-      await createController(lab, 1);
+      await createReplicationController(lab, 1);
       const [pod] = await lab.untilList('pods', 'app=web', runningPods(1));
       await lab.create('services', {
         metadata: { name: 'web' },
@@ -116,7 +116,7 @@ export const cliChecks: readonly Behaviour[] = [
     expect([code, stdout], [1, /\+.*busybox:other/]);
   }),
   checkOnNodes('kubectl expose makes Services of a controller and of a Service', async (lab) => {
-    await createController(lab, 1);
+    await createReplicationController(lab, 1);
     await lab.untilList('pods', 'app=web', runningPods(1));
     await kubectlOutput(lab, ['expose', 'rc', 'web', '--name=first', '--port=1234', '--target-port=6379']);
     await kubectlOutput(lab, [
@@ -139,7 +139,7 @@ export const cliChecks: readonly Behaviour[] = [
     expect(await lab.read('pods', 'pod'), { metadata: { labels: { color: absent } } });
   }),
   check('kubectl patch annotates the pods of a controller', async (lab) => {
-    await createController(lab, 2, { schedulerName: 'none' });
+    await createReplicationController(lab, 2, { schedulerName: 'none' });
     const pods = await lab.untilList('pods', 'app=web', [{}, {}]);
     const patch = JSON.stringify({ metadata: { annotations: { x: 'y' } } });
     for (const { metadata } of pods) await kubectlOutput(lab, ['patch', 'pod', metadata.name, '-p', patch]);
@@ -203,7 +203,7 @@ export const cliChecks: readonly Behaviour[] = [
     await lab.untilList('pods', 'app=web', []);
   }),
   checkOnNodes('kubectl scales a controller down and up', async (lab) => {
-    await createController(lab, 2);
+    await createReplicationController(lab, 2);
     for (const count of [2, 1, 2]) {
       await kubectlOutput(lab, ['scale', 'rc', 'web', `--replicas=${count}`, '--timeout=30s']);
       await lab.untilList('pods', 'app=web', runningPods(count));

@@ -1,8 +1,8 @@
-import { type Behaviour, type BehaviourOptions, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, type CheckOptions, checkFactoryFor } from '../contract.js';
 import { sampleFor } from '../samples.js';
 import { checkDeleteCollection, checkEveryVerb } from '../verbs.js';
 
-type CheckCase = readonly [area: string, plural: string, title: string, options?: BehaviourOptions];
+type CheckCase = readonly [area: string, plural: string, title: string, options?: CheckOptions];
 
 const everyVerbCases: readonly CheckCase[] = [
   ['api-machinery', 'flowschemas', 'FlowSchemas support all verbs, and conditions at /status'],
@@ -82,14 +82,14 @@ const deleteCollectionCases: readonly CheckCase[] = [
   ['node', 'podtemplates', 'PodTemplates are deleted together by label'],
 ];
 
-function buildChecks(cases: readonly CheckCase[], check: typeof checkEveryVerb): Behaviour[] {
+function buildChecks(cases: readonly CheckCase[], check: typeof checkEveryVerb): ConformanceCheck[] {
   return cases.map(([area, plural, title, options]) =>
     checkFactoryFor(area)(title, (lab) => check(lab, sampleFor(plural)), options),
   );
 }
 
 /** Table-driven conformance checks, which send the same sequence of API requests for each kind. */
-export const collectionChecks: readonly Behaviour[] = [
+export const collectionChecks: readonly ConformanceCheck[] = [
   ...buildChecks(everyVerbCases, checkEveryVerb),
   ...buildChecks(deleteCollectionCases, checkDeleteCollection),
 ];

@@ -1,4 +1,4 @@
-import type { Behaviour } from '../contract.js';
+import type { ConformanceCheck } from '../contract.js';
 import { aggregationChecks } from './api-aggregation.js';
 import { customResourceChecks, fieldValidationChecks } from './api-custom-resources.js';
 import { garbageCollectionChecks, namespaceChecks } from './api-deletion.js';
@@ -16,14 +16,14 @@ import { cliChecks } from './cli.js';
 import { collectionChecks } from './collections.js';
 import { networkChecks } from './network.js';
 import { trafficChecks } from './network-traffic.js';
-import { containers } from './node-containers.js';
+import { containerChecks } from './node-containers.js';
 import { pods } from './node-pods.js';
 import { securityChecks } from './node-security.js';
 import { schedulingChecks } from './scheduling.js';
 import { storageObjectChecks } from './storage-objects.js';
 import { volumeChecks } from './storage-volumes.js';
 
-const unsortedChecks: readonly Behaviour[] = [
+const unsortedChecks: readonly ConformanceCheck[] = [
   ...collectionChecks,
   ...discoveryChecks,
   ...aggregationChecks,
@@ -47,7 +47,7 @@ const unsortedChecks: readonly Behaviour[] = [
   ...schedulingChecks,
   ...networkChecks,
   ...trafficChecks,
-  ...containers,
+  ...containerChecks,
   ...pods,
   ...securityChecks,
   ...storageObjectChecks,
@@ -55,6 +55,6 @@ const unsortedChecks: readonly Behaviour[] = [
 ];
 
 /** All conformance checks, sorted by area, in the same order as in docs/design/conformance.md. */
-export const behaviours: readonly Behaviour[] = [...new Set(unsortedChecks.map(({ area }) => area))]
+export const allChecks: readonly ConformanceCheck[] = [...new Set(unsortedChecks.map(({ area }) => area))]
   .sort()
-  .flatMap((area) => unsortedChecks.filter((behaviour) => behaviour.area === area));
+  .flatMap((area) => unsortedChecks.filter((check) => check.area === area));

@@ -2,7 +2,7 @@
 // an API client with a separate namespace.
 
 import type { ApiObject } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
 import { runInPod, startPod, untilRunning } from '../pods.js';
@@ -202,7 +202,7 @@ async function checkNodePorts(lab: Lab): Promise<void> {
   expect((await collectResponders(lab, firstNodeAddress, 'spread')).size, 2, 'pods without affinity');
 }
 
-export const trafficChecks: readonly Behaviour[] = [
+export const trafficChecks: readonly ConformanceCheck[] = [
   checkFactoryFor('architecture')(
     'two nodes take pods',
     async (lab) => {

@@ -4,12 +4,12 @@
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObject } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, formatValue, including, nslookupAddress } from '../match.js';
 import { runInPod, startPod, untilRunning } from '../pods.js';
 import { sampleFor } from '../samples.js';
-import { checkDeleteCollection, checkStatus, testCondition } from '../verbs.js';
+import { checkDeleteCollection, checkStatusSubresource, testCondition } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('network');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run);
@@ -91,7 +91,7 @@ export function untilEndpoints(lab: Lab, subsets: unknown, name = 'web'): Promis
   return lab.until('endpoints', name, { subsets });
 }
 
-const endpointChecks: readonly Behaviour[] = [
+const endpointChecks: readonly ConformanceCheck[] = [
   check("the API server's endpoints and slices agree", async (lab) => {
     const inDefault = { namespace: 'default' };
     const { subsets } = await lab.read('endpoints', 'kubernetes', inDefault);
@@ -218,13 +218,13 @@ async function checkProxy(lab: Lab, path: string): Promise<void> {
     lab.path('services', 'web:80', { sub: 'proxy' }),
   ])
     for (const method of ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']) {
-      const { code, text } = await lab.call(method, `${proxyPath}${path}`);
+      const { code, text } = await lab.rawRequest(method, `${proxyPath}${path}`);
       if (code !== 200 || !text.startsWith(`web 8080 ${method} ${path}`))
         throw new Error(`${method} ${proxyPath}${path}: ${code} ${formatValue(text)}`);
     }
 }
 
-const routingChecks: readonly Behaviour[] = [
+const routingChecks: readonly ConformanceCheck[] = [
   baseCheck('slices made by hand lead to two pods', (lab) => checkManualSlices(lab, ['web', 'other']), {
     needs: ['nodes'],
     since: 34,
@@ -239,7 +239,7 @@ const routingChecks: readonly Behaviour[] = [
   ),
   checkOnNodes('the proxy relays every method', async (lab) => {
     await checkProxy(lab, '/');
-    const { code, headers } = await lab.call('GET', lab.path('pods', 'web:8080', { sub: 'proxy' }));
+    const { code, headers } = await lab.rawRequest('GET', lab.path('pods', 'web:8080', { sub: 'proxy' }));
     expect([code, headers.location], [301, /\/proxy\/$/], 'without the last slash');
   }),
   checkOnNodes('the proxy relays every method to a path', (lab) => checkProxy(lab, '/some/path')),
@@ -252,7 +252,7 @@ const routingChecks: readonly Behaviour[] = [
     await createService(lab, { selector: { app: 'web' }, ports: namedPorts });
     await untilEndpoints(lab, (list: unknown) => Array.isArray(list) && list.length > 0);
     const getViaProxy = async (plural: string, name: string, path = '/') =>
-      (await lab.call('GET', `${lab.path(plural, name, { sub: 'proxy' }).replaceAll('%3A', ':')}${path}`))
+      (await lab.rawRequest('GET', `${lab.path(plural, name, { sub: 'proxy' }).replaceAll('%3A', ':')}${path}`))
         .text;
     for (const [name, port] of [
       ['web:first', 8_080],
@@ -334,10 +334,10 @@ async function checkTypeChange(
 const externalNameSpec = { type: 'ExternalName', externalName: 'example.com' };
 const clearedClusterIp = { clusterIP: '', clusterIPs: null };
 
-const serviceChecks: readonly Behaviour[] = [
+const serviceChecks: readonly ConformanceCheck[] = [
   check('Services take a load balancer and conditions at /status', async (lab) => {
     await createService(lab, { type: 'LoadBalancer' });
-    await checkStatus(lab, 'services', 'web', { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } });
+    await checkStatusSubresource(lab, 'services', 'web', { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } });
     const applyChange = (current: ApiObject) => ({
       ...current,
       status: { ...propertiesOf(current.status), conditions: [testCondition] },
@@ -413,7 +413,7 @@ async function untilResolves(
 const checkWithDns = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes', 'DNS'] });
 
-const dnsChecks: readonly Behaviour[] = [
+const dnsChecks: readonly ConformanceCheck[] = [
   checkWithDns("pods resolve the API server's name", (lab) =>
     untilResolves(lab, 'kubernetes.default.svc.cluster.local', nslookupAddress),
   ),
@@ -454,7 +454,7 @@ const dnsChecks: readonly Behaviour[] = [
 
 const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
 
-const dnsFileChecks: readonly Behaviour[] = [
+const dnsFileChecks: readonly ConformanceCheck[] = [
   baseCheck(
     '/etc/hosts has the names of a pod',
     async (lab) => {
@@ -478,7 +478,7 @@ const dnsFileChecks: readonly Behaviour[] = [
   ),
 ];
 
-export const networkChecks: readonly Behaviour[] = [
+export const networkChecks: readonly ConformanceCheck[] = [
   ...endpointChecks,
   ...serviceChecks,
   ...routingChecks,

@@ -1,7 +1,7 @@
 // Conformance checks for container environments, commands, termination, and init and ephemeral containers.
 // Each check receives a `Lab`: an API client with a separate namespace. Test pods are named `pod` by default.
 
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
 import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
@@ -44,7 +44,7 @@ const envSources = [
   { plural: 'secrets', ref: 'secretRef', keyRef: 'secretKeyRef', field: 'stringData', noun: 'a Secret' },
 ] as const;
 
-const envSourceChecks: readonly Behaviour[] = envSources.flatMap(({ plural, ref, keyRef, field, noun }) => {
+const envSourceChecks: readonly ConformanceCheck[] = envSources.flatMap(({ plural, ref, keyRef, field, noun }) => {
   const createSource = (lab: Lab, data: object) =>
     lab.create(plural, { metadata: { name: 'settings' }, [field]: data });
   return [
@@ -93,7 +93,7 @@ function resourceEnv(name: string, resource: string): object {
   return { name, valueFrom: { resourceFieldRef: { resource } } };
 }
 
-const downwardApiChecks: readonly Behaviour[] = [
+const downwardApiChecks: readonly ConformanceCheck[] = [
   check("variables have the container's resources", async (lab) => {
     const env = [
       resourceEnv('CPU_LIMIT', 'limits.cpu'),
@@ -185,7 +185,7 @@ async function expectTerminationMessage(
 
 const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };
 
-const terminationChecks: readonly Behaviour[] = [
+const terminationChecks: readonly ConformanceCheck[] = [
   check('a container that succeeds has no message from its log', (lab) =>
     expectTerminationMessage(lab, 'echo done', '', fallbackToLogs),
   ),
@@ -256,7 +256,7 @@ const terminationChecks: readonly Behaviour[] = [
   }),
 ];
 
-const commandChecks: readonly Behaviour[] = [
+const commandChecks: readonly ConformanceCheck[] = [
   check("args replace the image's arguments", async (lab) => {
     // busybox has no entrypoint: the first argument is the program to run.
     expect(await runInPod(lab, [], { container: { command: undefined, args: ['echo', 'args'] } }), 'args\n');
@@ -297,7 +297,7 @@ async function checkInitFailure(lab: Lab, restartPolicy: string, status: object)
   expect(fieldAt(pod, 'status.initContainerStatuses.1'), notStartedStatus);
 }
 
-const initContainerChecks: readonly Behaviour[] = [
+const initContainerChecks: readonly ConformanceCheck[] = [
   ...(['Always', 'Never'] as const).map((restartPolicy) =>
     check(`init containers run in order with restartPolicy ${restartPolicy}`, async (lab) => {
       const mainContainer = restartPolicy === 'Always' ? idleContainer : shellContainer('true');
@@ -338,7 +338,7 @@ async function addEphemeralContainer(lab: Lab, name: string): Promise<void> {
   await lab.until('pods', 'pod', { status: { ephemeralContainerStatuses: running } });
 }
 
-const runningPodChecks: readonly Behaviour[] = [
+const runningPodChecks: readonly ConformanceCheck[] = [
   check('a running pod gets an ephemeral container', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
@@ -392,7 +392,7 @@ const runningPodChecks: readonly Behaviour[] = [
   }),
 ];
 
-export const containers: readonly Behaviour[] = [
+export const containerChecks: readonly ConformanceCheck[] = [
   ...envSourceChecks,
   ...downwardApiChecks,
   ...terminationChecks,

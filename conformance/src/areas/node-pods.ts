@@ -5,18 +5,18 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import WebSocket from 'ws';
 import type { ApiObject } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, formatValue } from '../match.js';
 import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
-import { checkStatus, testCondition } from '../verbs.js';
+import { checkStatusSubresource, testCondition } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('node');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run);
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes'] });
 
-const podApiChecks: readonly Behaviour[] = [
+const podApiChecks: readonly ConformanceCheck[] = [
   checkOnNodes('a watch tells a pod from creation to deletion', async (lab) => {
     const labelSelector = 'app=pod';
     const watch = await lab.watch('pods', { labelSelector });
@@ -55,14 +55,14 @@ const podApiChecks: readonly Behaviour[] = [
       spec: { containers: [{ name: 'main', image: 'busybox:1.37' }] },
     };
     expect(await lab.patch('pods', 'pod', change, { type: 'strategic' }), change);
-    await checkStatus(lab, 'pods', 'pod', { conditions: [{ ...testCondition, type: 'Ready' }] });
+    await checkStatusSubresource(lab, 'pods', 'pod', { conditions: [{ ...testCondition, type: 'Ready' }] });
     await lab.removeAll('pods', `lab=${lab.id}`);
     await lab.untilGone('pods', 'pod');
   }),
 ];
 
 /** Kubernetes' suite checks pod generations from 1.35 on. */
-const generationChecks: readonly Behaviour[] = [
+const generationChecks: readonly ConformanceCheck[] = [
   baseCheck(
     "a pod's generation counts its deletion",
     async (lab) => {
@@ -105,7 +105,7 @@ const generationChecks: readonly Behaviour[] = [
   ),
 ];
 
-const runtimeClassChecks: readonly Behaviour[] = [
+const runtimeClassChecks: readonly ConformanceCheck[] = [
   check('a pod with a deleted RuntimeClass is refused', async (lab) => {
     await lab.create('runtimeclasses', { handler: 'lab' });
     await lab.remove('runtimeclasses');
@@ -171,7 +171,7 @@ async function setTaint(lab: Lab, isTainted: boolean): Promise<void> {
   });
 }
 
-const evictionChecks: readonly Behaviour[] = [
+const evictionChecks: readonly ConformanceCheck[] = [
   check('pods leave a tainted node each in their time', async (lab) => {
     await createTaintedNode(lab, { soon: 2, later: 7 });
     const startedAtMs = performance.now();
@@ -239,7 +239,7 @@ const grpcServerScript = `require('http2').createServer().on('stream', (stream) 
   stream.end(Buffer.from([0, 0, 0, 0, 2, 8, 1]));
 }).listen(8080)`;
 
-const probeChecks: readonly Behaviour[] = [
+const probeChecks: readonly ConformanceCheck[] = [
   checkOnNodes('a good HTTP probe restarts nothing', async (lab) => {
     await startPod(lab, {
       container: serverWithStartupProbe({ httpGet: { port: 8_080 } }, httpServerScript(200)),
@@ -328,7 +328,7 @@ async function untilRequested(lab: Lab, path: string): Promise<void> {
   }, path);
 }
 
-const hookChecks: readonly Behaviour[] = [
+const hookChecks: readonly ConformanceCheck[] = [
   checkOnNodes('a command runs after the start', async (lab) => {
     const lifecycle = { postStart: { exec: { command: ['touch', '/lab/started'] } } };
     await startPod(lab, { container: { lifecycle, volumeMounts }, spec: emptyDir });
@@ -381,7 +381,7 @@ const resizeCheck = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes'], since: 35 });
 const subresource = { sub: 'resize' };
 
-const resizeChecks: readonly Behaviour[] = [
+const resizeChecks: readonly ConformanceCheck[] = [
   resizeCheck('a running container is resized', (lab) =>
     checkResize(
       lab,
@@ -440,7 +440,7 @@ const resizeChecks: readonly Behaviour[] = [
   ),
 ];
 
-const otherChecks: readonly Behaviour[] = [
+const otherChecks: readonly ConformanceCheck[] = [
   checkOnNodes('a log is read over a WebSocket', async (lab) => {
     await runInPod(lab, ['echo', 'container is alive']);
     const url = lab.connection.url(lab.path('pods', 'pod', { sub: 'log' }));
@@ -473,7 +473,7 @@ const otherChecks: readonly Behaviour[] = [
   ),
 ];
 
-export const pods: readonly Behaviour[] = [
+export const pods: readonly ConformanceCheck[] = [
   ...podApiChecks,
   ...generationChecks,
   ...runtimeClassChecks,

@@ -1,7 +1,7 @@
 // Conformance checks for security contexts, sysctls and /etc/hosts. Each check receives a `Lab`: an API
 // client with a separate namespace.
 
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { createUnscheduledPod, runInPod } from '../pods.js';
@@ -22,7 +22,7 @@ async function expectUser(
 
 const checkIsolated = (title: string, run: (lab: Lab) => Promise<void>) => check(title, run, needsIsolation);
 
-export const securityChecks: readonly Behaviour[] = [
+export const securityChecks: readonly ConformanceCheck[] = [
   checkIsolated('a container runs as user 65534', (lab) =>
     expectUser(lab, 'container', { runAsUser: 65_534 }, /uid=65534/),
   ),

@@ -1,7 +1,7 @@
 // Conformance checks for scheduling, preemption and LimitRanges. Each check receives a `Lab`: an API client
 // with a separate namespace, named `lab.id`. Object names also default to `lab.id`.
 
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
 import { createUnscheduledPod, startPod } from '../pods.js';
@@ -109,7 +109,7 @@ function withHostPort(hostIP?: string): object {
   };
 }
 
-export const schedulingChecks: readonly Behaviour[] = [
+export const schedulingChecks: readonly ConformanceCheck[] = [
   check('a LimitRange sets defaults and refuses the rest', async (lab) => {
     const limitRangeSpec = (maxCpu: string) => ({
       limits: [

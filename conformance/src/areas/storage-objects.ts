@@ -1,11 +1,11 @@
 // Conformance checks for storage API objects, which need no running pods. Each check receives a `Lab`: an API
 // client with a separate namespace, named `lab.id`. Object names also default to `lab.id`.
 
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import { expect } from '../match.js';
 import { createUnscheduledPod } from '../pods.js';
 import { sampleFor } from '../samples.js';
-import { checkEveryVerb, checkStatus, testCondition } from '../verbs.js';
+import { checkEveryVerb, checkStatusSubresource, testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('storage');
 
@@ -27,7 +27,7 @@ const immutabilityChecks = (['configmaps', 'secrets'] as const).map((plural) =>
   }),
 );
 
-export const storageObjectChecks: readonly Behaviour[] = [
+export const storageObjectChecks: readonly ConformanceCheck[] = [
   ...immutabilityChecks,
   check('pods with volumes of a CSI driver are stored', async (lab) => {
     const volumes = [{ name: 'lab', csi: { driver: 'lab.example.com', volumeAttributes: { size: 'big' } } }];
@@ -48,7 +48,7 @@ export const storageObjectChecks: readonly Behaviour[] = [
   check('volumes and claims take a status', async (lab) => {
     for (const plural of ['persistentvolumes', 'persistentvolumeclaims'])
       await lab.create(plural, await sampleFor(plural).makeManifest(lab));
-    await checkStatus(
+    await checkStatusSubresource(
       lab,
       'persistentvolumeclaims',
       lab.id,
@@ -56,7 +56,7 @@ export const storageObjectChecks: readonly Behaviour[] = [
       { annotations: false },
     );
     const status = { message: 'from a client', reason: 'Checked' };
-    await checkStatus(lab, 'persistentvolumes', lab.id, status, { annotations: false });
+    await checkStatusSubresource(lab, 'persistentvolumes', lab.id, status, { annotations: false });
   }),
   check('a VolumeAttachment is attached at /status', async (lab) => {
     const manifest = await sampleFor('volumeattachments').makeManifest(lab);

@@ -2,7 +2,7 @@
 // a `Lab`: an API client with a separate namespace.
 
 import type { Manifest } from '../api-object.js';
-import { type Behaviour, checkFactoryFor } from '../contract.js';
+import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect, fieldAt, formatValue } from '../match.js';
 import { exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
@@ -112,7 +112,7 @@ async function startWithVolumes(lab: Lab, volumes: object[], extraFields: object
 
 const nestedPathItems = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
-const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, makeVolume }) => {
+const volumeTypeChecks: readonly ConformanceCheck[] = volumeTypes.flatMap(({ title, plural, makeVolume }) => {
   const createSettings = (lab: Lab) =>
     lab.create(plural, settingsManifest(plural, { color: 'red', size: 'big' }));
   const checkAsNonRoot = (lab: Lab, fields: SourceFields, path: string) =>
@@ -212,7 +212,7 @@ function downwardVolume(items: object[], isProjected: boolean, extraFields: obje
     : { downwardAPI: { items, ...extraFields } };
 }
 
-const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProjected) => {
+const downwardApiChecks: readonly ConformanceCheck[] = [false, true].flatMap((isProjected) => {
   const title = isProjected ? 'a projected downward file' : 'a downward file';
   const resourceVolume = (resource: string, extraFields: object = {}) => {
     const resourceFieldRef = { containerName: 'main', resource, ...extraFields };
@@ -288,7 +288,7 @@ const emptyDirMedia = [
   { name: 'in memory', emptyDir: { medium: 'Memory' } },
 ];
 
-const emptyDirChecks: readonly Behaviour[] = [
+const emptyDirChecks: readonly ConformanceCheck[] = [
   ...emptyDirMedia.flatMap(({ name, emptyDir }) => [
     check(`an emptyDir ${name} is open to all`, async (lab) => {
       // Like the official check, this check ignores the sticky bit, which a tmpfs has by default.
@@ -368,7 +368,7 @@ async function expectConfigError(lab: Lab, value: string): Promise<void> {
   });
 }
 
-const subPathChecks: readonly Behaviour[] = [
+const subPathChecks: readonly ConformanceCheck[] = [
   check('a key of a ConfigMap is mounted by subPath', async (lab) => {
     await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
     await checkSubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red');
@@ -399,7 +399,7 @@ const subPathChecks: readonly Behaviour[] = [
 const nodeAreaCheck = checkFactoryFor('node');
 const needsNodes = { needs: ['nodes'] as const };
 
-const subPathExprChecks: readonly Behaviour[] = [
+const subPathExprChecks: readonly ConformanceCheck[] = [
   nodeAreaCheck(
     'subPathExpr picks a folder of the volume',
     async (lab) => {
@@ -455,7 +455,7 @@ const subPathExprChecks: readonly Behaviour[] = [
   ),
 ];
 
-const otherChecks: readonly Behaviour[] = [
+const otherChecks: readonly ConformanceCheck[] = [
   check('a ConfigMap volume has binary data', async (lab) => {
     const binary = Buffer.from([222, 202, 0, 10]);
     await lab.create('configmaps', {
@@ -514,7 +514,7 @@ const otherChecks: readonly Behaviour[] = [
   }),
 ];
 
-export const volumeChecks: readonly Behaviour[] = [
+export const volumeChecks: readonly ConformanceCheck[] = [
   ...volumeTypeChecks,
   ...downwardApiChecks,
   ...emptyDirChecks,

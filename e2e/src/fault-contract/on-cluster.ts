@@ -107,7 +107,7 @@ export const peerExecArgs = (pod: string, ...args: string[]): string[] => [
  * Injects one fault against a server pod on `node`, and compares the client's connection states and the API
  * status with the row.
  */
-export async function checkRow(
+export async function checkFaultEffects(
   t: Test,
   cluster: FaultCluster,
   row: ContractRow,

@@ -3,7 +3,7 @@
 import type { Test } from 'tap';
 import { isBrief } from '../brief.js';
 import { testCluster, unreplicatedConfig } from '../cluster.js';
-import { checkMeasuredFaults, checkRow, startServer } from './on-cluster.js';
+import { checkMeasuredFaults, checkFaultEffects, startServer } from './on-cluster.js';
 import { type ContractRow, faultContract, isNodeFault } from './table.js';
 
 interface ClusterOptions {
@@ -44,6 +44,6 @@ export async function checkContract(t: Test, options: ClusterOptions): Promise<v
   const cluster = await startCluster(t, { ...options, nodes });
   await startServer(cluster, 'client', 'node-1');
   for (const batch of batches)
-    await Promise.all(batch.map((row) => checkRow(t, cluster, row, nodeOf(batch, row))));
+    await Promise.all(batch.map((row) => checkFaultEffects(t, cluster, row, nodeOf(batch, row))));
   if (!isBrief) await checkMeasuredFaults(t, cluster);
 }

@@ -8,7 +8,7 @@ import {
   parseManifests,
 } from '@kubelab/api';
 import { Client, isNotFound } from '@kubelab/client';
-import { createHttpsLink, type Server } from '@kubelab/kubectl';
+import { createHttpsConnection, type Server } from '@kubelab/kubectl';
 import type * as Library from 'kubelab';
 import { readServerConfig } from '../built-in-kubectl.js';
 import { fixtureFiles, widgetDefinition } from './objects.js';
@@ -63,7 +63,7 @@ export class ResettableCluster {
     this.cluster = cluster;
     this.server = readServerConfig(cluster.kubeconfig.path);
     this.directory = join(dirname(cluster.kubeconfig.path), 'files');
-    this.#client = new Client(createHttpsLink(this.server).transport);
+    this.#client = new Client(createHttpsConnection(this.server).transport);
     this.#initialObjects = manifests.flatMap((text) => parseManifests(text)).map(withDefaultNamespace);
     this.#kinds = [...new Set([...this.#initialObjects.map(({ kind }) => kind), ...createdKinds])];
     const pems = { 'tls.crt': this.server.tls.certPem, 'tls.key': this.server.tls.keyPem };

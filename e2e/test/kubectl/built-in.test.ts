@@ -147,7 +147,7 @@ t.test('apply removes keys that are null or missing in the manifest, even if ano
 
 t.test('--sort-by orders quantities numerically, and --for accepts a quoted value', async (t) => {
   const sizedConfigMaps = ['2', '500m', '-1', '1500m', '-3']
-    .map((size, at) => configMapYaml(`s${at}`, `{ size: "${size}" }`))
+    .map((size, index) => configMapYaml(`s${index}`, `{ size: "${size}" }`))
     .join('');
   await kubectl('create -f -', sizedConfigMaps);
   t.equal(

@@ -1,6 +1,6 @@
 import type { CustomKind, KindInfo, KubeObject } from './contract.js';
 import { versionHasField } from './features.js';
-import { base64Error, MismatchError, quantityError, timeError } from './go/decode-errors.js';
+import { base64ErrorMessage, MismatchError, quantityError, timeError } from './go/decode-errors.js';
 import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { findKind, groupVersionOf } from './kinds.js';
 import { type Field, type FieldType, hasType, objectType, type ScalarType } from './schema.js';
@@ -212,7 +212,7 @@ class Decoder {
       case 'bytes': {
         if (typeof value !== 'string') throw scalarMismatchError(type, value);
         const bytes = canonicalBase64(value);
-        if (bytes === undefined) throw this.#badRequest(base64Error(value));
+        if (bytes === undefined) throw this.#badRequest(base64ErrorMessage(value));
         return bytes;
       }
       case 'time':

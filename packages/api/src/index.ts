@@ -6,7 +6,7 @@ export { applyDefaults, qosClass } from './defaults.js';
 export { fieldDescription, typeDescription } from './descriptions/index.js';
 export { type FeatureName, hasFeature, isAlphaField, isEnforced, versionHasField } from './features.js';
 export type * from './generated/types.js';
-export { base64Error, goKindOf, jsonTypeOf } from './go/decode-errors.js';
+export { base64ErrorMessage, goKindOf, jsonTypeOf } from './go/decode-errors.js';
 export { jsonSyntaxError } from './go/json-syntax.js';
 export { jsonText, parseExact } from './json/exact-json.js';
 export { goJson } from './json/go-json.js';

@@ -75,15 +75,15 @@ t.test('features depend on the version, and are not enforced if it has the suffi
     clusterWithVersion('1.36-lenient'),
   ];
   t.strictSame(
-    clusters.map((candidate) => hasFeature(candidate, 'ImageVolume')),
+    clusters.map((cluster) => hasFeature(cluster, 'ImageVolume')),
     [false, true, true, true],
   );
   t.strictSame(
-    clusters.map((candidate) => hasFeature(candidate, 'ServiceAccountSecretsColumn')),
+    clusters.map((cluster) => hasFeature(cluster, 'ServiceAccountSecretsColumn')),
     [true, false, false, false],
   );
   t.strictSame(
-    clusters.map((candidate) => isEnforced(candidate, 'StrictIPCIDRValidation')),
+    clusters.map((cluster) => isEnforced(cluster, 'StrictIPCIDRValidation')),
     [false, false, true, false],
   );
 });

@@ -25,7 +25,7 @@ export interface ControllerDependencies {
  * The fields that `runControllers` adds to each controller's context. The controllers share their informers,
  * so there is one watch per kind.
  */
-export interface ControllerRun {
+export interface ControllerRunContext {
   informer<T extends KubeObject>(kind: KindInfo): Informer<T>;
   /** Stops the informer of a kind that is no longer served. */
   release(kind: KindInfo): void;
@@ -95,7 +95,7 @@ class SharedInformers {
  * forbids listing a kind, only the controllers that requested its informer in `start` keep waiting.
  */
 export async function runControllers<Base extends ControllerDependencies>(
-  controllers: readonly ControllerOf<Base & ControllerRun>[],
+  controllers: readonly ControllerOf<Base & ControllerRunContext>[],
   dependencies: Base,
   signal: AbortSignal,
 ): Promise<void> {
@@ -104,7 +104,7 @@ export async function runControllers<Base extends ControllerDependencies>(
   const informers = new SharedInformers(dependencies);
   // While a controller's `start` runs, this map collects the informers that the controller requests.
   let requestedInformers: Map<KindInfo, AnyInformer> | undefined;
-  const runContext: ControllerRun = {
+  const runContext: ControllerRunContext = {
     informer: <T extends KubeObject>(kind: KindInfo) => {
       const informer = informers.get<T>(kind);
       requestedInformers?.set(kind, informer);

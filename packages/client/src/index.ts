@@ -14,7 +14,7 @@ export { connectCluster } from './connect.js';
 export {
   type ControllerDependencies,
   type ControllerOf,
-  type ControllerRun,
+  type ControllerRunContext,
   runControllers,
 } from './controllers.js';
 export { findCustomKind } from './custom-kinds.js';

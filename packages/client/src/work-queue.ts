@@ -11,7 +11,7 @@ const linkedTracesMax = 16;
 const noTraces: readonly Traceparent[] = [];
 
 /** The traces of the events that added a key to the queue. */
-export interface Cause {
+export interface TriggeringTraces {
   readonly trace: Traceparent;
   readonly earlierTraces: readonly Traceparent[];
 }
@@ -29,7 +29,7 @@ export class WorkQueue {
   readonly #processing = new Set<string>();
   readonly #failureCounts = new Map<string, number>();
   readonly #delayedKeys = new Map<string, { readonly atMs: number; readonly timer: Timer }>();
-  readonly #causesByKey = new Map<string, Cause>();
+  readonly #causesByKey = new Map<string, TriggeringTraces>();
   #waiters: ((key: string | undefined) => void)[] = [];
   readonly #observer: QueueObserver | undefined;
   #isStopped = false;
@@ -90,7 +90,7 @@ export class WorkQueue {
    * Returns and forgets the traces of the events that added this key: the latest trace and the earlier
    * sampled traces. An unsampled trace never replaces a sampled trace.
    */
-  takeCause(key: string): Cause | undefined {
+  takeCause(key: string): TriggeringTraces | undefined {
     const cause = this.#causesByKey.get(key);
     if (cause !== undefined) this.#causesByKey.delete(key);
     return cause;
@@ -218,7 +218,7 @@ function startReconcileSpan(
   tracer: Tracer | undefined,
   name: string,
   key: string,
-  cause: Cause | undefined,
+  cause: TriggeringTraces | undefined,
 ): Span | undefined {
   const span = tracer?.start('reconcile', 'consumer', cause?.trace);
   if (span === undefined) return undefined;

@@ -3,7 +3,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { Client } from '../src/client.js';
-import { type ControllerOf, type ControllerRun, runControllers } from '../src/controllers.js';
+import { type ControllerOf, type ControllerRunContext, runControllers } from '../src/controllers.js';
 import { EventRecorder } from '../src/events.js';
 import { MemoryApi } from '../src/memory-api.js';
 import { simulatedHost } from './support.js';
@@ -18,7 +18,7 @@ t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 bl
   const errorCodeByPath: Record<string, number> = { '/api/v1/pods': 403, '/api/v1/services': 404 };
   api.injectError = (_method, path) => errorCodeByPath[path];
   const reconciledKeys: string[] = [];
-  const makeController = (kind: KindInfo): ControllerOf<ControllerRun> => ({
+  const makeController = (kind: KindInfo): ControllerOf<ControllerRunContext> => ({
     name: kind.resource,
     workers: 1,
     start: (context, queue) => {
@@ -54,7 +54,7 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   const client = new Client(api);
   const dependencies = { client, events: new EventRecorder({ client, component: 'test', ...host }), ...host };
   const observations: string[] = [];
-  const controller: ControllerOf<ControllerRun> = {
+  const controller: ControllerOf<ControllerRunContext> = {
     name: 'test',
     workers: 1,
     start: ({ informer, release }, queue) => {

@@ -1,5 +1,5 @@
 import { existsSync, openSync, readSync } from 'node:fs';
-import type { CpuTimes } from './stall-steps.js';
+import type { CpuTimesReader } from './stall-steps.js';
 
 /**
  * This procfs file reports the nanoseconds that the process has spent on a CPU and in the run queue:
@@ -20,7 +20,7 @@ const cgroupLayouts = [
  * Returns a function that reads how long this process has run, waited for a CPU, and been throttled. Without
  * Linux's scheduler statistics, the wait time is reported as 0.
  */
-export function createCpuTimesReader(): CpuTimes {
+export function createCpuTimesReader(): CpuTimesReader {
   if (!existsSync(schedstatPath))
     return () => {
       const { user, system } = process.cpuUsage();
@@ -38,7 +38,7 @@ export function createCpuTimesReader(): CpuTimes {
  * Returns a function that reads the CPU limit and throttled time from the root cgroup. A container sees its
  * own cgroup at the root of the hierarchy. The root cgroup of a host has no limit.
  */
-function createThrottlingReader(): () => Pick<ReturnType<CpuTimes>, 'cpuLimit' | 'throttledMs'> {
+function createThrottlingReader(): () => Pick<ReturnType<CpuTimesReader>, 'cpuLimit' | 'throttledMs'> {
   const layout = cgroupLayouts.find(({ stat, limit }) =>
     [stat, ...limit].every((name) => existsSync(`${cgroupRoot}/${name}`)),
   );

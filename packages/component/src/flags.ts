@@ -27,7 +27,7 @@ export interface FlagSpec {
    * Whether --peers-file can update the flag at run time, as for flags that list other components. The parsed
    * value is then wrapped in a `LiveValue`.
    */
-  readonly changes?: true;
+  readonly isReloadable?: true;
 }
 
 interface FlagValues {
@@ -46,7 +46,7 @@ interface FlagValues {
 }
 
 export type Flags<S extends Readonly<Record<string, FlagSpec>>> = {
-  readonly [N in keyof S]: S[N] extends { readonly changes: true }
+  readonly [N in keyof S]: S[N] extends { readonly isReloadable: true }
     ? LiveValue<FlagValues[S[N]['kind']]>
     : FlagValues[S[N]['kind']];
 };
@@ -70,12 +70,12 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   for (const [name, spec] of Object.entries(specs)) {
     const defaultText = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
     // The command line may be older than the file, so a flag that the file leaves out has its default.
-    const ignoresCommandLine = fileValues !== undefined && spec.changes === true && defaultText !== undefined;
+    const ignoresCommandLine = fileValues !== undefined && spec.isReloadable === true && defaultText !== undefined;
     const text =
       fileValues?.[name] ?? (ignoresCommandLine ? defaultText : (commandLineValues[name] ?? defaultText));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
     const value = parseValue(name, spec.kind, text);
-    values[name] = spec.changes === true ? new LiveValue(value) : value;
+    values[name] = spec.isReloadable === true ? new LiveValue(value) : value;
   }
   if (!hasAllFlags(specs, values)) throw new FlagError('a flag is missing');
   return values;

@@ -20,12 +20,12 @@ const growthFactorMin = 1.1;
  */
 const bufferGrowthBytesMax = 8 * 2 ** 20;
 /** Checks between two collections while memory grows: about a minute. */
-const checksWhileGrowing = 4;
+const checksPerGcWhileGrowing = 4;
 /**
  * Checks between two collections while memory does not grow. Garbage can appear without growth, for example
  * when etcd compacts its history.
  */
-const checksWhileStable = 16;
+const checksPerGcWhileStable = 16;
 /** Only heaps up to this size are shrunk: small heaps gain the most, and large ones take too long. */
 const shrinkableHeapBytesMax = 48 * 2 ** 20;
 
@@ -72,7 +72,7 @@ export function createIdleCollector(
   let retainedUsage = { bytes: 0, bufferBytes: 0 };
   /** Startup counts as busy. Its garbage is collected at the first idle check. */
   let lastCpuMs = Number.NEGATIVE_INFINITY;
-  let checksSinceCollection = checksWhileStable;
+  let checksSinceCollection = checksPerGcWhileStable;
   return async () => {
     const { bytes, bufferBytes, cpuMs } = readUsage();
     const isIdle = cpuMs - lastCpuMs < idleCpuMsMax;
@@ -81,7 +81,7 @@ export function createIdleCollector(
     const hasGrown =
       bytes >= Math.max(retainedUsage.bytes + growthBytesMin, retainedUsage.bytes * growthFactorMin);
     const isUrgent = hasGrown && bufferBytes - retainedUsage.bufferBytes >= bufferGrowthBytesMax;
-    const isDue = isUrgent || checksSinceCollection >= (hasGrown ? checksWhileGrowing : checksWhileStable);
+    const isDue = isUrgent || checksSinceCollection >= (hasGrown ? checksPerGcWhileGrowing : checksPerGcWhileStable);
     if (!isIdle || !isDue) return;
     checksSinceCollection = 0;
     await collect();

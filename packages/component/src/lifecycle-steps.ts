@@ -1,7 +1,7 @@
 import { failureCauseOf, type StepCause, type Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { RunningComponent } from './contract.js';
-import { type CpuTimes, watchProcessStalls } from './stall-steps.js';
+import { type CpuTimesReader, watchProcessStalls } from './stall-steps.js';
 
 /** A command or a fault that is older than this is not taken as the reason for a start or a stop. */
 const causeWindowMs = 10_000;
@@ -17,7 +17,7 @@ export async function withLifecycleSteps(
   world: Pick<World, 'timers' | 'clock'>,
   telemetry: Telemetry,
   start: () => Promise<RunningComponent>,
-  cpuTimes?: CpuTimes,
+  cpuTimes?: CpuTimesReader,
 ): Promise<RunningComponent> {
   const { timers } = world;
   const { tracer, journal, instance } = telemetry;

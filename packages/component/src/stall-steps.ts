@@ -13,7 +13,7 @@ const stallThresholdMs = 400;
 const shortageReportIntervalMs = 10_000;
 
 /** How long the main thread has run so far, and how long it has waited for a free CPU. */
-export type CpuTimes = () => {
+export type CpuTimesReader = () => {
   readonly ranMs: number;
   readonly waitedMs: number;
   /** The container's limit in CPUs, and how long any limit has throttled it so far. */
@@ -28,11 +28,11 @@ export type CpuTimes = () => {
 export function watchProcessStalls(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,
   { tracer, component, instance }: Telemetry,
-  cpuTimes: CpuTimes = () => ({ ranMs: 0, waitedMs: 0 }),
+  readCpuTimes: CpuTimesReader = () => ({ ranMs: 0, waitedMs: 0 }),
 ): { cancel(): void } {
   const subject = `component/${instance}` as const;
   const tickMs = tickMsByComponent[component] ?? tickDefaultMs;
-  const takeSample = () => ({ atMs: clock.monotonicMs(), ...cpuTimes() });
+  const takeSample = () => ({ atMs: clock.monotonicMs(), ...readCpuTimes() });
   let previousSample = takeSample();
   let shortageReportedAtMs = Number.NEGATIVE_INFINITY;
   let reportedLimit: number | undefined;

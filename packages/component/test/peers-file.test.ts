@@ -9,8 +9,8 @@ import { parseFlags, updateFlags } from '../src/flags.js';
 import { readPeersFile, watchPeersFile } from '../src/peers-file.adapter.js';
 
 const specs = {
-  apiserver: { kind: 'addresses', changes: true, description: '' },
-  'has-standby': { kind: 'boolean', changes: true, description: '' },
+  apiserver: { kind: 'addresses', isReloadable: true, description: '' },
+  'has-standby': { kind: 'boolean', isReloadable: true, description: '' },
   first: { kind: 'string', description: '', default: '' },
 } as const;
 const knownFlags = Object.keys(specs);

@@ -36,7 +36,7 @@ export class SeenGaps {
   readonly #keys = new Set<string>();
 
   /** Returns the gaps that no earlier call has returned, oldest first. */
-  add(gaps: readonly Gap[]): Gap[] {
+  takeUnseen(gaps: readonly Gap[]): Gap[] {
     const keyOf = ({ source, timeMs, count }: Gap) => `${timeMs} ${count} ${source}`;
     const newGaps = gaps.filter((gap) => !this.#keys.has(keyOf(gap)));
     for (const gap of newGaps) this.#keys.add(keyOf(gap));

@@ -3,4 +3,4 @@
 export { adminName, type ClusterIdentities, componentCertificates } from './identities.js';
 export { kubeconfig } from './kubeconfig.js';
 export { expiryOf, loadTls } from './load.js';
-export type { CertificateRequest } from './store.js';
+export type { CertificateSpec } from './store.js';

@@ -1,5 +1,5 @@
 import { groups, instancesOf, type Topology } from '@kubelab/topology';
-import type { CertificateRequest } from './store.js';
+import type { CertificateSpec } from './store.js';
 
 export { groups };
 
@@ -24,7 +24,7 @@ const apiserverHostnames = [
 ];
 
 /** The certificates of a cluster, one for each instance, with its identity and host names. */
-export function componentCertificates(cluster: ClusterIdentities): CertificateRequest[] {
+export function componentCertificates(cluster: ClusterIdentities): CertificateSpec[] {
   const makeRequest = (
     name: string,
     commonName: string,

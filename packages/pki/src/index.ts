@@ -14,4 +14,4 @@ export {
   readRequest,
   signRequest,
 } from './sign-request.js';
-export { type CertificateRequest, ensurePki, reissueCertificate } from './store.js';
+export { type CertificateSpec, ensurePki, reissueCertificate } from './store.js';

@@ -17,7 +17,7 @@ const certificateDays = 365;
 const renewBeforeMs = 30 * dayMs;
 
 /** A certificate that a component needs. It is stored in `NAME.crt` and `NAME.key`. */
-export interface CertificateRequest extends CertificateSubject {
+export interface CertificateSpec extends CertificateSubject {
   readonly name: string;
 }
 
@@ -32,7 +32,7 @@ const clusterAuthority: AuthorityFile = { baseName: 'ca', commonName: 'kubelab-c
  * must therefore be separate from the CA that signs user certificates.
  */
 const frontProxyAuthority: AuthorityFile = { baseName: 'front-proxy-ca', commonName: 'front-proxy-ca' };
-const frontProxyClient: CertificateRequest = {
+const frontProxyClient: CertificateSpec = {
   name: 'front-proxy-client',
   commonName: 'front-proxy-client',
   organizations: [],
@@ -48,7 +48,7 @@ const frontProxyClient: CertificateRequest = {
 export async function ensurePki(
   world: Pick<World, 'disk' | 'clock' | 'random'>,
   directory: string,
-  requests: readonly CertificateRequest[],
+  requests: readonly CertificateSpec[],
 ): Promise<void> {
   await world.disk.makeDirectory(directory);
   await ensureServiceAccountKeys(world, directory);
@@ -67,7 +67,7 @@ export async function ensurePki(
 export async function reissueCertificate(
   world: PkiWorld,
   directory: string,
-  request: CertificateRequest,
+  request: CertificateSpec,
   { expired = false }: { readonly expired?: boolean } = {},
 ): Promise<void> {
   const authority = await ensureAuthority(world, directory, clusterAuthority);
@@ -110,7 +110,7 @@ async function ensureCertificate(
   world: PkiWorld,
   directory: string,
   authority: CertificateKeyPair,
-  request: CertificateRequest,
+  request: CertificateSpec,
 ): Promise<void> {
   const [certPem, keyPem] = await readPair(world, directory, request.name);
   const validUntilMs = world.clock.nowMs() + renewBeforeMs;

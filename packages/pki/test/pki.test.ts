@@ -3,7 +3,7 @@ import { createSimulation, type World } from '@kubelab/world';
 import t from 'tap';
 import { createAuthority, isCertificateUsable, issueCertificate } from '../src/authority.js';
 import {
-  type CertificateRequest,
+  type CertificateSpec,
   componentCertificates,
   ensurePki,
   kubeconfig,
@@ -13,7 +13,7 @@ import {
 
 const dayMs = 86_400_000;
 const directory = '/pki';
-const request: CertificateRequest = {
+const request: CertificateSpec = {
   name: 'node-1',
   commonName: 'system:node:node-1',
   organizations: ['system:nodes'],
@@ -68,7 +68,7 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
 
 t.test('a certificate is reissued if its subject or hosts change, or if it is about to expire', async (t) => {
   await withSimulatedWorld(async (world, skewClock) => {
-    const ensureCertificate = async (overrides: Partial<CertificateRequest> = {}) => {
+    const ensureCertificate = async (overrides: Partial<CertificateSpec> = {}) => {
       await ensurePki(world, directory, [{ ...request, ...overrides }]);
       return readPkiFile(world, 'node-1.crt');
     };

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import type { DiskFile } from '@kubelab/world';
 import { recordProcessedBytes } from './buffer-gc.js';
 
-const batchBytes = 1024 * 1024;
+const batchSizeBytes = 1024 * 1024;
 /**
  * The file is synced after this many bytes. A single fsync at the end would be slow, and would delay etcd's
  * fsyncs on the same disk.
@@ -17,7 +17,7 @@ export const createHashFor = (digest: string): Hash =>
  * Writes an image blob to a file, and computes the blob's digest and CRC-32 while the writes are in progress.
  */
 export class BlobWriter {
-  bytes = 0;
+  writtenBytes = 0;
   checksum = 0;
   readonly #file: DiskFile;
   readonly #algorithm: string;
@@ -42,9 +42,9 @@ export class BlobWriter {
     if ((await this.#file.size()) > bytes) await this.#file.truncate(bytes);
     this.#hash = createHash(this.#algorithm);
     this.checksum = 0;
-    this.bytes = 0;
-    while (this.bytes < bytes) {
-      const piece = await this.#file.read(this.bytes, batchBytes);
+    this.writtenBytes = 0;
+    while (this.writtenBytes < bytes) {
+      const piece = await this.#file.read(this.writtenBytes, batchSizeBytes);
       if (piece.length === 0) break;
       this.#addToDigest(piece);
     }
@@ -53,14 +53,14 @@ export class BlobWriter {
   /** Appends the chunks. If the iteration throws, the chunks received so far are still written. */
   async append(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     const batch: Uint8Array[] = [];
-    let batchedBytes = 0;
+    let pendingBytes = 0;
     try {
       for await (const chunk of chunks) {
         // zlib resets the checksum if it gets an empty buffer.
         if (chunk.length > 0) batch.push(chunk);
-        batchedBytes += chunk.length;
-        if (batchedBytes < batchBytes) continue;
-        batchedBytes = 0;
+        pendingBytes += chunk.length;
+        if (pendingBytes < batchSizeBytes) continue;
+        pendingBytes = 0;
         await this.#write(batch.splice(0));
       }
     } finally {
@@ -79,11 +79,11 @@ export class BlobWriter {
   }
 
   async #write(batch: readonly Uint8Array[]): Promise<void> {
-    const pendingWrite = this.#file.write(this.bytes, batch);
+    const pendingWrite = this.#file.write(this.writtenBytes, batch);
     for (const chunk of batch) this.#addToDigest(chunk);
     await pendingWrite;
-    if (this.bytes - this.#flushedBytes < flushEveryBytes) return;
-    this.#flushedBytes = this.bytes;
+    if (this.writtenBytes - this.#flushedBytes < flushEveryBytes) return;
+    this.#flushedBytes = this.writtenBytes;
     await this.#pendingFlush;
     this.#pendingFlush = this.flush();
     this.#pendingFlush.catch(() => undefined); // The next flush reports the error.
@@ -92,7 +92,7 @@ export class BlobWriter {
   #addToDigest(chunk: Uint8Array): void {
     this.#hash.update(chunk);
     this.checksum = crc32(chunk, this.checksum);
-    this.bytes += chunk.length;
+    this.writtenBytes += chunk.length;
     recordProcessedBytes(chunk.length);
   }
 }

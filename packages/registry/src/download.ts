@@ -22,14 +22,14 @@ export interface Download {
  */
 export async function download({ timers }: World, writer: BlobWriter, source: Download): Promise<void> {
   const { descriptor, signal } = source;
-  for (let attempt = 1; writer.bytes < descriptor.size; attempt += 1) {
-    const bytesBefore = writer.bytes;
+  for (let attempt = 1; writer.writtenBytes < descriptor.size; attempt += 1) {
+    const bytesBefore = writer.writtenBytes;
     try {
       await appendResponse(writer, source);
     } catch (error) {
       if (signal?.aborted === true) throw signal.reason;
       // A connection that made progress resets the count of attempts.
-      if (writer.bytes > bytesBefore) attempt = 0;
+      if (writer.writtenBytes > bytesBefore) attempt = 0;
       if (error instanceof DiskError || !isBrokenConnection(error) || attempt >= attemptsMax) throw error;
       await timers.sleep(retryDelayMs, signal);
     }
@@ -43,7 +43,7 @@ export async function download({ timers }: World, writer: BlobWriter, source: Do
 
 async function appendResponse(writer: BlobWriter, { descriptor, open, signal }: Download): Promise<void> {
   const { digest, size } = descriptor;
-  const { start, chunks, close } = await open(writer.bytes);
+  const { start, chunks, close } = await open(writer.writtenBytes);
   async function* sizeCheckedChunks(): AsyncGenerator<Uint8Array> {
     let receivedBytes = start;
     for await (const chunk of chunks) {
@@ -55,10 +55,10 @@ async function appendResponse(writer: BlobWriter, { descriptor, open, signal }: 
     }
   }
   try {
-    if (start > writer.bytes) throw new RegistryError('invalid', 'the registry omitted part of the blob');
-    if (start < writer.bytes) await writer.resumeAt(start);
+    if (start > writer.writtenBytes) throw new RegistryError('invalid', 'the registry omitted part of the blob');
+    if (start < writer.writtenBytes) await writer.resumeAt(start);
     await writer.append(sizeCheckedChunks());
-    if (writer.bytes < size)
+    if (writer.writtenBytes < size)
       throw Object.assign(new Error('the response ended early'), { code: 'ECONNRESET' });
   } finally {
     close();

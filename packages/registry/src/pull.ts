@@ -234,7 +234,7 @@ async function fetchBlobs(
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
   const [firstError = undefined] = errors.filter((error) => error !== abortOnFailure.signal.reason);
   if (errors.length === 0) return;
-  for (const arrival of downloads.values()) arrival.reject(firstError ?? errors[0]);
+  for (const download of downloads.values()) download.reject(firstError ?? errors[0]);
   throw firstError ?? errors[0];
 }
 

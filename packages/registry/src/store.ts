@@ -231,7 +231,7 @@ export class ImageStore {
     } finally {
       await writer.close();
     }
-    const { digest, bytes: size, checksum: crc32 } = writer;
+    const { digest, writtenBytes: size, checksum: crc32 } = writer;
     if (size >= checksumBytesMin) {
       await this.#makeFolder('checksums');
       await this.#writeUnflushed(this.#checksumPath(digest), { crc32 });

@@ -178,7 +178,7 @@ export interface Tracer {
    * Starts a span for a context `traceparent` that was already propagated. Without `parent` it is a root
    * span.
    */
-  adopt(
+  startWithContext(
     name: string,
     kind: SpanKind,
     traceparent: Traceparent,

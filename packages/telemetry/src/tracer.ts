@@ -71,10 +71,10 @@ class RingTracer implements Tracer {
 
   start(name: string, kind: SpanKind, parent: Traceparent | undefined): Span | undefined {
     if (!isSampled(parent)) return undefined;
-    return this.adopt(name, kind, childTraceparent(parent, this.#options.world.random), parent);
+    return this.startWithContext(name, kind, childTraceparent(parent, this.#options.world.random), parent);
   }
 
-  adopt(
+  startWithContext(
     name: string,
     kind: SpanKind,
     traceparent: Traceparent,

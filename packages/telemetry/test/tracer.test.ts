@@ -56,7 +56,7 @@ t.test('spans that are not sampled are neither created nor stored', async (t) =>
   const parent = newTraceparent(world.random);
   t.equal(tracer.start('one', 'internal', parent), undefined);
   t.equal(tracer.start('one', 'internal', undefined), undefined);
-  t.equal(tracer.adopt('one', 'server', parent, undefined), undefined);
+  t.equal(tracer.startWithContext('one', 'server', parent, undefined), undefined);
   tracer.record('one', parent, 0, {});
   t.strictSame(tracer.spans(), []);
 });
@@ -64,7 +64,7 @@ t.test('spans that are not sampled are neither created nor stored', async (t) =>
 t.test('spans keep their parent, times, attributes, links and errors', async (t) => {
   const tracer = createTestTracer();
   const rootContext = rootTraceparent(world.random, 1);
-  const span = tracer.adopt('request', 'server', rootContext, undefined);
+  const span = tracer.startWithContext('request', 'server', rootContext, undefined);
   const child = tracer.start('work', 'internal', span?.traceparent);
   child?.set('url.path', 'x'.repeat(1_000));
   child?.rename('work done');
@@ -98,7 +98,7 @@ t.test('the tracer keeps only the latest spans; a listener that throws is remove
     throw new Error('mine');
   });
   for (const name of ['a', 'b', 'c', 'd', 'e'])
-    tracer.adopt(name, 'internal', rootTraceparent(world.random, 1), undefined)?.end();
+    tracer.startWithContext(name, 'internal', rootTraceparent(world.random, 1), undefined)?.end();
   t.strictSame(
     tracer.spans().map(({ name }) => name),
     ['c', 'd', 'e'],
@@ -123,7 +123,7 @@ t.test('setting the wall clock changes only later spans', async (t) => {
 t.test('buildTraceTree nests spans under their parents, and lists orphans separately', async (t) => {
   const tracer = createTestTracer();
   const rootContext = rootTraceparent(world.random, 1);
-  const rootSpan = tracer.adopt('root', 'server', rootContext, undefined);
+  const rootSpan = tracer.startWithContext('root', 'server', rootContext, undefined);
   const child = tracer.start('child', 'internal', rootContext);
   tracer.start('grandchild', 'internal', child?.traceparent)?.end();
   child?.end();
@@ -172,7 +172,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   if (settings === undefined) throw new Error('the export is off');
   const exporter = exportSpans({ ...settings, tracer, log, metrics });
   const rootContext = rootTraceparent(world.random, 1);
-  const span = tracer.adopt('GET pods', 'server', rootContext, undefined);
+  const span = tracer.startWithContext('GET pods', 'server', rootContext, undefined);
   span?.set('http.response.status_code', 500);
   span?.set('took', 1.5);
   span?.link(rootContext);
@@ -199,14 +199,14 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
 
   statusCode = 503;
   const failingExporter = exportSpans({ ...settings, tracer, log, metrics });
-  tracer.adopt('GET', 'server', rootContext, undefined)?.end();
+  tracer.startWithContext('GET', 'server', rootContext, undefined)?.end();
   await failingExporter.stop();
   t.equal(failingExporter.dropped, 1);
   t.match(metrics.text(), /^otel_sdk_exporter_span_exported_total\{error_type=""\} 1$/m);
   t.match(metrics.text(), /^otel_sdk_exporter_span_exported_total\{error_type="not_taken"\} 1$/m);
 
   const retryingExporter = exportSpans({ ...settings, tracer, log, metrics });
-  tracer.adopt('retried', 'server', rootContext, undefined)?.end();
+  tracer.startWithContext('retried', 'server', rootContext, undefined)?.end();
   await new Promise((resolve) =>
     server.once('request', (_request, response) => response.on('finish', resolve)),
   );

@@ -138,7 +138,7 @@ export interface Port {
   /** Default: 1. */
   readonly step?: number;
   /** The port number inside a container. */
-  readonly container: number;
+  readonly containerPort: number;
   /** docker compose publishes the port at KUBELAB_ADDRESS, which other machines may be able to reach. */
   readonly isExposed?: true;
   /** The environment variable that overrides this port's published number in docker compose. */
@@ -278,7 +278,7 @@ export interface Container {
    * With a number, instance N gets its own address, whose last byte is that number + N. With `machine`, the
    * instance shares the network of a node. That is its own node with `perNode`, and otherwise node N + 1.
    */
-  readonly address: number | 'machine';
+  readonly ipLastByte: number | 'machine';
   /**
    * In Swarm, the machine of instance 0. Further instances run on the following machines. Applies only to
    * instances with their own address. Default: 1.

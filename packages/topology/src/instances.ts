@@ -22,7 +22,7 @@ export function instanceNumbersOf(topology: Topology, description: ComponentDesc
   const nodeNumbers = topology.numbers?.kubelet ?? sequence(topology.nodes, 1);
   if (description.perNode) return nodeNumbers;
   const count = description.instanceCount(topology);
-  const sharesNodeNetwork = topology.containers === true && description.container.address === 'machine';
+  const sharesNodeNetwork = topology.containers === true && description.container.ipLastByte === 'machine';
   // Instance N shares the network of node N + 1, so its number follows from the node's number.
   return sharesNodeNetwork ? nodeNumbers.slice(0, count).map((node) => node - 1) : sequence(count, 0);
 }
@@ -64,7 +64,7 @@ export function instanceNamesOnNode(node: number): string[] {
  * has a separate network.
  */
 export function machineOf({ index, description }: Instance): number | undefined {
-  if (description.container.address !== 'machine') return undefined;
+  if (description.container.ipLastByte !== 'machine') return undefined;
   return description.perNode ? index : index + 1;
 }
 

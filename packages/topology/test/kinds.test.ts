@@ -36,7 +36,7 @@ t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
 t.test('container addresses are unique, and containers that share a node use different ports', async (t) => {
   // The value `machine` means that the container shares a node's network, and has no address of its own.
   const addresses = instances.flatMap(({ index, description: { container } }) =>
-    container.address === 'machine' ? [] : [container.address + index],
+    container.ipLastByte === 'machine' ? [] : [container.ipLastByte + index],
   );
   t.strictSame(findDuplicates(addresses), []);
   t.ok(
@@ -45,7 +45,7 @@ t.test('container addresses are unique, and containers that share a node use dif
   );
   const ports = instances
     .filter((instance) => machineOf(instance) === 1)
-    .flatMap(({ description }) => Object.values(description.ports).map(({ container }) => container));
+    .flatMap(({ description }) => Object.values(description.ports).map(({ containerPort }) => containerPort));
   t.strictSame(findDuplicates(ports), []);
 });
 

@@ -3,7 +3,7 @@ import { type DialOptions, type Message, type WireContext, WireError } from './c
 import { type Frame, ProtocolError } from './frame.js';
 import { limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
-import { createStreamPort, type StreamEnd } from './stream.js';
+import { createStreamTransport, type StreamEnd } from './stream.js';
 
 interface PendingCall {
   readonly method: string;
@@ -121,7 +121,7 @@ export class ClientSession {
         this.#session.send({ type: 'streamOpen', ...frameFields }, label);
         const labelMessage = (sentMessage: Message, trace: string | undefined) =>
           labelOf(this.#describe, method, sentMessage, trace);
-        pending.end.attach(createStreamPort(this.#session, id, labelMessage));
+        pending.end.attach(createStreamTransport(this.#session, id, labelMessage));
       } else {
         this.#requests.set(id, pending);
         this.#session.send({ type: 'request', ...frameFields }, label);

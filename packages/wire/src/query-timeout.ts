@@ -30,7 +30,7 @@ export class LoadAdjustedTimer {
   readonly #observedTime: ObservedTime;
   readonly #startedAtMs: number;
   #observedMs = 0;
-  #countedMs = 0;
+  #loadAdjustedMs = 0;
 
   constructor(world: QueryWorld) {
     this.#world = world;
@@ -43,14 +43,14 @@ export class LoadAdjustedTimer {
     await this.#world.timers.sleep(tickMs);
     const slowdown = await currentSlowdown(this.#world);
     const observedMs = this.#observedTime.sample();
-    this.#countedMs += (observedMs - this.#observedMs) / slowdown;
+    this.#loadAdjustedMs += (observedMs - this.#observedMs) / slowdown;
     this.#observedMs = observedMs;
-    return this.#countedMs;
+    return this.#loadAdjustedMs;
   }
 
   timeoutResult(): TimeoutResult {
     const waitedMs = this.#world.clock.monotonicMs() - this.#startedAtMs;
-    return { waitedMs, isOverloaded: waitedMs >= overloadSlowdown * this.#countedMs };
+    return { waitedMs, isOverloaded: waitedMs >= overloadSlowdown * this.#loadAdjustedMs };
   }
 }
 
@@ -66,8 +66,8 @@ export async function withQueryTimeout<T>(
   const controller = new AbortController();
   const timer = new LoadAdjustedTimer(world);
   const waitForTimeout = async () => {
-    for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; )
-      countedMs = await timer.tick();
+    for (let loadAdjustedMs = 0; loadAdjustedMs < timeoutMs && !controller.signal.aborted; )
+      loadAdjustedMs = await timer.tick();
     return timer.timeoutResult();
   };
   try {

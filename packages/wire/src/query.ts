@@ -105,16 +105,16 @@ async function waitForFailureReason(
 ): Promise<MissingComponent['reason']> {
   const timer = new LoadAdjustedTimer(world);
   let downCheck: Promise<boolean> | undefined;
-  for (let countedMs = await timer.tick(); !signal.aborted; countedMs = await timer.tick()) {
+  for (let loadAdjustedMs = await timer.tick(); !signal.aborted; loadAdjustedMs = await timer.tick()) {
     if (!client.connected) {
       if (client.dialError === 'tls')
         throw new WireError('unauthenticated', 'a certificate was not accepted');
       if (client.dialError !== undefined && client.dialError !== 'timeout') return 'down';
-      if (countedMs >= downCheckAfterMs) downCheck ??= isDown?.(name);
+      if (loadAdjustedMs >= downCheckAfterMs) downCheck ??= isDown?.(name);
       // The race yields the result of `downCheck` if it has already settled, and otherwise false.
       if (await Promise.race([downCheck, false])) return 'down';
     }
-    if (countedMs < (client.connected ? connectedTimeoutMs : timeoutMs)) continue;
+    if (loadAdjustedMs < (client.connected ? connectedTimeoutMs : timeoutMs)) continue;
     // `waitedMs` is the real elapsed time, without the adjustment for load.
     const { isOverloaded, waitedMs } = timer.timeoutResult();
     if (!isOverloaded || waitedMs >= busyTimeoutMs) break;

@@ -14,7 +14,7 @@ import {
 import { type Frame, ProtocolError } from './frame.js';
 import { closeCodes, limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
-import { createStreamPort, StreamEnd } from './stream.js';
+import { createStreamTransport, StreamEnd } from './stream.js';
 
 /** All methods of a listener with their services. */
 export interface MethodTable {
@@ -224,7 +224,7 @@ export class ServerSession {
       this.#streams.delete(id);
       call.abort(new WireError('canceled', 'the stream is over'));
     };
-    const port = createStreamPort(this.#session, id, (sentMessage, sentTrace) =>
+    const port = createStreamTransport(this.#session, id, (sentMessage, sentTrace) =>
       labelOf(describe, method, sentMessage, sentTrace),
     );
     const end = new StreamEnd(onFinished, port);

@@ -210,7 +210,7 @@ export class StreamEnd implements WireStream {
 }
 
 /** Connects a stream to its session. */
-export function createStreamPort(
+export function createStreamTransport(
   session: Session,
   id: number,
   labelMessage: (message: Message, trace: string | undefined) => FrameLabel,

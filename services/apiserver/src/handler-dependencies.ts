@@ -6,7 +6,7 @@ import type { Auditor } from './audit/auditor.js';
 import type { Authorizer } from './auth/authorize.js';
 import type { Tokens } from './auth/tokens/index.js';
 import type { CustomResources } from './crd/custom-resources.js';
-import type { AboutPages } from './endpoints/monitoring/about.js';
+import type { InfoEndpoints } from './endpoints/monitoring/about.js';
 import type { HealthChecks } from './endpoints/monitoring/health.js';
 import type { ApiMetrics } from './endpoints/monitoring/metrics.js';
 import type { MetricsApi } from './endpoints/monitoring/metrics-api.js';
@@ -33,10 +33,10 @@ export interface HandlerDependencies {
   /** The registry behind /metrics. */
   readonly metrics: Metrics;
   /** Prometheus metrics of the requests. */
-  readonly apiMetrics: ApiMetrics;
+  readonly requestMetrics: ApiMetrics;
   /** Serves metrics.k8s.io, for `kubectl top` and the autoscaler. */
   readonly metricsApi: MetricsApi;
   readonly log: Logger;
   /** Serves /version, /statusz and /flagz. */
-  readonly aboutPages: AboutPages;
+  readonly infoEndpoints: InfoEndpoints;
 }

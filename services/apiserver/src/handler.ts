@@ -183,7 +183,7 @@ async function route(
       checkPartialForm(form, kind, 'list');
       return listObjects({ storage, kind, namespace, call, form, warn, stale: faultyRequest });
     case 'watch': {
-      const sentEvents = dependencies.apiMetrics.watchEvents(kind);
+      const sentEvents = dependencies.requestMetrics.watchEvents(kind);
       const { tracer } = dependencies.context.telemetry;
       const openGate: WatchDependencies['openGate'] = (outlet) =>
         dependencies.faults.interceptWatch(call, info, faultyRequest?.request, outlet);

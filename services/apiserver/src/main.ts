@@ -26,7 +26,7 @@ void runComponent({
     },
     'etcd-servers': {
       kind: 'list',
-      changes: true,
+      isReloadable: true,
       description: 'etcd members: HOST:PORT,..., or https://HOST:PORT,... for real etcd',
     },
     'etcd-cafile': {

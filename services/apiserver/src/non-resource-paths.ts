@@ -62,10 +62,10 @@ export async function serveNonResource(
   const keysReply = tokenKeysReply(dependencies, path);
   if (keysReply !== undefined) return keysReply;
   // These handlers serve /version, /statusz and /flagz.
-  const handler = dependencies.aboutPages.get(path.replace(/\/$/, ''));
+  const handler = dependencies.infoEndpoints.get(path.replace(/\/$/, ''));
   if (handler !== undefined) return handler(call);
   if (path === '/metrics') {
-    await dependencies.apiMetrics.measureStore(dependencies.apiObjects.storage.store);
+    await dependencies.requestMetrics.measureStore(dependencies.apiObjects.storage.store);
     return textReply(200, dependencies.metrics.text(), {
       'content-type': 'text/plain; version=0.0.4; charset=utf-8',
     });
@@ -75,7 +75,7 @@ export async function serveNonResource(
 }
 
 /** The paths that `kubectl get --raw /` shows. */
-function rootPaths({ health: { liveness, readiness }, aboutPages, context }: HandlerDependencies): string[] {
+function rootPaths({ health: { liveness, readiness }, infoEndpoints, context }: HandlerDependencies): string[] {
   const groupPaths = groupVersions(context.world).flatMap(({ group, version }) =>
     group === '' ? ['/api', `/api/${version}`] : ['/apis', `/apis/${group}`, `/apis/${group}/${version}`],
   );
@@ -92,7 +92,7 @@ function rootPaths({ health: { liveness, readiness }, aboutPages, context }: Han
     '/openapi/v3',
     '/openid/v1/jwks',
     '/readyz',
-    ...aboutPages.keys(),
+    ...infoEndpoints.keys(),
   ];
   return [...new Set([...groupPaths, ...checkPaths, ...otherPaths])].sort();
 }

@@ -72,12 +72,12 @@ export function createRequestState({ context, auditor }: HandlerDependencies, ca
 }
 
 /** Records the kind of a request, and reports the use of a deprecated one. */
-export function recordKind({ apiMetrics }: HandlerDependencies, state: RequestState, kind: KindInfo): void {
+export function recordKind({ requestMetrics }: HandlerDependencies, state: RequestState, kind: KindInfo): void {
   state.kind = kind;
   if (kind.deprecation === undefined) return;
   state.warnings.push(kind.deprecation);
   state.audit?.annotate('k8s.io/deprecated', 'true');
-  apiMetrics.recordDeprecated(state);
+  requestMetrics.recordDeprecated(state);
 }
 
 /** Limit for reviews, which all authenticated users may send: parsing a megabyte of YAML takes a second. */
@@ -130,7 +130,7 @@ export function withTimeout(
  * request's seats until it has been read. Other streams and upgraded connections count as open streams.
  */
 export function trackStreams(
-  { context, flowControl, apiMetrics }: HandlerDependencies,
+  { context, flowControl, requestMetrics }: HandlerDependencies,
   state: RequestState,
   response: ApiReply,
   timeoutMs: number,
@@ -142,11 +142,11 @@ export function trackStreams(
     state.releaseSeats = noopRelease;
     return {
       ...response,
-      body: holdSeatsUntilRead(context.world, apiMetrics.measureStreamedList(state, body), holdOptions),
+      body: holdSeatsUntilRead(context.world, requestMetrics.measureStreamedList(state, body), holdOptions),
     };
   }
   if (body instanceof Uint8Array && upgrade === undefined) return response;
-  const trackStream = () => apiMetrics.trackLongRunning(state, flowControl.trackStream());
+  const trackStream = () => requestMetrics.trackLongRunning(state, flowControl.trackStream());
   return {
     ...response,
     ...(body instanceof Uint8Array ? {} : { body: holdWhileReading(body, trackStream) }),
@@ -189,7 +189,7 @@ export function finishRequest(
   const { warnings, startedAtMs, isLongRunning, audit, faultyRequest } = state;
   const { world } = dependencies.context;
   endRequestSpan(state, call, response);
-  dependencies.apiMetrics.recordRequest(state, response, (world.clock.monotonicMs() - startedAtMs) / 1000);
+  dependencies.requestMetrics.recordRequest(state, response, (world.clock.monotonicMs() - startedAtMs) / 1000);
   const headers: Record<string, string> = {
     'audit-id': auditIdOf(call),
     'cache-control': 'no-cache, private',

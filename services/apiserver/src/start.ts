@@ -17,7 +17,7 @@ import { AvailabilityMeter } from './availability/meter.js';
 import { slowRequestRecorder } from './availability/slow-requests.js';
 import { CustomResources } from './crd/custom-resources.js';
 import { type ClusterDialer, createClusterDialer, openTarget } from './endpoints/cluster-dialer.js';
-import { createAboutPages } from './endpoints/monitoring/about.js';
+import { createInfoEndpoints } from './endpoints/monitoring/about.js';
 import { AccessMetrics } from './endpoints/monitoring/access-metrics.js';
 import { createHealthChecks } from './endpoints/monitoring/health.js';
 import { ApiMetrics, meteredStore, registerScrapeTimeMetrics } from './endpoints/monitoring/metrics.js';
@@ -195,7 +195,7 @@ function createObjectLayer(
     apiObjects,
     unroutedRanges,
   });
-  return { apiObjects, custom, checks: controllers, dial, webhooks };
+  return { apiObjects, custom, controllers: controllers, dial, webhooks };
 }
 
 /** `boundAddress` returns the address of HTTPS. It is advertised if the configured port is 0. */
@@ -246,11 +246,11 @@ export async function serveApiserver(
   const accessMetrics = new AccessMetrics(world, metrics);
   const authorizer = new Authorizer(
     storage,
-    (by) => accessMetrics.countAllowed(by),
+    (mode) => accessMetrics.countAllowed(mode),
     config.authorizationModes,
   );
   const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
-  const { checks: controllers, ...objectLayer } = createObjectLayer(world, config, {
+  const { controllers: controllers, ...objectLayer } = createObjectLayer(world, config, {
     storage,
     authorizer,
     services,
@@ -283,11 +283,11 @@ export async function serveApiserver(
     metrics,
     tokens,
     faults,
-    apiMetrics: new ApiMetrics(metrics),
+    requestMetrics: new ApiMetrics(metrics),
     metricsApi: new MetricsApi(context, tls),
     externalHost: `${config.advertise.host}:${config.advertise.port}`,
     log: telemetry.log,
-    aboutPages: createAboutPages(world, config.flags),
+    infoEndpoints: createInfoEndpoints(world, config.flags),
     health: createHealthChecks({
       etcd: storeResponds,
       'poststarthook/bootstrap': () => bootstrap.isReady,
@@ -295,8 +295,8 @@ export async function serveApiserver(
     }),
   });
   const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
-  const changes = new WriteTraceSampler(world.clock, tracedChangesMax);
-  const transportOptions = { world, auditor, tracer: telemetry.tracer, changes };
+  const writeSampler = new WriteTraceSampler(world.clock, tracedChangesMax);
+  const transportOptions = { world, auditor, tracer: telemetry.tracer, writeSampler };
   const authenticateAndCount = (credentials: Credentials) =>
     accessMetrics.countAuthentication(authenticate(tokens, credentials));
   const httpsServer = await (config.serveSecure ?? serveHttps)({
@@ -309,12 +309,12 @@ export async function serveApiserver(
     log: telemetry.log,
     handler,
   });
-  const apiService = createWireService(
+  const wireApiService = createWireService(
     transportOptions,
     delayUntilRolesExist(bootstrap, handler),
     authenticateAndCount,
   );
-  const wireServices = [apiService, config.debug, faults.service()];
+  const wireServices = [wireApiService, config.debug, faults.service()];
   const wireServer = await serveWire(context, { address: config.listen, tls, services: wireServices });
   storage.start();
   void storage.loadRemainingKinds();

@@ -83,7 +83,7 @@ export function createStrategyLookup(dependencies: {
       prepareCreate: (object) => dependencies.services.prepareCreate(object),
       prepareUpdate: (object, old, subresource) =>
         dependencies.services.prepareUpdate(object, old, subresource),
-      companions: (before, after, scope) => dependencies.services.companions(before, after, scope),
+      txnAdditions: (before, after, scope) => dependencies.services.txnAdditions(before, after, scope),
     },
   };
   return (kind) => strategyByKind[`${kind.group}/${kind.kind}`] ?? defaultStrategy;

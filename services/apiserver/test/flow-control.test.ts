@@ -109,7 +109,7 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
 
 t.test('a list needs more seats the more objects it returns', async (t) => {
   const seats = (path: string, query: Readonly<Record<string, string[]>>, objectCount: number) =>
-    estimateSeats(parseRequestInfo('GET', path, query), query, { levelSeats: 100, count: () => objectCount });
+    estimateSeats(parseRequestInfo('GET', path, query), query, { levelSeats: 100, countObjects: () => objectCount });
   t.equal(seats('/api/v1/pods', {}, 50), 1);
   t.equal(seats('/api/v1/pods', {}, 450), 5);
   t.equal(seats('/api/v1/pods', {}, 100_000), 15);

@@ -32,7 +32,7 @@ export interface LiveDependencies {
   readonly labsDirectory: string;
   /** Sends one GET request, and resolves with the error message, or with undefined on success. */
   readonly httpFailure: typeof probeHttp;
-  readonly certify: ScenarioDependencies['issueCertificate'];
+  readonly issueCertificate: ScenarioDependencies['issueCertificate'];
   /** The request rate of the verdict's test workload. */
   readonly operationsPerSecond: number | undefined;
   readonly dataDirectory: string;
@@ -108,7 +108,7 @@ function reportFaults({ engine, context }: LiveDependencies, verdict: LiveVerdic
  * close them.
  */
 function openScenarioDependencies(
-  { context, tls, client, engine, calls, httpFailure, certify: issueCertificate }: LiveDependencies,
+  { context, tls, client, engine, calls, httpFailure, issueCertificate: issueCertificate }: LiveDependencies,
   verdict: LiveVerdict,
 ): { readonly dependencies: ScenarioDependencies; close(): Promise<void> } {
   const { world } = context;

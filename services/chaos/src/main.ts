@@ -7,8 +7,8 @@ void runComponent({
   example:
     '--components etcd-raft-0=127.0.0.1:6464 --apiserver 127.0.0.1:6454 --supervisor 127.0.0.1:6495 --data-dir data',
   flags: {
-    components: { kind: 'members', changes: true, description: 'all other components: NAME=HOST:PORT,...' },
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    components: { kind: 'members', isReloadable: true, description: 'all other components: NAME=HOST:PORT,...' },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     supervisor: {
       kind: 'addresses',
       description:

@@ -40,7 +40,7 @@ export interface ChaosConfig extends ComponentConfig {
    */
   readonly httpFailure?: typeof probeHttp;
   /** Issues certificates for the webhooks of scenarios. Simulations pass a replacement. */
-  readonly certify?: ScenarioDependencies['issueCertificate'];
+  readonly issueCertificate?: ScenarioDependencies['issueCertificate'];
   /**
    * The rate of test operations that the live verdict (the continuous consistency check) sends to etcd.
    * Default 50.
@@ -94,7 +94,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     labsDirectory,
     dataDirectory,
     httpFailure: config.httpFailure ?? probeHttp,
-    certify: config.certify ?? ((host) => createServerCertificate(world, host)),
+    issueCertificate: config.issueCertificate ?? ((host) => createServerCertificate(world, host)),
     operationsPerSecond: config.verdictOperationsPerSecond,
   });
   const faultController = new FaultController({ world, telemetry, client, engine });

@@ -24,7 +24,7 @@ const setFaultsDeadlineMs = 20_000;
 type ComponentFault = DesiredFault<Fault | NodeDisturbance>;
 
 /** The component kinds that apply faults, with their RPC methods. */
-const carriers = [
+const faultHandlers = [
   ...Object.values(trafficFaultHandlers),
   { component: 'kubelet', methods: nodeFaultMethods },
 ];
@@ -69,8 +69,8 @@ export async function syncTrafficFaults(
   getFaults: () => readonly ComponentFault[],
   onActivities: (activities: readonly FaultActivity[]) => Promise<void>,
 ): Promise<void> {
-  const carrier = carriers.find(({ component }) => component === kindOf(name));
-  if (carrier === undefined) throw new Error(`${name} does not support traffic faults`);
+  const handler = faultHandlers.find(({ component }) => component === kindOf(name));
+  if (handler === undefined) throw new Error(`${name} does not support traffic faults`);
   const requestActivities = async (
     method: string,
     head: object,
@@ -80,9 +80,9 @@ export async function syncTrafficFaults(
     if (isRecord(response) && Array.isArray(response.faults)) return response.faults;
     throw new WireError('internal', `the response to ${method} has no list of faults`);
   };
-  await onActivities(await requestActivities(carrier.methods.list, {}));
+  await onActivities(await requestActivities(handler.methods.list, {}));
   await onActivities(
-    await requestActivities(carrier.methods.set, { faults: getFaults() }, setFaultsDeadlineMs),
+    await requestActivities(handler.methods.set, { faults: getFaults() }, setFaultsDeadlineMs),
   );
 }
 

@@ -96,8 +96,8 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   };
   const { operations, leaderHistory, watchGaps, readiness, failures } = measurements;
   const recorder = new Recorder();
-  const recordResponse = (calledAtMs: number, returnedAtMs: number, revision: number, changed: boolean) =>
-    recorder.revisions.push({ client: 'c', what: 'x', calledAtMs, returnedAtMs, revision, changed });
+  const recordResponse = (calledAtMs: number, returnedAtMs: number, revision: number, changedStore: boolean) =>
+    recorder.revisions.push({ client: 'c', what: 'x', calledAtMs, returnedAtMs, revision, changedStore });
   // The fault begins at 1,000 ms. etcd sends no response from 1,100 to 1,900 ms, and has no leader from 1,050
   // to 1,400 ms.
   recordResponse(900, 990, 1, true);
@@ -276,7 +276,7 @@ t.test('an acknowledged write is lost if a watch has passed its revision without
       calledAtMs: revision * 10,
       returnedAtMs: revision * 10 + 1,
       revision,
-      changed: true,
+      changedStore: true,
     });
   }
   // Writes are identified by their start time. The watch skipped revision 6 (60 ms) and has not reached

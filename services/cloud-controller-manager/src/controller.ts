@@ -1,11 +1,11 @@
-import type { ControllerDependencies, ControllerOf, ControllerRun } from '@kubelab/client';
+import type { ControllerDependencies, ControllerOf, ControllerRunContext } from '@kubelab/client';
 import type { CloudProvider } from './provider.js';
 
 /**
  * The context that each controller of the cloud-controller-manager receives: the common controller
  * dependencies and the cloud provider.
  */
-export interface CloudContext extends ControllerDependencies, ControllerRun {
+export interface CloudContext extends ControllerDependencies, ControllerRunContext {
   readonly cloud: CloudProvider;
 }
 

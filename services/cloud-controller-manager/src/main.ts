@@ -10,14 +10,14 @@ void runComponent({
     'Provides load balancers for Services, serves Ingresses, provisions disks, and keeps Nodes in sync with their machines.',
   example: '--apiserver 127.0.0.1:6454 --load-balancer-cidr 127.160.0.0/16',
   flags: {
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     'load-balancer-cidr': {
       kind: 'cidrs',
       description: 'addresses for Services of type LoadBalancer, or a range of each IP family',
     },
     nodes: {
       kind: 'list',
-      changes: true,
+      isReloadable: true,
       description:
         'names of all nodes; a Node that is missing here is deleted (default: nodes may come and go)',
       default: '',
@@ -40,7 +40,7 @@ void runComponent({
     },
     'has-standby': {
       kind: 'boolean',
-      changes: true,
+      isReloadable: true,
       description: 'use a short Lease while there are Ingresses, so that another instance takes over quickly',
     },
     'egress-socket': {

@@ -13,7 +13,7 @@ const { log } = telemetry;
  * Creates an `IngressFront`, the Ingress controller's reverse proxy, with a fake apiserver that returns empty
  * lists or never responds. `watches` collects the watch requests.
  */
-function createFront(host: string, apiserverResponds: boolean) {
+function createProxy(host: string, apiserverResponds: boolean) {
   const watches: ApiRequest[] = [];
   const pendingForever = new Promise<never>(() => {});
   const body = Buffer.from(JSON.stringify({ metadata: { resourceVersion: '1' }, items: [] }));
@@ -44,7 +44,7 @@ function createFront(host: string, apiserverResponds: boolean) {
 }
 
 t.test('stopping the controllers aborts a start that waits for the apiserver', async (t) => {
-  const { front, stopping } = createFront('127.0.0.1', false);
+  const { front, stopping } = createProxy('127.0.0.1', false);
   const startResult = front.start();
   stopping.abort();
   t.equal(await startResult, undefined);
@@ -52,7 +52,7 @@ t.test('stopping the controllers aborts a start that waits for the apiserver', a
 
 t.test('if listening fails, the watch on Secrets is stopped', async (t) => {
   // A documentation address, which this machine does not have.
-  const { front, watches } = createFront('198.51.100.7', true);
+  const { front, watches } = createProxy('198.51.100.7', true);
   await t.rejects(front.start(), { code: 'EADDRNOTAVAIL' });
   const secretsWatch = watches.find(({ path }) => path.endsWith('/secrets'));
   t.equal(secretsWatch?.signal?.aborted, true);

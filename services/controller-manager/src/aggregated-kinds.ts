@@ -107,7 +107,7 @@ const isCollectable = ({ verbs }: KindInfo) =>
   ['list', 'watch', 'delete'].every((verb) => verbs.includes(verb));
 
 /** Keeps the kinds of the available aggregated APIs up to date. */
-class AggregatedKinds {
+class AggregatedKindTracker {
   kinds: readonly KindInfo[] = [];
   readonly #subscribers: KindHandlers[] = [];
 
@@ -146,12 +146,12 @@ class AggregatedKinds {
   }
 }
 
-const trackersByInformer = new WeakMap<Informer<APIService>, AggregatedKinds>();
+const trackersByInformer = new WeakMap<Informer<APIService>, AggregatedKindTracker>();
 
 /** Returns the tracker of the kinds that aggregated APIs serve. All running controllers share one tracker. */
-export function getAggregatedKinds(context: ControllerContext): AggregatedKinds {
+export function getAggregatedKinds(context: ControllerContext): AggregatedKindTracker {
   const apiServices = context.informer<APIService>(apiServiceKind);
-  const tracker = trackersByInformer.get(apiServices) ?? new AggregatedKinds(context, apiServices);
+  const tracker = trackersByInformer.get(apiServices) ?? new AggregatedKindTracker(context, apiServices);
   trackersByInformer.set(apiServices, tracker);
   return tracker;
 }

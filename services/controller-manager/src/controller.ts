@@ -1,11 +1,11 @@
-import type { ControllerDependencies, ControllerOf, ControllerRun, WatchProcess } from '@kubelab/client';
+import type { ControllerDependencies, ControllerOf, ControllerRunContext, WatchProcess } from '@kubelab/client';
 import type { CertificateKeyPair } from '@kubelab/pki';
 import type { SigningKey } from '@kubelab/pki/tokens';
 
 export { runControllers } from '@kubelab/client';
 
 /** The dependencies of every controller. */
-export interface ControllerContext extends ControllerDependencies, ControllerRun {
+export interface ControllerContext extends ControllerDependencies, ControllerRunContext {
   readonly options: ControllerOptions;
   /** Detects that another component's process, such as a kubelet, has exited. Optional. */
   readonly watchProcess?: WatchProcess | undefined;

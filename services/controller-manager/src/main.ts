@@ -17,7 +17,7 @@ void runComponent({
   about: 'Runs the controllers for workloads, endpoints, nodes, namespaces, garbage collection and more.',
   example: '--apiserver 127.0.0.1:6454,127.0.0.1:6455',
   flags: {
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     controllers: {
       kind: 'list',
       description: 'controllers to run: * for all, -NAME to disable one',

@@ -4,7 +4,7 @@ import type { CertificateSigningRequest } from '@kubelab/api';
 import { createAuthority } from '@kubelab/pki';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import t from 'tap';
-import { csrExpiryMsOf, findRejectionReason } from '../src/controllers/auth/certificates.js';
+import { csrExpiresAtMs, findRejectionReason } from '../src/controllers/auth/certificates.js';
 import { certificateRequestKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
@@ -90,7 +90,7 @@ t.test(
     const userRequest = await findRequest(cluster, 'person');
     const requestedAtMs = Date.parse(userRequest?.metadata.creationTimestamp ?? '');
     t.equal(
-      userRequest === undefined ? 0 : csrExpiryMsOf(userRequest),
+      userRequest === undefined ? 0 : csrExpiresAtMs(userRequest),
       requestedAtMs + 24 * 3_600_000,
       'a pending request expires after a day',
     );
@@ -101,7 +101,7 @@ t.test(
       status: { conditions },
     };
     t.equal(
-      csrExpiryMsOf(csrWithOtherCondition),
+      csrExpiresAtMs(csrWithOtherCondition),
       requestedAtMs + 24 * 3_600_000,
       'an unrelated condition does not change the expiry',
     );

@@ -99,7 +99,7 @@ t.test(
 );
 
 t.test('Forbid skips a run while another is active, Replace stops it, Allow starts both', async (t) => {
-  for (const [concurrencyPolicy, count] of [
+  for (const [concurrencyPolicy, expectedJobCount] of [
     ['Forbid', 1],
     ['Replace', 1],
     ['Allow', 3],
@@ -107,9 +107,9 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
     const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
     await cluster.create(cronJobKind, makeCronJob({ concurrencyPolicy }));
     await cluster.advance(3 * minuteMs + 5_000);
-    t.equal((await listJobNames(cluster)).length, count, concurrencyPolicy);
+    t.equal((await listJobNames(cluster)).length, expectedJobCount, concurrencyPolicy);
     const { status } = await cluster.get<CronJob>(cronJobKind, 'tick');
-    t.equal(status?.active?.length, count);
+    t.equal(status?.active?.length, expectedJobCount);
     const skipEvents = await cluster.events('JobAlreadyActive');
     if (concurrencyPolicy === 'Forbid')
       t.match(skipEvents[0], /prior execution is running and concurrency policy is Forbid/);
@@ -197,19 +197,19 @@ t.test(
       schedule,
       parseTime('2026-01-01T00:05:30Z'),
     );
-    t.strictSame([formatIsoMinute(fewMissed.atMs), fewMissed.missedCount], ['2026-01-01T00:05', 5]);
+    t.strictSame([formatIsoMinute(fewMissed.scheduledAtMs), fewMissed.missedCount], ['2026-01-01T00:05', 5]);
     const pastDeadline = mostRecentScheduleTime(
       cronJobLastRunAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
       parseSchedule('0 * * * *'),
       parseTime('2026-01-01T01:05:30Z'),
     );
-    t.equal(pastDeadline.atMs, undefined);
+    t.equal(pastDeadline.scheduledAtMs, undefined);
     const manyMissed = mostRecentScheduleTime(
       cronJobLastRunAt('2026-01-01T00:00:00Z'),
       schedule,
       parseTime('2026-01-03T12:00:30Z'),
     );
     t.ok(manyMissed.missedCount > 100);
-    t.equal(formatIsoMinute(manyMissed.atMs), '2026-01-03T12:00');
+    t.equal(formatIsoMinute(manyMissed.scheduledAtMs), '2026-01-03T12:00');
   },
 );

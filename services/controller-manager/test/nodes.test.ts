@@ -314,8 +314,8 @@ const makeNode = (name: string, zone: string, ready: boolean): Node => ({
   status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'Unknown' }] },
 });
 const makeZoneNodes = (name: string, readyCount: number, downCount: number) => [
-  ...Array.from({ length: readyCount }, (_, at) => makeNode(`${name}-up-${at}`, name, true)),
-  ...Array.from({ length: downCount }, (_, at) => makeNode(`${name}-down-${at}`, name, false)),
+  ...Array.from({ length: readyCount }, (_, index) => makeNode(`${name}-up-${index}`, name, true)),
+  ...Array.from({ length: downCount }, (_, index) => makeNode(`${name}-down-${index}`, name, false)),
 ];
 t.test('the state of a zone determines its eviction rate', async (t) => {
   const cases: readonly (readonly [what: string, nodes: Node[], perSecond: number])[] = [

@@ -17,8 +17,8 @@ void runComponent({
       description: 'address of the dashboard over HTTP, only for browsers on this machine: HOST:PORT',
       default: '',
     },
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' HTTPS addresses" },
-    components: { kind: 'members', changes: true, description: 'components to show: NAME=HOST:PORT,...' },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' HTTPS addresses" },
+    components: { kind: 'members', isReloadable: true, description: 'components to show: NAME=HOST:PORT,...' },
   },
   start: (world, config, flags) =>
     startDashboard(world, {

@@ -16,7 +16,7 @@ const noHistoryError = () => new WireError('unavailable', 'a test cluster has no
 
 interface Dependencies {
   readonly world: World;
-  readonly calls: ComponentClients;
+  readonly clients: ComponentClients;
   readonly live: LiveData;
   readonly sessions: Pick<Sessions, 'mintToken'>;
   /** Undefined in a test cluster, whose store has no address. */
@@ -46,9 +46,9 @@ export async function handleDashboardRequest(
   // `history/` also read etcd, and are only for operators.
   if (path.startsWith('past/') && dependencies.isTestCluster === true) throw noHistoryError();
   if (path.startsWith('past/'))
-    return dependencies.calls.queryHistory(path.slice('past/'.length), body, user);
+    return dependencies.clients.queryHistory(path.slice('past/'.length), body, user);
   const queryHistory = (method: string, request: object) =>
-    dependencies.calls.queryHistory(method, request, user);
+    dependencies.clients.queryHistory(method, request, user);
   if (path.startsWith('last-known/')) {
     if (dependencies.isTestCluster === true) throw noHistoryError();
     // Import lazily: this module loads the table columns of every kind, and is needed only during an API
@@ -64,7 +64,7 @@ export async function handleDashboardRequest(
   if (path === 'components') return { components: await dependencies.live.freshStates() };
   if (path === 'message') return dependencies.live.openMessage(body);
   if (path === 'traces') return listTraces({ query: queryHistory });
-  if (path.startsWith('traces/')) return collectTrace(dependencies.calls, path.slice('traces/'.length), user);
+  if (path.startsWith('traces/')) return collectTrace(dependencies.clients, path.slice('traces/'.length), user);
   if (path.startsWith('history/')) {
     if (dependencies.store === undefined) throw noHistoryError();
     return handleHistory(
@@ -75,7 +75,7 @@ export async function handleDashboardRequest(
   }
   if (path !== 'call') return undefined;
   const { component, method, head } = parseCall(body);
-  const callComponent = isReadOnlyMethod(method) ? dependencies.calls.read : dependencies.calls.call;
+  const callComponent = isReadOnlyMethod(method) ? dependencies.clients.read : dependencies.clients.call;
   return { answer: await callComponent(component, method, head) };
 }
 

@@ -38,9 +38,9 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   const { telemetry, links, tls, isTestCluster } = config;
   const context = { world, telemetry, links };
   const sessions = createSessions(world, tls.keyPem, isTestCluster === true ? sessionTtlMs : undefined);
-  const calls = createComponentClients(context, tls, config.components);
+  const clients = createComponentClients(context, tls, config.components);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
-  const live = createLiveData(context, calls, (name) => {
+  const live = createLiveData(context, clients, (name) => {
     const address = secureAddressOf(name, config);
     if (address !== undefined) proxy.disconnectFrom(address);
   });
@@ -64,7 +64,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     log: telemetry.log,
     service: {
       handle: (path, body, user) =>
-        handleDashboardRequest({ world, calls, live, sessions, store, isTestCluster }, path, body, user),
+        handleDashboardRequest({ world, clients, live, sessions, store, isTestCluster }, path, body, user),
       upgrade: (url, user, client, refuse) => {
         if (url.pathname === '/dashboard/api-health') return serveSocket(client, live.createHealthHandler());
         if (!isOperator(user)) return refuse(403);
@@ -94,7 +94,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
       webServer.close();
       proxy.close();
       await rpcServer.close();
-      await calls.close();
+      await clients.close();
       await store?.close();
     },
   };
@@ -118,7 +118,7 @@ function secureAddressOf(name: string, { components, apiservers }: DashboardConf
   const securePort = portOf(description, 'secure');
   const candidatePorts = [
     rpcAddress.port + securePort.offset - description.ports.wire.offset,
-    securePort.container,
+    securePort.containerPort,
   ];
   const addressesOnHost = currentValueOf(apiservers).filter(({ host }) => host === rpcAddress.host);
   return candidatePorts.flatMap((port) => addressesOnHost.filter((address) => address.port === port))[0];

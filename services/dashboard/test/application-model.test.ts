@@ -138,11 +138,11 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
   const flows = podFlows([
     { ...primaryPod, timeMs: 0, periodMs: 2_000, flows: [flowFromReplica(1, 0), flowFromReplica(2, 1)] },
   ]);
-  const describeLinks = (cuts: PodCut[]) => [
-    ...buildPodLinks(flows, cuts, layOutChart(objects)).map(
+  const describeLinks = (networkFaults: PodCut[]) => [
+    ...buildPodLinks(flows, networkFaults, layOutChart(objects)).map(
       ({ state, bytesPerSecond }) => `${state} ${bytesPerSecond}`,
     ),
-    ...[...findPodProblems(flows, cuts, [])].map(([key, { state }]) => `${key}: ${state}`),
+    ...[...findPodProblems(flows, networkFaults, [])].map(([key, { state }]) => `${key}: ${state}`),
   ];
   t.strictSame(describeLinks([]), ['stalled 0', 'busy 300', 'default/app0-2: connections stalled']);
   const from = { namespace: 'default', selector: 'app=app0' };

@@ -17,7 +17,7 @@ void runComponent({
   about: "Resolves DNS queries for the cluster's Services and pods, and forwards all other queries.",
   example: '--apiserver 127.0.0.1:6454 --dns-listen 127.32.0.230:10053 --cluster-dns 127.96.0.10',
   flags: {
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     'dns-listen': { kind: 'address', description: 'address for DNS queries, over UDP and TCP' },
     'advertise-host': {
       kind: 'string',
@@ -32,7 +32,7 @@ void runComponent({
     },
     peers: {
       kind: 'members',
-      changes: true,
+      isReloadable: true,
       description: 'the other servers: NAME=HOST:PORT,...',
       default: '',
     },

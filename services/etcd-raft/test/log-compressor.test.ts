@@ -17,11 +17,11 @@ function createLogFixture(recoveredEntries: readonly Entry[]) {
   let nowMs = 0;
   const compressor = new LogCompressor({ monotonicMs: () => nowMs }, log);
   /**
-   * Appends and applies `addedKib` entries, runs the compressor once, and returns the index of the last
+   * Appends and applies `entryCount` entries, runs the compressor once, and returns the index of the last
    * compressed entry.
    */
-  const appendAndCompress = (addedKib: number) => {
-    log.append(makeKibEntries(log.lastIndex + 1, addedKib));
+  const appendAndCompress = (entryCount: number) => {
+    log.append(makeKibEntries(log.lastIndex + 1, entryCount));
     log.commit = log.lastIndex;
     log.applied = log.lastIndex;
     // The compressor runs at most every 250 ms.

@@ -3,7 +3,7 @@
 
 import t from 'tap';
 import { InvalidMembershipChangeError } from '../src/contract.js';
-import { changed } from '../src/raft/configuration.js';
+import { applyMembershipChanges } from '../src/raft/configuration.js';
 import { Quorum } from '../src/raft/quorum.js';
 import type { Raft } from '../src/raft/raft.js';
 import {
@@ -25,10 +25,10 @@ const configurationOf = (raft: Raft) => {
 
 t.test('a change of one voter applies directly; a larger one needs a joint configuration', async (t) => {
   const currentConfig = configWithVoters('a', 'b', 'c');
-  t.strictSame(changed(currentConfig, [{ type: 'addVoter', id: 'd' }]), configWithVoters('a', 'b', 'c', 'd'));
-  t.strictSame(changed(currentConfig, [{ type: 'remove', id: 'c' }]), configWithVoters('a', 'b'));
+  t.strictSame(applyMembershipChanges(currentConfig, [{ type: 'addVoter', id: 'd' }]), configWithVoters('a', 'b', 'c', 'd'));
+  t.strictSame(applyMembershipChanges(currentConfig, [{ type: 'remove', id: 'c' }]), configWithVoters('a', 'b'));
   t.strictSame(
-    changed(currentConfig, [
+    applyMembershipChanges(currentConfig, [
       { type: 'remove', id: 'c' },
       { type: 'addVoter', id: 'd' },
     ]),
@@ -54,7 +54,7 @@ t.test('invalid changes are refused', async (t) => {
       { type: 'remove', id: 'x' },
     ],
   ] as const)
-    t.throws(() => changed(currentConfig, changes), InvalidMembershipChangeError, JSON.stringify(changes));
+    t.throws(() => applyMembershipChanges(currentConfig, changes), InvalidMembershipChangeError, JSON.stringify(changes));
 });
 
 t.test('in a joint configuration, decisions need both majorities', async (t) => {

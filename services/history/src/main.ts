@@ -11,10 +11,10 @@ void runComponent({
   about: 'Stores the incidents, logs, object changes, traces and resource usage of a cluster.',
   example: '--components etcd-raft-0=127.0.0.1:6464 --apiserver 127.0.0.1:6454 --data-dir data',
   flags: {
-    components: { kind: 'members', changes: true, description: 'all other components: NAME=HOST:PORT,...' },
+    components: { kind: 'members', isReloadable: true, description: 'all other components: NAME=HOST:PORT,...' },
     apiserver: {
       kind: 'addresses',
-      changes: true,
+      isReloadable: true,
       description: 'internal RPC addresses of the apiservers, used to check permissions',
     },
     'data-dir': { kind: 'path', description: 'directory where the history is stored' },

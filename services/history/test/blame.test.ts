@@ -1,8 +1,8 @@
-// Tests `blame`, which finds the edits of an object that probably caused its current failure.
+// Tests `findSuspectedChanges`, which finds the edits of an object that probably caused its current failure.
 
 import type { ChangeRecord } from '@kubelab/history/changes';
 import t from 'tap';
-import { blame } from '../src/diagnosis/blame.js';
+import { findSuspectedChanges } from '../src/diagnosis/blame.js';
 import { toEdits } from '../src/diagnosis/edits.js';
 import { formatFieldChanges } from '../src/diagnosis/formatting.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
@@ -42,7 +42,7 @@ function createChange(revision: number, args: string, readyReplicas?: number): C
 async function findBlamedFields(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
   const evidence = createFakeEvidence([], { nowMs, edits: async () => toEdits(records, nowMs) });
-  return (await blame(evidence, { ...webDeployment, fields: /args/ })).flatMap(formatFieldChanges);
+  return (await findSuspectedChanges(evidence, { ...webDeployment, fields: /args/ })).flatMap(formatFieldChanges);
 }
 
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {

@@ -224,7 +224,7 @@ historyTest(
   "routine traces, such as Lease renewals, do not evict other traces",
   async ({ t, apiserverA, apiserverB, waitForCollection, queryHistory, restart }) => {
     const traceRequest = (path: string, trace: string) => {
-      const span = apiserverA.tracer.adopt(`PUT ${path}`, 'server', trace, undefined);
+      const span = apiserverA.tracer.startWithContext(`PUT ${path}`, 'server', trace, undefined);
       span?.set('http.request.method', 'PUT');
       span?.set('url.path', path);
       span?.set('noise', createHash('sha512').update(trace).digest('hex'));

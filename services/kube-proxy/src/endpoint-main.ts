@@ -12,12 +12,12 @@ void runComponent({
   flags: {
     forward: {
       kind: 'string',
-      changes: true,
+      isReloadable: true,
       description: 'HOST:PORT=HOST:PORT,HOST:PORT (several with ; between)',
     },
     peers: {
       kind: 'members',
-      changes: true,
+      isReloadable: true,
       default: '',
       description: 'NAME=HOST:PORT,... names the targets in traces',
     },

@@ -50,7 +50,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
     counter,
     hops: hopRecorder,
     drainMs,
-    awaitsResponse: ({ name }) => handshakeMeter.begin(name),
+    beginResponseWait: ({ name }) => handshakeMeter.begin(name),
   });
   const server = await serveWire(
     { world, telemetry, links },

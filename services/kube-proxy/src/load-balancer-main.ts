@@ -10,13 +10,13 @@ void runComponent({
   about: 'Forwards TCP connections to the NodePorts of nodes that work.',
   example: '--apiserver apiserver-0:6444 --node-ports 30080-30099=127.0.0.1:30080 --nodes node-1,node-2',
   flags: {
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     'node-ports': {
       kind: 'list',
       description:
         'FIRST-LAST=HOST:PORT,...: NodePorts to serve, and where users reach the first of each range',
     },
-    nodes: { kind: 'list', changes: true, description: 'names of the nodes that get connections' },
+    nodes: { kind: 'list', isReloadable: true, description: 'names of the nodes that get connections' },
     host: { kind: 'string', description: 'address at which it listens for them', default: '0.0.0.0' },
     'kubelet-port': { kind: 'int', description: 'port for health checks of kubelets', default: '10250' },
     'kube-proxy-port': { kind: 'int', description: 'the same for kube-proxies', default: '10256' },

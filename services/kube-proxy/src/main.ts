@@ -10,7 +10,7 @@ void runComponent({
   about: "Serves the cluster's Services on one node.",
   example: '--apiserver 127.0.0.1:6454 --node-name node-1 --node-ip 127.32.0.1',
   flags: {
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     'node-name': { kind: 'string', description: 'name of the node' },
     'node-ip': { kind: 'list', description: "the node's InternalIP, or one of each IP family" },
     network: { kind: 'string', description: 'loopback or interface', default: 'loopback' },

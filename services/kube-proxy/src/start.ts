@@ -205,8 +205,8 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
       if (dataPlane.reportsSharedProblems) dependencies.events.record(service, event);
     },
   });
-  const createPlane = config.simulatedPlane ?? ((options) => new DataPlane(options));
-  const dataPlane: ServicePlane = createPlane({
+  const createDataPlane = config.simulatedPlane ?? ((options) => new DataPlane(options));
+  const dataPlane: ServicePlane = createDataPlane({
     world,
     telemetry,
     meetingAddress,

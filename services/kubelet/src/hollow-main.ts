@@ -9,7 +9,7 @@ void runComponent({
   about: 'Simulates the kubelets of many nodes, whose pods run no processes.',
   example: '--apiserver 127.0.0.1:6454 --nodes 1000',
   flags: {
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     nodes: { kind: 'int', description: 'number of nodes, named hollow-0, hollow-1, ...' },
     'node-ip': {
       kind: 'string',

@@ -61,7 +61,7 @@ void runComponent({
   example:
     '--apiserver 127.0.0.1:6454 --node-name node-1 --node-ip 127.32.0.1 --pod-cidr 127.64.1.0/24 --data-dir .kubelab/node-1',
   flags: {
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     'node-name': { kind: 'string', description: 'name of the Node to register' },
     ...nodeFlags,
     'node-ip': { kind: 'list', description: "the node's InternalIP, or one of each IP family" },
@@ -104,7 +104,7 @@ void runComponent({
     },
     'cluster-dns-endpoints': {
       kind: 'list',
-      changes: true,
+      isReloadable: true,
       description: 'HOST:PORT,... of these servers, for pods that cannot reach port 53 (runtime process)',
       default: '',
     },

@@ -10,7 +10,7 @@ void runComponent({
   about: 'Assigns each unscheduled pod to a node.',
   example: '--apiserver 127.0.0.1:6454,127.0.0.1:6455',
   flags: {
-    apiserver: { kind: 'addresses', changes: true, description: "the apiservers' wire addresses" },
+    apiserver: { kind: 'addresses', isReloadable: true, description: "the apiservers' wire addresses" },
     config: {
       kind: 'path',
       description: 'a KubeSchedulerConfiguration: profiles, plugins and their args',

@@ -138,13 +138,13 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
 
 t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
   const snapshot = new Snapshot();
-  const count = (index: number) => snapshot.countByDomain({ ...podsByZoneQuery, key: `query-${index}` });
-  const [oldPod, recreatedPod] = Array.from({ length: 256 }, (_, index) => count(index));
-  t.equal(count(0), oldPod);
+  const countsOfQuery = (index: number) => snapshot.countByDomain({ ...podsByZoneQuery, key: `query-${index}` });
+  const [oldPod, recreatedPod] = Array.from({ length: 256 }, (_, index) => countsOfQuery(index));
+  t.equal(countsOfQuery(0), oldPod);
   // The 257th query evicts query 1, which is the least recently used.
-  count(256);
-  t.equal(count(0), oldPod);
-  t.not(count(1), recreatedPod);
+  countsOfQuery(256);
+  t.equal(countsOfQuery(0), oldPod);
+  t.not(countsOfQuery(1), recreatedPod);
 });
 
 t.test('domain counts are recomputed correctly after the change log overflows', async (t) => {

@@ -9,8 +9,8 @@ t.test('kube-scheduler gets a copy of its config with clientConnection.kubeconfi
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-2');
   const makeProgram = (...args: string[]) => ({ path: '/bin/kube-scheduler', args, directory: '/own' });
-  const copyConfig = async (args: string[], clusterPath: string) => {
-    const result = await withConfigCopy(world, makeProgram(...args), clusterPath);
+  const copyConfig = async (args: string[], clusterConfigPath: string) => {
+    const result = await withConfigCopy(world, makeProgram(...args), clusterConfigPath);
     const text = Buffer.from(await world.disk.readFile('/own/configuration.json')).toString();
     return [result.args, JSON.parse(text).clientConnection];
   };

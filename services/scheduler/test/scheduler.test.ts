@@ -39,17 +39,17 @@ async function setUp(
   });
   const leaderAbort = new AbortController();
   let nowMs = 0;
-  const advance = async (forMs: number) => {
+  const advanceTime = async (forMs: number) => {
     nowMs += forMs;
     await simulation.run({ untilMs: nowMs });
   };
   scheduler.start();
   const leaderLoop = scheduler.lead(leaderAbort.signal);
-  await advance(100);
+  await advanceTime(100);
   t.teardown(async () => {
     leaderAbort.abort();
     scheduler.stop();
-    await advance(100);
+    await advanceTime(100);
     await leaderLoop;
   });
   const nodeOf = (name: string) => (api.get('pods', `default/${name}`) as Pod | undefined)?.spec?.nodeName;
@@ -58,14 +58,14 @@ async function setUp(
       ({ type }) => type === 'PodScheduled',
     );
   const putPod = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, advance, nodeOf, scheduledCondition, putPod, metrics, journalEntries };
+  return { api, scheduler, advance: advanceTime, nodeOf, scheduledCondition, putPod, metrics, journalEntries };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
-  const { api, advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   for (const name of ['p', 'q']) putPod(makePod(name, withRequests('1', '1Gi')));
-  await advance(1_000);
+  await advanceTime(1_000);
   t.strictSame([nodeOf('p'), nodeOf('q')].sort(), ['a', 'b']);
   t.match(
     api.events.find(({ name }) => name === 'p'),
@@ -76,32 +76,32 @@ t.test('pods are spread over nodes, with an event for each', async (t) => {
 t.test(
   'an unschedulable pod waits with a condition and an event until a suitable node is added',
   async (t) => {
-    const { api, advance, nodeOf, scheduledCondition, putPod } = await setUp(t);
+    const { api, advance: advanceTime, nodeOf, scheduledCondition, putPod } = await setUp(t);
     putPod(makePod('p', withRequests('2')));
-    await advance(500);
+    await advanceTime(500);
     t.match(scheduledCondition('p'), {
       status: 'False',
       reason: 'Unschedulable',
       message: 'no nodes available to schedule pods',
     });
     api.put('nodes', node('small', { cpu: '1' }));
-    await advance(5_000);
+    await advanceTime(5_000);
     const message =
       '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.';
     t.match(scheduledCondition('p'), { reason: 'Unschedulable', message });
     t.match(api.events.at(-1), { reason: 'FailedScheduling', message });
     api.put('nodes', node('large'));
-    await advance(5_000);
+    await advanceTime(5_000);
     t.equal(nodeOf('p'), 'large');
   },
 );
 
 t.test('a burst of pods never overfills a node, even before the watch reports the bindings', async (t) => {
-  const { api, advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   const podNames = Array.from({ length: 20 }, (_, index) => `p${index}`);
   for (const name of podNames) putPod(makePod(name, withRequests('1')));
-  await advance(2_000);
+  await advanceTime(2_000);
   const podCountByNode = new Map<string, number>();
   for (const name of podNames) {
     const nodeName = nodeOf(name);
@@ -111,20 +111,20 @@ t.test('a burst of pods never overfills a node, even before the watch reports th
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
-  const { api, advance, nodeOf, scheduledCondition, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, scheduledCondition, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   api.injectError = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
   putPod(makePod('p', withRequests('4')));
-  await advance(500);
+  await advanceTime(500);
   t.equal(nodeOf('p'), undefined);
   t.match(scheduledCondition('p'), { status: 'False', reason: 'SchedulerError', message: /refused/ });
   api.injectError = undefined;
-  await advance(3_000);
+  await advanceTime(3_000);
   t.equal(nodeOf('p'), 'a');
 });
 
 t.test('pods whose volumes are never provisioned do not delay others, and can be deleted', async (t) => {
-  const { api, advance, nodeOf, putPod, metrics } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, putPod, metrics } = await setUp(t);
   api.put('nodes', node('a', { cpu: '100' }));
   const delayedBinding = { provisioner: 'example.com/none', volumeBindingMode: 'WaitForFirstConsumer' };
   api.put('storageclasses', {
@@ -142,60 +142,60 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
     putPod(makePod(claimName, { volumes, ...withRequests('1') }));
   }
-  await advance(2_000);
+  await advanceTime(2_000);
   putPod(makePod('web', withRequests('20')));
-  await advance(2_000);
+  await advanceTime(2_000);
   t.equal(nodeOf('web'), 'a');
   for (const name of podNames) api.remove('pods', `default/${name}`);
-  await advance(1_000);
+  await advanceTime(1_000);
   const failedAttempts = 'scheduler_schedule_attempts_total{result="error",profile="default-scheduler"} 70';
   t.ok(metrics.text().includes(`${failedAttempts}\n`));
   t.notOk(api.events.some(({ name, reason }) => podNames.includes(name) && reason === 'FailedScheduling'));
 });
 
 t.test('a deleted pod frees its resources', async (t) => {
-  const { api, advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   putPod(makePod('x', { on: 'a', ...withRequests('4') }));
   putPod(makePod('p', withRequests('4')));
-  await advance(500);
+  await advanceTime(500);
   t.equal(nodeOf('p'), undefined);
   api.remove('pods', 'default/x');
-  await advance(2_000);
+  await advanceTime(2_000);
   t.equal(nodeOf('p'), 'a');
 });
 
 t.test('a terminated pod frees its resources', async (t) => {
-  const { api, advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   const jobPod = makePod('x', { on: 'a', ...withRequests('4') });
   putPod(jobPod);
   putPod(makePod('p', withRequests('4')));
-  await advance(500);
+  await advanceTime(500);
   putPod({ ...jobPod, status: { phase: 'Succeeded' } });
-  await advance(2_000);
+  await advanceTime(2_000);
   t.equal(nodeOf('p'), 'a');
 });
 
 t.test('scheduling gates delay a pod; without them it is scheduled', async (t) => {
-  const { api, advance, nodeOf, scheduledCondition, putPod, scheduler } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, scheduledCondition, putPod, scheduler } = await setUp(t);
   api.put('nodes', node('a'));
   putPod(makePod('p', { schedulingGates: [{ name: 'g' }] }));
-  await advance(1_000);
+  await advanceTime(1_000);
   t.equal(scheduledCondition('p'), undefined, 'the condition is left to the apiserver');
   t.match(scheduler.decisions('default/p'), [{ refused: [{ plugin: 'SchedulingGates' }] }]);
   putPod(makePod('p'));
-  await advance(1_000);
+  await advanceTime(1_000);
   t.equal(nodeOf('p'), 'a');
 });
 
 t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
-  const { api, advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   putPod(makePod('low', { on: 'a', priority: 0, ...withRequests('4') }));
-  await advance(100);
+  await advanceTime(100);
   putPod(makePod('high', { priority: 10, ...withRequests('4') }));
-  await advance(50);
+  await advanceTime(50);
   t.equal(api.get('pods', 'default/low'), undefined);
   t.match(
     api.events.find(({ reason }) => reason === 'Preempted'),
@@ -205,21 +205,21 @@ t.test('preemption: victims are marked, deleted and get an Event; the pod gets i
 });
 
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
-  const { api, advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   putPod(makePod('low', { on: 'a', ...withRequests('4') }));
-  await advance(100);
+  await advanceTime(100);
   api.injectError = (method) => (method === 'DELETE' ? 500 : undefined);
   putPod(makePod('high', { priority: 10, ...withRequests('4') }));
-  await advance(500);
+  await advanceTime(500);
   t.equal(api.writeCount('DELETE pods'), 1);
   api.injectError = undefined;
-  await advance(1_000);
+  await advanceTime(1_000);
   t.equal(nodeOf('high'), 'a');
 });
 
 t.test('pods that arrive together get different devices, also after a failed write', async (t) => {
-  const { api, advance, nodeOf, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t);
   const putDraObject = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
     api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
   const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
@@ -240,11 +240,11 @@ t.test('pods that arrive together get different devices, also after a failed wri
       { name, namespace: 'default' },
       { devices: { requests } },
     );
-  await advance(100);
+  await advanceTime(100);
   api.injectError = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
   for (const name of podNames)
     putPod(makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
-  await advance(5_000);
+  await advanceTime(5_000);
   t.strictSame(podNames.map(nodeOf), [undefined, 'a', 'a']);
   t.strictSame(
     JSON.stringify(api.list('resourceclaims'))
@@ -260,27 +260,27 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
   - schedulerName: packer
     pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: MostAllocated } } }]
     plugins: { score: { disabled: [{ name: '*' }], enabled: [{ name: NodeResourcesFit }] } }`;
-  const { api, advance, nodeOf, putPod } = await setUp(t, config);
+  const { api, advance: advanceTime, nodeOf, putPod } = await setUp(t, config);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   putPod(makePod('x', { on: 'a', ...withRequests('1') }));
   putPod(makePod('spread', withRequests('1')));
-  await advance(500);
+  await advanceTime(500);
   t.equal(nodeOf('spread'), 'b');
   putPod(makePod('packed', { schedulerName: 'packer', ...withRequests('1') }));
   putPod(makePod('stranger', { schedulerName: 'somebody-else' }));
   api.remove('pods', 'default/spread');
-  await advance(500);
+  await advanceTime(500);
   t.equal(nodeOf('packed'), 'a');
   t.equal(nodeOf('stranger'), undefined);
 });
 
 t.test('decisions are stored; a dry run with whatIf() changes nothing', async (t) => {
-  const { api, advance, scheduler, putPod } = await setUp(t);
+  const { api, advance: advanceTime, scheduler, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   api.put('nodes', node('b', { unschedulable: true }));
-  await advance(100);
+  await advanceTime(100);
   putPod(makePod('p', withRequests('1')));
-  await advance(500);
+  await advanceTime(500);
   t.match(scheduler.decisions('default/p'), [
     {
       outcome: 'scheduled',
@@ -295,17 +295,17 @@ t.test('decisions are stored; a dry run with whatIf() changes nothing', async (t
     message: '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable.',
   });
   t.match(scheduler.whatIf(makePod('q', withRequests('1'))), { outcome: 'scheduled', node: 'a' });
-  await advance(500);
+  await advanceTime(500);
   t.equal(api.writes.length, writeCountBefore);
   t.strictSame(scheduler.decisions('default/q'), []);
 });
 
 t.test('the decision that placed a pod goes to the journal, and not into the pod', async (t) => {
-  const { api, advance, putPod, nodeOf, journalEntries } = await setUp(t);
+  const { api, advance: advanceTime, putPod, nodeOf, journalEntries } = await setUp(t);
   for (const name of 'abcdefghij') api.put('nodes', node(name, { unschedulable: name === 'c' }));
-  await advance(100);
+  await advanceTime(100);
   putPod(makePod('p', withRequests('1')));
-  await advance(500);
+  await advanceTime(500);
   const { uid, annotations } = api.get('pods', 'default/p')?.metadata ?? {};
   t.equal(annotations, undefined);
   const scores = { length: 5, 0: { node: nodeOf('p') } };
@@ -313,20 +313,20 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
 });
 
 t.test('repeated failures of an unchanged pod form an event series with a final count', async (t) => {
-  const { api, advance, putPod } = await setUp(t);
+  const { api, advance: advanceTime, putPod } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
   putPod(makePod('p'));
   // An unschedulable pod is retried about every five minutes. A series is written at count 2, and again after
   // it ends.
-  await advance(1_400_000);
+  await advanceTime(1_400_000);
   t.match(api.list('events'), [{ action: 'Scheduling', series: undefined }, { series: { count: 2 } }]);
   api.remove('pods', 'default/p');
-  await advance(800_000);
+  await advanceTime(800_000);
   t.match(api.list('events'), { length: 2, 1: { series: { count: 4 } } });
 });
 
 t.test('a decision that an older release stored in a pod annotation is still returned', async (t) => {
-  const { advance, scheduler, putPod } = await setUp(t);
+  const { advance: advanceTime, scheduler, putPod } = await setUp(t);
   const counts = { timeMs: 1, tookMs: 1, attempt: 1, nodes: 2, looked: 2, feasible: 2 };
   const scoreTable = { plugins: [['TaintToleration', 3]], scores: [['a', 300, 100]] };
   const annotationText = JSON.stringify({
@@ -341,7 +341,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     ...legacyPod,
     metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: annotationText } },
   });
-  await advance(500);
+  await advanceTime(500);
   t.match(scheduler.decisions('default/p'), [
     { node: 'a', scores: [{ plugins: [{ score: 100, weight: 3 }] }] },
   ]);
@@ -361,12 +361,12 @@ t.test('a decision that an older release stored in a pod annotation is still ret
 t.test(
   'metrics have the names of kube-scheduler: attempts by result, waiting pods, preemptions',
   async (t) => {
-    const { api, advance, nodeOf, putPod, metrics } = await setUp(t);
+    const { api, advance: advanceTime, nodeOf, putPod, metrics } = await setUp(t);
     api.put('nodes', node('a'));
     putPod(makePod('p', withRequests('4')));
-    await advance(1_000);
+    await advanceTime(1_000);
     putPod(makePod('waits', withRequests('4')));
-    await advance(500);
+    await advanceTime(500);
     const metricValue = (line: string) =>
       Number(
         metrics
@@ -385,7 +385,7 @@ t.test(
     t.equal(metricValue('scheduler_pod_scheduling_attempts_count'), 1);
     t.equal(metricValue('scheduler_preemption_attempts_total'), 0);
     putPod(makePod('important', { ...withRequests('4'), priority: 1_000 }));
-    await advance(5_000);
+    await advanceTime(5_000);
     t.equal(nodeOf('important'), 'a');
     t.equal(metricValue('scheduler_preemption_attempts_total'), 1);
     t.equal(metricValue('scheduler_preemption_victims_sum'), 1);
@@ -393,10 +393,10 @@ t.test(
 );
 
 t.test('a pod waits for an allocated ResourceClaim, then binds to the node of its devices', async (t) => {
-  const { api, advance, nodeOf, scheduledCondition, putPod } = await setUp(t);
+  const { api, advance: advanceTime, nodeOf, scheduledCondition, putPod } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   putPod(makePod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
-  await advance(1_000);
+  await advanceTime(1_000);
   t.strictSame([nodeOf('p'), scheduledCondition('p')], [undefined, undefined]);
   const claim = {
     apiVersion: 'resource.k8s.io/v1',
@@ -405,33 +405,33 @@ t.test('a pod waits for an allocated ResourceClaim, then binds to the node of it
     spec: { devices: { requests: [{ name: 'gpu' }] } },
   };
   api.put('resourceclaims', claim);
-  await advance(1_000);
+  await advanceTime(1_000);
   t.match(scheduledCondition('p')?.message, '3 cannot allocate all claims');
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['b'] }] }];
   api.put('resourceclaims', { ...claim, status: { allocation: { nodeSelector: { nodeSelectorTerms } } } });
-  await advance(3_000);
+  await advanceTime(3_000);
   t.equal(nodeOf('p'), 'b');
 });
 
 t.test('a pod that waits for its volume is nominated to its node, until the binding fails', async (t) => {
   const api = new MemoryApi();
-  const { advance } = await setUp(t, defaultConfig, api, newestVersion);
+  const { advance: advanceTime } = await setUp(t, defaultConfig, api, newestVersion);
   const nominatedNode = () => (api.get('pods', 'default/db') as Pod).status?.nominatedNodeName;
   api.put('nodes', node('a'));
   api.put('storageclasses', storageClass('late', 'example.com'));
   api.put('persistentvolumeclaims', makePvc('data'));
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
   const containers = [{ name: 'main', resources: { requests: { cpu: '2' } } }];
-  await advance(100);
+  await advanceTime(100);
   api.put('pods', makePod('db', { volumes, containers }));
-  await advance(1_000);
+  await advanceTime(1_000);
   t.equal(nominatedNode(), 'a');
   api.put('pods', makePod('web', { containers }));
-  await advance(1_000);
+  await advanceTime(1_000);
   t.equal(api.writeCount('POST pods/binding'), 1, 'the nominated pod counts once');
   api.injectError = (_method, path) => (path.includes('persistentvolumeclaims') ? 403 : undefined);
   api.put('persistentvolumeclaims', makePvc('data'));
-  await advance(10_000);
+  await advanceTime(10_000);
   t.equal(nominatedNode(), undefined);
   t.ok(api.writeCount('PATCH persistentvolumeclaims') < 8, 'the attempts have a back-off');
 });

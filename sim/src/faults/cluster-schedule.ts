@@ -19,7 +19,7 @@ const downMsMax = 15_000;
 const durationMsMax = 40_000;
 
 export interface FaultHosts {
-  readonly all: readonly string[];
+  readonly components: readonly string[];
   /**
    * The hosts of the clients that check watch events. These hosts can be partitioned, slowed or paused, but
    * are never killed, because that would lose their observations.
@@ -31,7 +31,7 @@ export interface FaultHosts {
  * Picks a random fault for `target`: a kill, a pause, a partition from all hosts or from one host, or added
  * latency.
  */
-function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHosts): HostFault[] {
+function drawFaultsOf(random: Random, target: string, { components, watchers }: FaultHosts): HostFault[] {
   const drawDurationMs = (msMax = durationMsMax) => 200 + random.next() * random.next() * msMax;
   const direction = directions[random.int(directions.length)] ?? 'both';
   const roll = random.next();
@@ -40,9 +40,9 @@ function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHo
     return [{ kind: 'kill', target, wholeNode, durationMs: drawDurationMs(downMsMax) }];
   }
   if (roll < 0.5) return [{ kind: 'pause', target, durationMs: drawDurationMs() }];
-  if (roll < 0.7) return [partitionHost(target, [...all, ...watchers], direction, drawDurationMs())];
+  if (roll < 0.7) return [partitionHost(target, [...components, ...watchers], direction, drawDurationMs())];
   if (roll < 0.88) {
-    const otherHosts = all.filter((other) => other !== target);
+    const otherHosts = components.filter((other) => other !== target);
     return [
       partitionHost(target, [otherHosts[random.int(otherHosts.length)] ?? ''], direction, drawDurationMs()),
     ];
@@ -65,7 +65,7 @@ export function drawClusterFaults(
   { everyMsMax, fromMs, untilMs }: { everyMsMax: number; fromMs: number; untilMs: number },
 ): ClusterFaultEntry[] {
   const entries: ClusterFaultEntry[] = [];
-  const all = [...hosts.all, ...hosts.watchers];
+  const all = [...hosts.components, ...hosts.watchers];
   for (let atMs = fromMs; atMs < untilMs; atMs += random.next() * everyMsMax) {
     const host = all[random.int(all.length)] ?? '';
     entries.push({ id: entries.length, atMs, faults: drawFaultsOf(random, host, hosts) });

@@ -138,7 +138,7 @@ export class FaultRunner {
   #corruptLog(name: string, position: number): void {
     const isMember = this.#etcdCluster.members().includes(name);
     if (this.#isHealed || !isMember || !this.#etcdCluster.hasQuorumWithout(name)) return;
-    if (this.#admin.busy) {
+    if (this.#admin.isBusy) {
       this.#simulation.schedule(corruptionDownMs, () => this.#corruptLog(name, position));
       return;
     }

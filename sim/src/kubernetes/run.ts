@@ -105,7 +105,7 @@ class ClusterRun {
     this.#faultPhaseMs = (options.minutes ?? faultMinutesDefault) * 60_000;
     const faultWindow = { fromMs: 0, untilMs: this.#faultPhaseMs };
     const { faultEveryMsMax } = this.#settings;
-    const hosts = { all: hostNames, watchers: watcherHosts };
+    const hosts = { components: hostNames, watchers: watcherHosts };
     const { schedule } = options;
     this.#faults = drawClusterFaults(random, hosts, { ...faultWindow, everyMsMax: faultEveryMsMax }).filter(
       ({ id }) => schedule === undefined || schedule.faults.includes(id),

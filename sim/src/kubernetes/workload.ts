@@ -47,7 +47,7 @@ const scalableWorkloads: readonly (readonly [kind: 'deployment' | 'statefulset',
  * One user action. `podFraction`, in [0, 1), selects a position in the sorted pod list. A 'temporary' action
  * creates a Deployment and a Service, and deletes them after `deleteAfterMs`.
  */
-export type ActionKind =
+export type ActionDetails =
   | { readonly kind: 'scale' | 'roll'; readonly workloadIndex: number; readonly replicas: number }
   | { readonly kind: 'deletePod'; readonly podFraction: number }
   | { readonly kind: 'drain'; readonly node: string }
@@ -61,7 +61,7 @@ export type ActionKind =
 export interface Action {
   readonly id: number;
   readonly atMs: number;
-  readonly kind: ActionKind;
+  readonly kind: ActionDetails;
 }
 
 /** Schedules a random action every 1 to 13 seconds. */
@@ -76,7 +76,7 @@ export function drawActions(
   return actions;
 }
 
-function drawAction(random: Random, nodes: readonly string[]): ActionKind {
+function drawAction(random: Random, nodes: readonly string[]): ActionDetails {
   const choice = random.next();
   const workloadIndex = random.int(scalableWorkloads.length);
   if (choice < 0.3) return { kind: 'scale', workloadIndex, replicas: random.int(8) };
@@ -250,14 +250,14 @@ export class SimulatedUser {
     }
   }
 
-  async #runJob(name: string, { ttl, deleteAfterMs }: ActionKind & { kind: 'job' }): Promise<void> {
+  async #runJob(name: string, { ttl, deleteAfterMs }: ActionDetails & { kind: 'job' }): Promise<void> {
     await this.#create(jobKind, makeJob(name, ttl, 1 + this.#world.random.int(10)));
     if (deleteAfterMs === undefined) return;
     await this.#world.timers.sleep(deleteAfterMs);
     await this.#delete(jobKind, name, 'Background');
   }
 
-  async #runTemporaryApp(name: string, action: ActionKind & { kind: 'temporary' }): Promise<void> {
+  async #runTemporaryApp(name: string, action: ActionDetails & { kind: 'temporary' }): Promise<void> {
     const { policy, deleteAfterMs } = action;
     const rollingUpdate = { maxSurge: 1, maxUnavailable: 0 };
     if (policy === 'Background') {

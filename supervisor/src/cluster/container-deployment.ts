@@ -42,10 +42,10 @@ export const machineIp = (networkPrefix: string, node: number): string => `${net
 export function fixedIp(networkPrefix: string, instance: Instance): string {
   // `address` is the last octet for instance 0 of this kind, or 'machine' if the component uses its node's IP
   // address.
-  const { address } = instance.description.container;
-  return address === 'machine'
+  const { ipLastByte } = instance.description.container;
+  return ipLastByte === 'machine'
     ? machineIp(networkPrefix, machineOf(instance) ?? 0)
-    : `${networkPrefix}.${address + instance.index}`;
+    : `${networkPrefix}.${ipLastByte + instance.index}`;
 }
 
 /** Returns the address at which other containers reach a port. Its host is the name of a Docker service. */
@@ -53,7 +53,7 @@ export function containerAddress(instance: Instance, port: string): Address {
   const machineNumber = machineOf(instance);
   return {
     host: machineNumber === undefined ? instance.name : machineName(machineNumber),
-    port: portOf(instance.description, port).container,
+    port: portOf(instance.description, port).containerPort,
   };
 }
 
@@ -69,11 +69,11 @@ export interface Orchestrator {
 /**
  * Returns the layout of a cluster in containers. Each container has its keys in /pki and its data in /data.
  */
-export function containerDeployment(
+export function containerLayoutOf(
   topology: Topology,
   { containerIp, nodeIp, settings }: Orchestrator,
 ): ClusterLayout {
-  const containerPort = (instance: Instance, port: string) => portOf(instance.description, port).container;
+  const containerPort = (instance: Instance, port: string) => portOf(instance.description, port).containerPort;
   return {
     topology,
     network: { ...containerRanges, mode: 'interface', nodeIp, dnsListen: () => '0.0.0.0:10053' },
@@ -94,11 +94,11 @@ export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
  * Returns the layout of a Docker Compose cluster. Callers that only need the components' addresses can omit
  * the user's `settings`.
  */
-export function composeDeployment(
+export function composeLayoutOf(
   topology: Topology,
   settings: Orchestrator['settings'] = {},
 ): ClusterLayout {
-  const containerLayout = containerDeployment(topology, {
+  const containerLayout = containerLayoutOf(topology, {
     containerIp: (instance) => fixedIp(netExpression, instance),
     nodeIp: (node) => machineIp(netExpression, node),
     settings: { ...settings, containerSupervisor: addressText(supervisorContainerAddress) },

@@ -26,9 +26,9 @@ export {
   writeKubeconfig,
 } from './cluster-pki.js';
 export {
-  composeDeployment,
+  composeLayoutOf,
   containerAddress,
-  containerDeployment,
+  containerLayoutOf,
   containerRanges,
   fixedIp,
   machineIp,

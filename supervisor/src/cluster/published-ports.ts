@@ -45,9 +45,9 @@ export const addressExpression = `\${KUBELAB_ADDRESS:-127.0.0.1}`;
  */
 export function publishedPorts(instance: Instance, topology: Topology): string[] {
   const namedPortEntries = Object.keys(instance.description.ports).map((portName) => {
-    const { container, isExposed, envVariable } = portOf(instance.description, portName);
+    const { containerPort, isExposed, envVariable } = portOf(instance.description, portName);
     const port = portExpression(localPort(instance, portName, defaultPort), envVariable);
-    return `${isExposed ? addressExpression : '127.0.0.1'}:${port}:${container}`;
+    return `${isExposed ? addressExpression : '127.0.0.1'}:${port}:${containerPort}`;
   });
   // Services may have no authentication, so KUBELAB_ADDRESS does not expose them to a network.
   const rangeEntries = (instance.description.container.publishedPorts?.(topology) ?? []).map(

@@ -1,5 +1,5 @@
 import { expiredFile } from '@kubelab/component';
-import { adminName, type CertificateRequest, componentCertificates } from '@kubelab/pki/files';
+import { adminName, type CertificateSpec, componentCertificates } from '@kubelab/pki/files';
 import { UsageError } from '@kubelab/terminal';
 import { instancesOf, parseInstanceName, type Topology } from '@kubelab/topology';
 import type { TlsMaterial, World } from '@kubelab/world';
@@ -24,7 +24,7 @@ export interface ContainerAddresses {
   /**
    * If true, containers have no fixed addresses, as in Swarm, so each certificate covers the whole network.
    */
-  readonly anyAddress: boolean;
+  readonly hasDynamicAddresses: boolean;
   /** The address at which users reach the apiservers and the dashboard. */
   readonly address: string;
 }
@@ -55,26 +55,26 @@ export async function addContainerCertificates(
   const existingFiles = await world.disk.list(pki);
   // Only new certificates are checked. Checking all would block the supervisor too long on a busy machine.
   // `cluster.own` has the per-instance settings.
-  const isNew = ({ name }: CertificateRequest) =>
+  const isNew = ({ name }: CertificateSpec) =>
     cluster.own?.[name]?.phase === 'joining' || !existingFiles.includes(expiredFile(`${name}.crt`));
   const requests = composeCertificateRequests(cluster, net).filter(isNew);
   if (requests.length > 0) await issueValidAndExpired(world, pki, requests);
 }
 
-async function issueValidAndExpired(world: World, pki: string, requests: readonly CertificateRequest[]) {
+async function issueValidAndExpired(world: World, pki: string, requests: readonly CertificateSpec[]) {
   const { ensurePki, reissueCertificate } = await import('@kubelab/pki');
   await ensurePki(world, pki, requests);
   // To simulate certificate expiry, a component switches to an expired certificate. Components lack the CA
   // key, so that certificate is issued in advance.
-  const issueExpired = (request: CertificateRequest) => {
+  const issueExpired = (request: CertificateSpec) => {
     const name = expiredFile(`${request.name}.crt`).replace(/\.crt$/, '');
     return reissueCertificate(world, pki, { ...request, name }, { expired: true });
   };
   await Promise.all(requests.map(issueExpired));
 }
 
-function composeCertificateRequests(cluster: ClusterOptions, net: string): CertificateRequest[] {
-  const addresses = { net, anyAddress: false, address: cluster.published?.address ?? wildcardAddress };
+function composeCertificateRequests(cluster: ClusterOptions, net: string): CertificateSpec[] {
+  const addresses = { net, hasDynamicAddresses: false, address: cluster.published?.address ?? wildcardAddress };
   return containerCertificateRequests(topologyOf(cluster), addresses);
 }
 
@@ -92,8 +92,8 @@ export async function renewContainerCertificate(
 
 function containerCertificateRequests(
   topology: Topology,
-  { net, anyAddress, address }: ContainerAddresses,
-): CertificateRequest[] {
+  { net, hasDynamicAddresses, address }: ContainerAddresses,
+): CertificateSpec[] {
   if (!/^(\d{1,3}\.){2}\d{1,3}$/.test(net))
     throw new UsageError(`--net must be three numbers like 172.30.64, not '${net}'`, 2);
   if (!/^(\d{1,3}\.){3}\d{1,3}$/.test(address))
@@ -107,9 +107,9 @@ function containerCertificateRequests(
     const { host } = containerAddress(instance, 'wire');
     const isPublished = instance.description.identity.servesUsers && address !== wildcardAddress;
     return [
-      ...(anyAddress ? swarmAddresses(net) : [fixedIp(net, instance)]),
+      ...(hasDynamicAddresses ? swarmAddresses(net) : [fixedIp(net, instance)]),
       // Nodes that join with kubeadm call the API at the endpoint's address.
-      ...(instance.description.identity.servesApi && !anyAddress
+      ...(instance.description.identity.servesApi && !hasDynamicAddresses
         ? endpoints.map((endpoint) => fixedIp(net, endpoint))
         : []),
       ...(host === name ? [] : [host]),

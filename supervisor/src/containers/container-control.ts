@@ -142,7 +142,7 @@ class ContainerControl {
   async #requestExit(action: 'kill' | 'restart' | 'stop' | 'expire', wholeNode = false): Promise<void> {
     const { clock, timers } = this.#dependencies.context.world;
     await this.#sendAction(action, wholeNode);
-    if (action === 'kill' || action === 'restart') this.#target.expectRestart({ counts: action === 'kill' });
+    if (action === 'kill' || action === 'restart') this.#target.expectRestart({ countsAsCrash: action === 'kill' });
     const untilMs = clock.monotonicMs() + exitTimeoutMs;
     while (this.#target.client.connected && clock.monotonicMs() < untilMs) await timers.sleep(pollMs / 4);
   }
@@ -152,7 +152,7 @@ class ContainerControl {
    * so that Docker starts the component again.
    */
   async #startStoppedComponent(action: 'start' | 'renew'): Promise<void> {
-    this.#target.expectRestart({ counts: false });
+    this.#target.expectRestart({ countsAsCrash: false });
     await this.#sendToHoldPort(action);
   }
 

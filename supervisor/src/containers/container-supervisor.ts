@@ -21,7 +21,7 @@ export interface ContainerSupervisorOptions
   readonly specs: readonly ComponentSpec[];
   readonly address: Address;
   /** The API URL for kubectl. */
-  readonly api: string;
+  readonly apiUrl: string;
   /** Whether a running container has lost its fixed IP address. Default: always false. */
   readonly hasAddressChanged?: (name: string) => Promise<boolean>;
   /**
@@ -44,11 +44,11 @@ export interface ContainerSupervisor {
 export async function startContainerSupervisor(
   options: ContainerSupervisorOptions,
 ): Promise<ContainerSupervisor> {
-  const { context, tls, specs, address, api } = options;
+  const { context, tls, specs, address, apiUrl } = options;
   const { timers } = context.world;
   const containers = new WatchedContainers(context, tls, specs);
   const reconfigurer = await options.startReconfigurer?.(containers);
-  const getStatus = () => queryClusterStatus(containers.all, api, options);
+  const getStatus = () => queryClusterStatus(containers.all, apiUrl, options);
   const service = createSupervisorService(context, {
     get specs() {
       return containers.all.map(({ spec }) => spec);

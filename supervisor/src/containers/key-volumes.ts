@@ -10,7 +10,7 @@
  */
 import { instancesOf, parseInstanceName, peersFileOf, type Topology } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
-import { composeDeployment } from '../cluster/container-deployment.js';
+import { composeLayoutOf } from '../cluster/container-deployment.js';
 import { writePeerFiles } from '../cluster/peer-files.js';
 import { copyKeys, identityFiles } from './identities.js';
 import { writePrometheusTargets } from './prometheus-targets.js';
@@ -56,7 +56,7 @@ export async function distributeKeys(
   };
   await Promise.all(mountedVolumes.map(syncVolume));
   const mountedInstances = instancesOf(topology).filter(({ name }) => mountedVolumes.includes(name));
-  await writePeerFiles(world, composeDeployment(topology), volumePathOf, mountedInstances);
+  await writePeerFiles(world, composeLayoutOf(topology), volumePathOf, mountedInstances);
   if (mountedVolumes.includes('prometheus'))
     await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
 }

@@ -30,7 +30,7 @@ export class WatchedContainer {
   #restarts = 0;
   #startTime: string | undefined;
   #disconnectedAtMs = Number.NEGATIVE_INFINITY;
-  #expectedRestart: { readonly atMs: number; readonly counts: boolean } | undefined;
+  #expectedRestart: { readonly atMs: number; readonly countsAsCrash: boolean } | undefined;
 
   constructor(
     context: WireContext,
@@ -55,11 +55,11 @@ export class WatchedContainer {
   }
 
   /**
-   * Call this before terminating the process. If `counts` is true, the restart is added to `restarts`, as for
+   * Call this before terminating the process. If `countsAsCrash` is true, the restart is added to `restarts`, as for
    * a kill.
    */
-  expectRestart({ counts }: { readonly counts: boolean }): void {
-    this.#expectedRestart = { atMs: this.#context.world.clock.monotonicMs(), counts };
+  expectRestart({ countsAsCrash }: { readonly countsAsCrash: boolean }): void {
+    this.#expectedRestart = { atMs: this.#context.world.clock.monotonicMs(), countsAsCrash };
   }
 
   /** Returns the status that the component reports itself. */
@@ -67,7 +67,7 @@ export class WatchedContainer {
     const status = await queryComponentStatus(this.#context.world, this.spec, this.client);
     const { startTime } = status;
     if (startTime !== undefined && startTime !== this.#startTime) {
-      if (this.#startTime !== undefined && this.#expectedRestart?.counts !== false) this.#restarts += 1;
+      if (this.#startTime !== undefined && this.#expectedRestart?.countsAsCrash !== false) this.#restarts += 1;
       this.#startTime = startTime;
       this.#expectedRestart = undefined;
     }

@@ -99,16 +99,16 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
     const isIdempotent = idempotentMethods.includes(method);
     for (let attempt = 1; ; attempt += 1) {
       const closedConnections = openedConnections - Number(client.connected);
-      const absenceAbort = new AbortController();
+      const unreachableAbort = new AbortController();
       // On a busy machine a handshake takes seconds, so the first dial is always awaited.
       const isAbsent = () => !client.connected && client.dialFailures > 0;
-      const absenceTimer = world.timers.setInterval(
-        () => isAbsent() && absenceAbort.abort(),
+      const unreachableTimer = world.timers.setInterval(
+        () => isAbsent() && unreachableAbort.abort(),
         connectDeadlineMs,
       );
       const options = {
         deadlineMs: timeoutMs * (waitsIfSlow ? attempt : containerTimeoutFactor),
-        signal: absenceAbort.signal,
+        signal: unreachableAbort.signal,
       };
       try {
         return (await client.request(method, { head, payload: noBytes }, options)).head;
@@ -118,13 +118,13 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
         if (client.connected && !isRetryableTimeout) throw new UsageError(error.message);
         // If no connection was open during this attempt, the request was not sent.
         const mayRetry = isIdempotent || openedConnections === closedConnections;
-        const isClosed = error.code === 'canceled' && !absenceAbort.signal.aborted;
+        const isClosed = error.code === 'canceled' && !unreachableAbort.signal.aborted;
         if (!waitsIfSlow || isClosed || !(await isSupervisorListening(world, cluster, tls))) {
           throw new NoSupervisor(cluster);
         }
         if (!mayRetry || (await deadline.hasPassed())) throw await notRespondingError(world);
       } finally {
-        absenceTimer.cancel();
+        unreachableTimer.cancel();
       }
     }
   };

@@ -16,7 +16,7 @@ export interface Progress {
   nextStatus(ready: number): Promise<ClusterStatus>;
 }
 
-export function createProgress(
+export function createStartupProgress(
   timers: Timers,
   getReportedStatuses: () => readonly ComponentStatus[],
   queryStatus: () => Promise<ClusterStatus>,

@@ -12,7 +12,7 @@ import { blockRanges, unblockRanges } from './blocked-ranges.js';
 import type { ManagedProcess, ProcessHost } from './managed-process.js';
 import { createProber, type Prober, statusFromNotification } from './prober.js';
 import { Processes, stopGraceMs } from './processes.js';
-import { createProgress } from './progress.js';
+import { createStartupProgress } from './progress.js';
 
 /**
  * Shutdown stops components in stages. The next stage begins after this time, even if some components have
@@ -64,7 +64,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   const usesHostNetwork = options.pidNamespace === undefined;
   if (usesHostNetwork) await blockRanges(context.world, cluster);
   const getReportedStatuses = () => processes.all.map(statusFromNotification);
-  const progress = createProgress(
+  const progress = createStartupProgress(
     context.world.timers,
     getReportedStatuses,
     () => getStatus(),

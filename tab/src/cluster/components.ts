@@ -108,7 +108,7 @@ export function defineComponents(
         // operation.
         verdictOperationsPerSecond: 10,
         // Connections in a tab have no TLS.
-        certify: async () => ({ caPem: '', certPem: 'none', keyPem: 'none' }),
+        issueCertificate: async () => ({ caPem: '', certPem: 'none', keyPem: 'none' }),
         labsDirectory: '/examples/labs',
         httpFailure: (target, timeoutMs) => pods.httpFailure(target, timeoutMs, world),
       }),

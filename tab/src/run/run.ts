@@ -84,7 +84,7 @@ export class SimulationRun {
    * Records an input and begins to carry it out. Returns the input's index in the log. Throws TabError if the
    * log is full.
    */
-  async apply(rawInput: Input, reader?: Replier): Promise<number> {
+  async applyInput(rawInput: Input, reader?: Replier): Promise<number> {
     // Round-trip the input through JSON, so that this run sees exactly what a replay will see.
     const json = JSON.stringify(rawInput);
     const input: unknown = JSON.parse(json);
@@ -138,7 +138,7 @@ export class SimulationRun {
         if (!shouldContinue()) return false;
         await this.advanceTo(Math.min(nextInput.atUs, this.#nowUs + replayChunkUs));
       } while (this.#nowUs < nextInput.atUs);
-      if (nextInput.input !== undefined) await this.apply(nextInput.input);
+      if (nextInput.input !== undefined) await this.applyInput(nextInput.input);
     }
     return true;
   }

@@ -7,7 +7,7 @@ import type { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
 import { resolvePath } from '../pods/system/task.js';
 import { helpTopics } from './help.js';
-import { createTabHost } from './kubelab.js';
+import { createCliHost } from './kubelab.js';
 import type { ShellEnvironment } from './session.js';
 import { tabVerbs } from './verbs/index.js';
 
@@ -117,7 +117,7 @@ async function kubelabCandidates(
     stderr: () => {},
     signal: AbortSignal.abort(),
   };
-  const words = completionsAfter(createTabHost(context, context.wire.world, silentTask), args);
+  const words = completionsAfter(createCliHost(context, context.wire.world, silentTask), args);
   const [command = ''] = args;
   if (
     words.some((word) => !word.startsWith('-')) ||

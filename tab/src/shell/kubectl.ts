@@ -127,9 +127,9 @@ async function runKubectl(
   const removeAbortListener = onAbort(task.signal, end);
   const environment = {
     connectionTo: (server: string | undefined) =>
-      createServerLink(context, { ...context.wire, world }, task, verb === 'config' ? undefined : server),
+      createServerConnection(context, { ...context.wire, world }, task, verb === 'config' ? undefined : server),
     version: context.version,
-    command: undefined,
+    kubelabCommand: undefined,
     namespace,
     readUrl: (url: string) => loadDocumentedExample(task, url),
     terminal: withComponentHint(createTaskTerminal(task, task.signal)),
@@ -150,7 +150,7 @@ async function runKubectl(
   }
 }
 
-function createServerLink(
+function createServerConnection(
   { components, tls }: ShellContext,
   wire: WireContext,
   task: Task,

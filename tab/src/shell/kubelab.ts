@@ -9,7 +9,7 @@ import { createTaskTerminal, readStdinBytes, type Session, type ShellEnvironment
 
 /** After Ctrl+C, a command has this long to clean up, for example to heal the faults that it injected. */
 const cleanupMsMax = 10_000;
-const columns = 110;
+const terminalColumns = 110;
 
 /** The `kubelab` command of the browser terminal. It runs the real CLI against the simulated cluster. */
 export async function kubelab(session: Session, task: Task, args: readonly string[]): Promise<number> {
@@ -19,7 +19,7 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   const stopController = new AbortController();
   onAbort(stopController.signal, end);
   const interruptHandlers: (() => Promise<void>)[] = [];
-  const host = createTabHost(session.context, world, { ...task, signal: stopController.signal });
+  const host = createCliHost(session.context, world, { ...task, signal: stopController.signal });
   const execution = kubelabInTab(
     {
       ...host,
@@ -44,7 +44,7 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
 }
 
 /** Adapts a simulated process to the host interface that the CLI needs. */
-export function createTabHost(
+export function createCliHost(
   { wire, tls, components, supervisor, version }: ShellEnvironment,
   world: World,
   task: Omit<Task, 'system'>,
@@ -55,7 +55,7 @@ export function createTabHost(
     tls,
     version,
     addresses: new Map(Object.entries({ ...components, supervisor })),
-    terminal: { ...createTaskTerminal(task, task.signal), columns },
+    terminal: { ...createTaskTerminal(task, task.signal), columns: terminalColumns },
     resolvePath: (path) => resolvePath(task, path),
     createWireContext: () => ({ ...wire, world }),
     onInterrupt: () => {},

@@ -10,7 +10,7 @@ import type { ActiveRun } from './routes.js';
  * to.
  */
 export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
-  const applyInput = (input: Input) => player.runExclusive(async () => void (await run.apply(input)));
+  const applyInput = (input: Input) => player.runExclusive(async () => void (await run.applyInput(input)));
   return {
     pause: () => player.updateSettings({ paused: true }),
     resume: () => player.updateSettings({ paused: false }),
@@ -24,9 +24,9 @@ export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<Work
     drop: (message) =>
       player.runExclusive(async () => {
         if (run.messages.find(message) === undefined) throw new TabError('This message has already arrived.');
-        await run.apply({ type: 'drop', message });
+        await run.applyInput({ type: 'drop', message });
       }),
-    run: (line) => player.runExclusive(() => run.apply({ type: 'command', line })),
+    run: (line) => player.runExclusive(() => run.applyInput({ type: 'command', line })),
     interrupt: (id) => applyInput({ type: 'cancel', of: id }),
     type: (id, text) => applyInput({ type: 'typed', of: id, text }),
     finishEdit: (id, text) => applyInput({ type: 'edited', of: id, text }),

@@ -45,7 +45,7 @@ export async function serveRequest(
   const { path } = splitUrl(request.url);
   if (!path.startsWith(dashboardPrefix)) {
     if (request.method === 'GET') return replyToRead(reply, viewer.api, request, signal);
-    await player.runExclusive(() => run.apply({ type: 'request', ...request }, reply));
+    await player.runExclusive(() => run.applyInput({ type: 'request', ...request }, reply));
     return;
   }
   const body: unknown = JSON.parse(request.body ?? '{}');
@@ -53,7 +53,7 @@ export async function serveRequest(
   if (rpcCall === undefined || isReadOnlyMethod(rpcCall.method))
     return replyJson(reply, () => viewer.handleRequest(path.slice(dashboardPrefix.length), body));
   await player.runExclusive(() =>
-    run.apply({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply),
+    run.applyInput({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply),
   );
 }
 
@@ -90,11 +90,11 @@ async function serveRecordedStream(
   { reply, signal }: Exchange,
 ): Promise<void> {
   const id = await player.runExclusive(
-    () => run.user.attach(stream, reply) ?? run.apply({ type: 'stream', ...stream }, reply),
+    () => run.user.attach(stream, reply) ?? run.applyInput({ type: 'stream', ...stream }, reply),
   );
   await waitForAbort(signal);
   if (signal.reason === reloadReason) return;
   await player.runExclusive(async () => {
-    if (run.user.isRunning(id)) await run.apply({ type: 'cancel', of: id });
+    if (run.user.isRunning(id)) await run.applyInput({ type: 'cancel', of: id });
   });
 }

@@ -45,8 +45,8 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
     debug: {},
   });
   const apiserver = await serveApiserver(world, { ...config, ...apiserverSettings, isReader: true }, store);
-  const calls = createComponentClients(context, tls, cluster.user.components);
-  const live = createLiveData(context, calls, () => undefined);
+  const clients = createComponentClients(context, tls, cluster.user.components);
+  const live = createLiveData(context, clients, () => undefined);
   const userIdentity = cluster.user.tls.identity;
   const user = {
     name: userIdentity.commonName,
@@ -55,14 +55,14 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   const mintToken = () => {
     throw new WireError('unimplemented', 'a cluster in a browser tab has no sign-in');
   };
-  const dependencies = { world, calls, live, store, sessions: { mintToken }, isTestCluster: undefined };
+  const dependencies = { world, clients, live, store, sessions: { mintToken }, isTestCluster: undefined };
   return {
     api: createInProcessTransport(world, apiserver.handler, user),
     live,
     handleRequest: (path, body) => handleDashboardRequest(dependencies, path, body, userIdentity),
     stop: async () => {
       live.stop();
-      await Promise.all([calls.close(), apiserver.stop()]);
+      await Promise.all([clients.close(), apiserver.stop()]);
     },
   };
 }

@@ -1,5 +1,5 @@
 import type { Server } from '@kubelab/kubectl';
-import { builtInKubectl, createFileReader, createHttpsLink } from '@kubelab/kubectl';
+import { builtInKubectl, createFileReader, createHttpsConnection } from '@kubelab/kubectl';
 import {
   clusterPaths,
   type KnownCluster,
@@ -69,9 +69,9 @@ export function runBuiltInKubectl(
   args: readonly string[],
 ): Promise<number> {
   const context = {
-    connectionTo: (url = server.url) => createHttpsLink({ ...server, url }),
+    connectionTo: (url = server.url) => createHttpsConnection({ ...server, url }),
     version: host.version,
-    command: commandName(host) ?? 'kubelab',
+    kubelabCommand: commandName(host) ?? 'kubelab',
     terminal: host.terminal,
     clock: host.world.clock,
     timers: host.world.timers,

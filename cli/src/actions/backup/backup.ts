@@ -16,7 +16,7 @@ import {
 import { VolumeSaver } from '../../features/backup/volume-saver.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
-import { counted } from '../../host/words.js';
+import { formatCount } from '../../host/words.js';
 
 export interface BackupOptions {
   readonly volumes: boolean;
@@ -92,13 +92,13 @@ async function writeBackup(
   );
   for (const note of saver.notes.toArray()) terminal.progress(`note: ${note}`);
   for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
-  const volumesText = options.volumes ? ` and ${counted(saver.savedPaths.size, 'volume')}` : '';
+  const volumesText = options.volumes ? ` and ${formatCount(saver.savedPaths.size, 'volume')}` : '';
   terminal.print(
     `saved revision ${revision}${volumesText} in ${file} (${(archiveBytes / 2 ** 20).toFixed(1)} MiB)`,
   );
   if (!options.volumes && allVolumes.length > 0)
     terminal.progress(
-      `the data of ${counted(allVolumes.length, 'volume')} is not included; add --volumes to include it`,
+      `the data of ${formatCount(allVolumes.length, 'volume')} is not included; add --volumes to include it`,
     );
   return gaps().length === 0;
 }

@@ -9,7 +9,7 @@ import {
 import { columns, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError } from '@kubelab/world';
-import { changeCluster, readByHandCluster } from '../../features/by-hand/data-directory.js';
+import { updateClusterFile, readByHandCluster } from '../../features/by-hand/data-directory.js';
 import {
   emptyCluster,
   possibleInstances,
@@ -42,7 +42,7 @@ export async function createCertificates(host: CommandHost, directory: string, p
     throw error instanceof DiskError ? error : new UsageError(error.message);
   });
   // Changes no option, but rewrites the kubeconfig, which must contain the current certificates.
-  await changeCluster(host, directory, (unchanged) => unchanged);
+  await updateClusterFile(host, directory, (unchanged) => unchanged);
   const rows = certificateRequests.map(({ name, commonName, organizations }) => [
     `${name}.crt`,
     commonName,

@@ -8,7 +8,7 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import type { Instance } from '@kubelab/topology';
 import { WireError } from '@kubelab/wire';
-import { changeCluster } from '../../features/by-hand/data-directory.js';
+import { updateClusterFile } from '../../features/by-hand/data-directory.js';
 import { isAdded, requireInstance, withInstance } from '../../features/by-hand/layout.js';
 import { loadAdminTls, observeMachine, requireRunningKind } from '../../features/by-hand/observe.js';
 import { factsOf } from '../../features/by-hand/problems.js';
@@ -47,7 +47,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
       if (!memberNames.includes(name) && !memberNames.includes(`https://${addressText(spec.listen)}`))
         await membersApi.addLearner(spec);
   });
-  await changeCluster(host, directory, withJoiningMember);
+  await updateClusterFile(host, directory, withJoiningMember);
   printHint(
     host,
     originalCluster,
@@ -70,7 +70,7 @@ export async function promote(host: CommandHost, directory: string, name: string
     return membersApi.list();
   });
   // Clears the member's 'joining' phase in cluster.json.
-  await changeCluster(host, directory, (latestCluster) => withPhase(latestCluster, name, undefined));
+  await updateClusterFile(host, directory, (latestCluster) => withPhase(latestCluster, name, undefined));
   const voterCount = allMembers.filter(({ isLearner }) => !isLearner).length;
   host.terminal.print(
     `${name} is a voting member. A write now needs ${Math.floor(voterCount / 2) + 1} of ${voterCount} members.`,

@@ -4,7 +4,7 @@ import { styled, UsageError } from '@kubelab/terminal';
 import { type Instance, programPathOf } from '@kubelab/topology';
 import type { ClusterFacts } from '../../features/by-hand/contract.js';
 import {
-  changeCluster,
+  updateClusterFile,
   logPaths,
   readLines,
   requireByHandCluster,
@@ -62,7 +62,7 @@ async function registerComponent(
 ) {
   const problem = findStartProblem(facts, factsOf(facts, instance.name));
   if (problem !== undefined) throw new UsageError(problem);
-  const cluster = await changeCluster(host, originalCluster.dataDirectory, (latestCluster) =>
+  const cluster = await updateClusterFile(host, originalCluster.dataDirectory, (latestCluster) =>
     withInstance(latestCluster, instance),
   );
   const flags = buildComponentFlags(cluster, instance, {
@@ -86,7 +86,7 @@ async function startComponent(
       `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNode)}'`,
     );
   if (pid !== undefined) {
-    await changeCluster(host, originalCluster.dataDirectory, (latestCluster) =>
+    await updateClusterFile(host, originalCluster.dataDirectory, (latestCluster) =>
       withInstance(latestCluster, instance),
     );
     return terminal.print(`${name} is already running (pid ${pid})`);

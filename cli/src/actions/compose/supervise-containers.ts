@@ -75,7 +75,7 @@ export async function superviseContainers(
     tls,
     specs: components(cluster),
     address: { host: '0.0.0.0', port: supervisorContainerAddress.port },
-    api: apiUrl(cluster),
+    apiUrl: apiUrl(cluster),
     hasAddressChanged: (name) => hasAddressChanged(net, name),
     lacksContainer,
     reissueCertificate,

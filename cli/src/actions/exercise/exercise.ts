@@ -15,7 +15,7 @@ export interface OutputOptions {
   readonly output: 'text' | 'json';
 }
 
-function callEngine<T>(host: CommandHost, dataDirectory: string, method: string): Promise<T> {
+function callChaosEngine<T>(host: CommandHost, dataDirectory: string, method: string): Promise<T> {
   return withEngine(host, dataDirectory, {}, (client) => callChaos<T>(client, method, {}));
 }
 
@@ -25,7 +25,7 @@ export async function listExercises(
   { output }: OutputOptions,
 ): Promise<void> {
   const { terminal } = host;
-  const exerciseList = await callEngine<ExerciseList>(host, dataDirectory, exerciseMethods.list);
+  const exerciseList = await callChaosEngine<ExerciseList>(host, dataDirectory, exerciseMethods.list);
   if (output === 'json') return terminal.print(JSON.stringify(exerciseList, null, 2));
   const symptomLines =
     exerciseList.open === undefined
@@ -79,7 +79,7 @@ async function checkUntilPassed(
 
 export async function showHint(host: CommandHost, dataDirectory: string): Promise<void> {
   const { terminal } = host;
-  const { hints, hintsLeft } = await callEngine<OpenExercise>(host, dataDirectory, exerciseMethods.hint);
+  const { hints, hintsLeft } = await callChaosEngine<OpenExercise>(host, dataDirectory, exerciseMethods.hint);
   const hintTexts = hints.map((hint, index) => `Hint ${index + 1} of ${hints.length + hintsLeft}: ${hint}`);
   for (const line of wrapParagraphs(terminal, hintTexts.join('\n\n'))) terminal.print(line);
   if (hintsLeft === 0)
@@ -92,7 +92,7 @@ export async function showSolution(
   { output }: OutputOptions,
 ): Promise<void> {
   const { terminal, env } = host;
-  const exercise = await callEngine<OpenExercise>(host, dataDirectory, exerciseMethods.solve);
+  const exercise = await callChaosEngine<OpenExercise>(host, dataDirectory, exerciseMethods.solve);
   if (output === 'json') return terminal.print(JSON.stringify(exercise, null, 2));
   const { solution = [], explanation = '' } = exercise;
   const commands = solution.map((line) =>

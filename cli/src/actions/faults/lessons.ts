@@ -31,12 +31,12 @@ export class LessonPresenter {
   /** Resolves when the learner wants to continue. */
   async present({ lesson }: WaitingEvent): Promise<void> {
     this.revealAnswer();
-    const { explain, ask } = lesson;
+    const { explain, ask: question } = lesson;
     this.#print('', ...wrapText(explain, wrapWidth));
-    if (ask !== undefined)
-      this.#print('', ...wrapText(ask, wrapWidth).map((line) => styled(this.#terminal, 'bold', line)));
+    if (question !== undefined)
+      this.#print('', ...wrapText(question, wrapWidth).map((line) => styled(this.#terminal, 'bold', line)));
     const prompt =
-      ask === undefined ? 'Press Enter to continue.' : 'Type your prediction, or just press Enter.';
+      question === undefined ? 'Press Enter to continue.' : 'Type your prediction, or just press Enter.';
     this.#terminal.progress(prompt);
     const prediction = (await this.#readLine()) ?? '';
     this.#openQuestion = { lesson, prediction: prediction.trim() };

@@ -156,20 +156,20 @@ async function prepareStart(
     await withCommandLock(host, { target: dataDirectory, command: 'up' }, () =>
       restorePendingBackup(host, cluster, tls.caPem),
     );
-  const addressClaim = await reserveSubnet(world, cluster, tls);
+  const subnetReservation = await reserveSubnet(world, cluster, tls);
   if (
-    addressClaim === undefined &&
+    subnetReservation === undefined &&
     cluster.runtime === 'namespace' &&
     placementOf(host, cluster) === 'machine'
   )
     await requireUnusedPodRange(world, cluster);
-  if (addressClaim === undefined)
+  if (subnetReservation === undefined)
     terminal.progress(
       'warning: another cluster on this machine uses the same addresses for pods and Services, so pods that use the same port ' +
         `may fail to start. To avoid this, choose another port, for example --port ${port + 1000}`,
     );
   const release = async () => {
-    await addressClaim?.close();
+    await subnetReservation?.close();
     await lock.release();
   };
   return { tls, release };

@@ -73,7 +73,7 @@ export async function printLogs(
     const beginsTail = printedCount === 0 && (older !== undefined || lineLimit === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;
-    const unprintedGaps = [...deferredGaps, ...seenGaps.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
+    const unprintedGaps = [...deferredGaps, ...seenGaps.takeUnseen(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
     deferredGaps = unprintedGaps.filter(({ timeMs }) => timeMs > toMs);
     await printer.print(
       mergeLinesAndGaps(
@@ -96,7 +96,7 @@ export async function printLogs(
     timers: world.timers,
     note,
   }))
-    await printer.print(mergeLinesAndGaps(lines, seenGaps.add(gaps)));
+    await printer.print(mergeLinesAndGaps(lines, seenGaps.takeUnseen(gaps)));
 }
 
 /** Expands the prefix of a trace's id, as other commands print it, to the whole id. */

@@ -19,7 +19,7 @@ import {
   outputLinesMax,
   stackLinePattern,
 } from '../../features/shake/report.js';
-import { counted } from '../../host/words.js';
+import { formatCount } from '../../host/words.js';
 
 function formatSection(title: string, lines: readonly string[], linesMax = listLinesMax): string[] {
   if (lines.length === 0) return [];
@@ -97,7 +97,7 @@ export function formatReport(report: Report): string[] {
   ];
   return [
     ...sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines, ''])),
-    `${counted(findings.length, 'finding')}; ${plansWithOutcome('passed').length} of ${counted(plans.length, 'plan')} passed; ${Math.round(report.seconds)} s`,
+    `${formatCount(findings.length, 'finding')}; ${plansWithOutcome('passed').length} of ${formatCount(plans.length, 'plan')} passed; ${Math.round(report.seconds)} s`,
   ];
 }
 

@@ -42,18 +42,18 @@ export async function traceApply(
   dataDirectory: string,
   options: TraceApplyOptions,
 ): Promise<number> {
-  const cluster = await clusterOf(host, dataDirectory);
+  const knownCluster = await clusterOf(host, dataDirectory);
   const objects = await readManifestFile(host, options.file);
   const context = host.createWireContext('kubelab-trace');
   const { tracer } = context.telemetry;
-  const transport = connectApi(context, cluster);
+  const transport = connectApi(context, knownCluster);
   // The sampling rate 1 ensures that this trace is recorded.
   const root = rootTraceparent(host.world.random, 1);
-  const span = tracer.adopt('kubelab trace apply', 'internal', root, undefined);
+  const span = tracer.startWithContext('kubelab trace apply', 'internal', root, undefined);
   const untilMs = host.world.clock.monotonicMs() + options.timeoutMs;
   const applyContext: ApplyContext = {
     host,
-    cluster: cluster.cluster,
+    cluster: knownCluster.cluster,
     client: new Client(transport),
     tracer,
     rootTraceparent: root,
@@ -76,7 +76,7 @@ export async function traceApply(
   await host.world.timers.sleep(settleMs);
   // A W3C traceparent begins with "00-" and the 32-digit trace ID.
   const traceId = root.slice(3, 35);
-  const collectedSpans = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
+  const collectedSpans = await collectSpans(host, knownCluster, traceId, tracer.spans(traceId));
   printTrace(host, collectedSpans, options);
   for (const objectName of unreadyObjects)
     host.terminal.progress(`${objectName} was not ready within ${options.timeoutMs} ms`);

@@ -29,7 +29,7 @@ export interface WhyQuery extends WhyOptions {
 type Explainer = (terminal: Terminal, session: WhySession) => Promise<number>;
 
 /** Handles all forms of `kubelab why`. Returns the exit code. */
-export async function answerWhy(host: CommandHost, dataDirectory: string, query: WhyQuery): Promise<number> {
+export async function runWhy(host: CommandHost, dataDirectory: string, query: WhyQuery): Promise<number> {
   const { terminal } = host;
   const explain = await parseQuery(host, query);
   const tryExplain = () =>

@@ -10,7 +10,7 @@ import {
   type VolumeAttachment,
 } from '@kubelab/api';
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
-import { claimChainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
+import { claimChainsOf, claimNamesOf, describeClaimAttachment } from '@kubelab/api/pod-claims';
 import { type Client, isNotFound, splitKey } from '@kubelab/client';
 import { printable } from '@kubelab/telemetry';
 import { columns, UsageError } from '@kubelab/terminal';
@@ -47,7 +47,7 @@ async function describeVolumes(client: Client, podKey: string): Promise<string[]
   const rows = chains.map((chain) => [
     chain.name,
     chain.claim?.spec?.storageClassName || '-',
-    claimState(chain, pod.spec?.nodeName ?? '').text,
+    describeClaimAttachment(chain, pod.spec?.nodeName ?? '').text,
   ]);
   const unboundClaims = chains.flatMap(({ claim, volume }) =>
     claim !== undefined && volume === undefined ? [claim] : [],

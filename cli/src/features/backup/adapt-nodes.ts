@@ -2,7 +2,7 @@ import { mergePatch, type Node, type PersistentVolume, type Pod } from '@kubelab
 import { labelsAndTaintsPatch } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { parseInstanceName } from '@kubelab/topology';
-import { counted } from '../../host/words.js';
+import { formatCount } from '../../host/words.js';
 import { archivePathOf, nodeRequirements } from './persistent-volumes.js';
 import { type BackupKeys, editObjects } from './stored-objects.js';
 import type { RestoreTarget } from './target.js';
@@ -114,5 +114,5 @@ function adaptVolumes(
       );
     return undefined;
   });
-  return [...moveCounts].map(([moveText, count]) => `${counted(count, 'volume')} ${moveText}`);
+  return [...moveCounts].map(([moveText, count]) => `${formatCount(count, 'volume')} ${moveText}`);
 }

@@ -3,7 +3,7 @@ import { BoltError, SavedKeys } from '@kubelab/etcd-raft/backup';
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
-import { counted } from '../../host/words.js';
+import { formatCount } from '../../host/words.js';
 import { adaptToTarget, requireKubelabKeys } from './adapt.js';
 import { type Archive, readArchive } from './archive.js';
 import type { OpenFile } from './files.adapter.js';
@@ -67,10 +67,10 @@ export function planRestore(
   if (volumes.length > 0 && target.nodes.length === 0)
     throw new UsageError('this cluster has no node to hold the volume data; add one, or use --no-volumes');
   if (volumes.length > 0)
-    notes.push(`all pods are restarted, and the data of ${counted(volumes.length, 'volume')} is replaced`);
+    notes.push(`all pods are restarted, and the data of ${formatCount(volumes.length, 'volume')} is replaced`);
   if (allVolumes.length > volumes.length)
     notes.push(
-      `the data of ${counted(allVolumes.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
+      `the data of ${formatCount(allVolumes.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
     );
   // `gaps` describes the volume data that could not be saved when the backup was made.
   if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is incomplete: ${gap}`));

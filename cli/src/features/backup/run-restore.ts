@@ -2,7 +2,7 @@ import type { RestorableMember, SavedKeys } from '@kubelab/etcd-raft/backup';
 import type { VolumeFolders } from '@kubelab/kubelet/backup';
 import { UsageError } from '@kubelab/terminal';
 import type { Address, World } from '@kubelab/world';
-import { counted } from '../../host/words.js';
+import { formatCount } from '../../host/words.js';
 import { runAllToCompletion } from './component-caller.js';
 
 /** The parts of a restore that differ between a stopped cluster, running processes and containers. */
@@ -95,11 +95,11 @@ export async function runRestore(
     progress('stop the old etcd cluster');
     await runAllToCompletion(members, (name) => driver.getMember(name).fence(id));
     await driver.halt({ killsPods: volumes.length > 0 });
-    if (volumes.length > 0) progress(`replace the data of ${counted(volumes.length, 'volume')}`);
+    if (volumes.length > 0) progress(`replace the data of ${formatCount(volumes.length, 'volume')}`);
     for (const { path, node } of volumes) await driver.getVolumes(node).install(path);
     const newStore = { members: plan.members, revision: nextRevision(highestRevision, clock.nowMs()) };
     progress(
-      `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${newStore.revision}`,
+      `create a new etcd cluster of ${formatCount(Object.keys(plan.members).length, 'member')}, after revision ${newStore.revision}`,
     );
     await runAllToCompletion(members, (name) => driver.getMember(name).install(id, newStore));
     // `provide` creates the disk's folder if it is missing.
@@ -144,7 +144,7 @@ async function stageBackup(
     throwIfAborted();
     if (wrongOwnerCount > 0)
       progress(
-        `warning: this cluster cannot restore file ownership, so the node's user owns ${counted(wrongOwnerCount, 'file')}`,
+        `warning: this cluster cannot restore file ownership, so the node's user owns ${formatCount(wrongOwnerCount, 'file')}`,
       );
   } catch (error) {
     // Clean-up is best-effort. The next restore removes any leftovers.

@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import type { CertificateRequest } from '@kubelab/pki/files';
+import type { CertificateSpec } from '@kubelab/pki/files';
 import { identityOf } from '@kubelab/world';
 
 /** The contents of the files in the cluster's `pki` directory, keyed by file name. */
@@ -11,7 +11,7 @@ export type PkiFiles = ReadonlyMap<string, string>;
  */
 export function findCertificateDefect(
   files: PkiFiles,
-  request: CertificateRequest & { readonly sharedKeys?: readonly string[] | undefined },
+  request: CertificateSpec & { readonly sharedKeys?: readonly string[] | undefined },
   nowMs: number,
 ): string | undefined {
   const { name, commonName, sharedKeys = [] } = request;

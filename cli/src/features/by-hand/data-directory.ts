@@ -42,7 +42,7 @@ export async function requireByHandCluster(host: CommandHost, directory: string)
  * Applies `change` to cluster.json. Also rewrites the kubeconfig and the peer files from which running
  * components read each other's addresses.
  */
-export async function changeCluster(
+export async function updateClusterFile(
   host: CommandHost,
   directory: string,
   change: (cluster: ClusterOptions) => ClusterOptions,

@@ -1,5 +1,5 @@
 import {
-  composeDeployment,
+  composeLayoutOf,
   fixedIp,
   machineIp,
   machineName,
@@ -20,7 +20,7 @@ import {
 } from '@kubelab/topology';
 import { tuningExpressions } from '../settings/tuning.js';
 import {
-  admissionEntrypoint,
+  joinGateEntrypoint,
   fieldsOnMachine,
   hostMountSecurityOptions,
   machineService,
@@ -42,7 +42,7 @@ const settings = {
  * recreate it when the topology changes.
  */
 export function buildComponentServices(topology: Topology): ComposeService[] {
-  const layout = composeDeployment(topology, settings);
+  const layout = composeLayoutOf(topology, settings);
   const instances = instancesOf(topology);
   const instancesOn = (node: number | undefined) =>
     instances.filter((instance) => machineOf(instance) === node);
@@ -73,7 +73,7 @@ export function buildComponentServices(topology: Topology): ComposeService[] {
  */
 function instancesSharingNetwork(node: number): Instance[] {
   return descriptions
-    .filter(({ container }) => container.address === 'machine')
+    .filter(({ container }) => container.ipLastByte === 'machine')
     .map((description) => {
       const index = description.perNode ? node : node - 1;
       return { name: nameOf(description, index), index, description };
@@ -97,7 +97,7 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
     comment: index === (description.perNode ? 1 : 0) ? [description.about] : [],
     fields: {
       '<<': '*component',
-      entrypoint: admissionEntrypoint(name),
+      entrypoint: joinGateEntrypoint(name),
       command: [programPathOf(description.kind), ...flags],
       healthcheck: { '<<': '*health', test: ['CMD', 'deploy/healthy.sh', name] },
       volumes,

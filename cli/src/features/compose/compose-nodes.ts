@@ -39,7 +39,7 @@ const lockPathOf = (nodeNumber: number) => `${nodesFolder}/${machineName(nodeNum
 /**
  * Returns the entry point that starts a component only after the supervisor allows it to join the cluster.
  */
-export const admissionEntrypoint = (name: string): string[] => [`${scriptsFolder}/admit.sh`, name, './start'];
+export const joinGateEntrypoint = (name: string): string[] => [`${scriptsFolder}/admit.sh`, name, './start'];
 
 /** The settings of kubelets. They get their runtime from deploy/compose/kubelet.sh. */
 export const nodeSettings = {
@@ -98,7 +98,7 @@ export function fieldsOnMachine(
 ) {
   const machineWrapper = [`${scriptsFolder}/on-machine.sh`, lockPathOf(nodeNumber)];
   const commonFields = {
-    entrypoint: [...machineWrapper, ...admissionEntrypoint(name)],
+    entrypoint: [...machineWrapper, ...joinGateEntrypoint(name)],
     volumes: [...volumes, ...(kindsWithDisks.includes(description.kind) ? ['disks:/disks'] : [])],
     // Compose derives a dependency with `restart: true` from this, so `docker compose restart` waits for the
     // machine. An entry in `depends_on` would replace that dependency, and Compose 1.29 rejects `restart`
@@ -119,7 +119,7 @@ export function fieldsOnMachine(
       ...machineWrapper,
       `${scriptsFolder}/kubelet.sh`,
       `${nodesFolder}/${runtimeFileName}`,
-      ...admissionEntrypoint(name),
+      ...joinGateEntrypoint(name),
     ],
     volumes: [...commonFields.volumes, imagesVolume, `${hostRegistryConfig}:${registryConfig}:ro`],
     environment: {

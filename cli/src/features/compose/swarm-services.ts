@@ -1,4 +1,4 @@
-import { containerDeployment, containerRanges, defaultPort } from '@kubelab/supervisor/cluster';
+import { containerLayoutOf, containerRanges, defaultPort } from '@kubelab/supervisor/cluster';
 import { type SwarmContainer, swarmContainers } from '@kubelab/supervisor/containers';
 import {
   type ClusterLayout,
@@ -31,7 +31,7 @@ const settings = {
 
 /** Returns the services of the generated Docker Swarm stack, deploy/swarm/stack.yml. */
 export function buildSwarmServices(topology: Topology): ComposeService[] {
-  const layout = containerDeployment(
+  const layout = containerLayoutOf(
     { ...topology, kubernetesVersion: versionPath },
     { containerIp: () => ipPlaceholder, nodeIp: () => ipPlaceholder, settings },
   );
@@ -106,10 +106,10 @@ function commandOf(layout: ClusterLayout, instance: Instance): string[] {
 function publishedPorts(instance: Instance): object[] {
   return Object.entries(instance.description.ports)
     .filter(([, { isExposed }]) => isExposed)
-    .map(([name, { container, envVariable }]) => {
+    .map(([name, { containerPort, envVariable }]) => {
       const port = localPort({ ...instance, index: 0 }, name, defaultPort);
       const published = envVariable === undefined ? port : `\${${envVariable}:-${port}}`;
-      return { target: container, published, mode: 'host' };
+      return { target: containerPort, published, mode: 'host' };
     });
 }
 

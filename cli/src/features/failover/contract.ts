@@ -55,7 +55,7 @@ export type LimitName = (typeof limitNames)[number];
 export type Limits = Readonly<Partial<Record<LimitName, number>>>;
 
 /** Labels the client's pod. Also the label and the taint of a node that is reserved for it. */
-export const clientKey = 'kubelab.dev/client';
+export const clientLabelKey = 'kubelab.dev/client';
 
 export const exitCodes = { passed: 0, failed: 1, invalid: 2, 'setup-failed': 3, interrupted: 130 } as const;
 

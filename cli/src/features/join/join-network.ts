@@ -38,7 +38,7 @@ export function processJoinNetwork(cluster: ClusterOptions, address: string): Jo
 }
 
 /** `endpoint` is the address of the apiservers' load balancer (endpoint-0) in the Docker network. */
-export function containerJoinNetwork(endpoint: string): JoinNetwork {
+export function composeJoinNetwork(endpoint: string): JoinNetwork {
   const { clusterCidr: podRange, serviceCidr, dnsService, loadBalancerCidr } = containerRanges;
   const composePodRange = podRange.replace('/16', '/17');
   return {

@@ -18,7 +18,7 @@ import { instancesOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { requireHostNetwork } from './advertise.js';
-import { containerJoinNetwork, type JoinNetwork, processJoinNetwork } from './join-network.js';
+import { composeJoinNetwork, type JoinNetwork, processJoinNetwork } from './join-network.js';
 import { type BootstrapToken, clusterInfo, derivedObjects, editableObjects } from './objects.js';
 
 const signatureWaitMs = 10_000;
@@ -53,7 +53,7 @@ export async function discoverComposeJoinNetwork(
     throw new UsageError(
       'other nodes cannot join: the API has no fixed address among the containers, as in Swarm',
     );
-  return containerJoinNetwork(`${fixedIp(subnetPrefix, endpoint)}:${containerAddress(endpoint, 'api').port}`);
+  return composeJoinNetwork(`${fixedIp(subnetPrefix, endpoint)}:${containerAddress(endpoint, 'api').port}`);
 }
 
 export function clientFor(client: Client, { apiVersion = '', kind = '' }: KubeObject) {

@@ -11,15 +11,15 @@ export function remediesOf(components: readonly ComponentStatus[]): string[] {
 }
 
 function remedyOf(component: ComponentStatus, components: readonly ComponentStatus[]): string | undefined {
-  const { name, kind, state, role, lastError, certificateExpired, needsDocker, change } = component;
+  const { name, kind, state, role, lastError, certificateExpired: certificateExpiredAt, needsDocker, change } = component;
   if (needsDocker !== undefined) return needsDocker;
   if (change !== undefined) {
     const reason = typeof change.waitsFor === 'string' ? `; waiting: ${change.waitsFor}` : '';
     return `${name} is ${change.phase === 'replacing' ? 'being replaced' : change.phase}: ${change.step}${reason}`;
   }
   // A supervisor of an earlier release does not send the certificate's expiry time.
-  if (typeof certificateExpired === 'string')
-    return `the certificate of ${name} expired at ${certificateExpired}, so connections to it fail; run 'kubelab renew ${name}'`;
+  if (typeof certificateExpiredAt === 'string')
+    return `the certificate of ${name} expired at ${certificateExpiredAt}, so connections to it fail; run 'kubelab renew ${name}'`;
   if (kind !== 'etcd-raft') return undefined;
   if (hasLostData(component)) return dataLossRemedy(name, components);
   if (role === fencedRole)

@@ -25,7 +25,7 @@ function allEqual(values: readonly unknown[]): boolean {
 }
 
 function labelsOf(states: readonly State[]): string[] {
-  return [...new Set(states.flatMap(({ changedLabels }) => [...changedLabels]))].sort();
+  return [...new Set(states.flatMap(({ changedObjectIds }) => [...changedObjectIds]))].sort();
 }
 
 function pathsOf(states: readonly State[], label: string): string[] {
@@ -39,13 +39,13 @@ function pathsOf(states: readonly State[], label: string): string[] {
 export function compareCheckpoints(references: readonly Checkpoint[], actual: Checkpoint): Difference[] {
   const referenceStates = references.map(({ now }) => now);
   const labels = labelsOf([...referenceStates, actual.now]);
-  const comparableLabels = labels.filter((label) =>
+  const comparableIds = labels.filter((label) =>
     allEqual([...referenceStates, actual.now].map((state) => state.counts(label).existence)),
   );
   return [
     ...labels.flatMap((label) => compareCounts(referenceStates, actual.now, label)),
-    ...comparableLabels.flatMap((label) => compareFields(referenceStates, actual.now, label)),
-    ...compareRandomValues(references, actual, comparableLabels),
+    ...comparableIds.flatMap((label) => compareFields(referenceStates, actual.now, label)),
+    ...compareRandomValues(references, actual, comparableIds),
   ];
 }
 

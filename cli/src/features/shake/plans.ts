@@ -101,9 +101,9 @@ function plansForUndoneChanges(
       // Never withhold watch events across a stage that deletes an object. The operator would not remove its
       // finalizer, so the next step would still find the old object.
       const interveningStages = baseline.stages.filter((stage) => stage.step > step && stage.step < until);
-      const canBeHeld = interveningStages.every(({ steps }) => steps[0]?.do !== 'delete');
+      const canWithholdEvents = interveningStages.every(({ steps }) => steps[0]?.do !== 'delete');
       if (!isDeleted || trigger.action === 'DELETED')
-        return canBeHeld ? [{ step, kind: 'miss', trigger, until }] : [];
+        return canWithholdEvents ? [{ step, kind: 'miss', trigger, until }] : [];
       // With a finalizer the operator cannot miss the deletion, but a stale list can show it a second time.
       const { resource } = target;
       return allowsStale(entries, resource)

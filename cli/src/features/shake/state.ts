@@ -33,7 +33,7 @@ const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)
  */
 export class State {
   /** The ids of the groups that have changed after the cluster's start. Only those need to be compared. */
-  readonly changedLabels = new Set<string>();
+  readonly changedObjectIds = new Set<string>();
   readonly #groups = new Map<string, Group>();
   readonly #placeholders = new Map<string, string>();
   readonly #generatedNamePattern: RegExp | undefined;
@@ -88,7 +88,7 @@ export class State {
   #applyChange(label: string, { step, type, target, object }: Change): void {
     const group = this.#groups.get(label) ?? { existence: 0, creations: 0, deletions: 0, members: new Map() };
     this.#groups.set(label, group);
-    if (step >= 0) this.changedLabels.add(label);
+    if (step >= 0) this.changedObjectIds.add(label);
     if (type === 'ADDED') group.creations += 1;
     if (type === 'DELETED') {
       group.deletions += 1;

@@ -10,7 +10,7 @@ import {
   type Step,
 } from '@kubelab/chaos-engine/scenario';
 import { type Client, findCustomKind, isNotFound } from '@kubelab/client';
-import { type ApplyTools, applyAll, resolveKind } from 'kubelab/for-commands';
+import { type ApplyContext, applyAll, resolveKind } from 'kubelab/for-commands';
 import type { ObjectIdentity } from './contract.js';
 import { resourceOf } from './store-changes.js';
 
@@ -18,7 +18,7 @@ import { resourceOf } from './store-changes.js';
  * Returns a function for each object that the step applies, patches or deletes. Each function performs its
  * request and returns the object's identity, or rejects with ApiError or ManifestError.
  */
-export function stepOperations(tools: ApplyTools, step: Step): (() => Promise<ObjectIdentity>)[] {
+export function stepOperations(tools: ApplyContext, step: Step): (() => Promise<ObjectIdentity>)[] {
   const { client } = tools;
   if (step.do === 'apply')
     return step.objects.map((object) => async () => {

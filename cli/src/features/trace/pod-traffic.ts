@@ -111,13 +111,13 @@ export class PodTraffic {
   }
 }
 
-function flowState(flow: PodFlow, cuts: readonly PodCut[]): TrafficState {
+function flowState(flow: PodFlow, blockingFaults: readonly PodCut[]): TrafficState {
   const { client, server } = flow;
   const isBetweenPods = client.kind === 'pod' && server.kind === 'pod';
   const isIdle = flow.stalled > 0 || flow.receivedBytesPerSecond === 0;
   const faultId =
     isBetweenPods && isIdle
-      ? cuts.find((cut) => cut.blocks({ client: client.key, server: server.key }))?.id
+      ? blockingFaults.find((fault) => fault.blocks({ client: client.key, server: server.key }))?.id
       : undefined;
   const detail = flowText(flow, bytesText) + (faultId === undefined ? '' : `; fault ${faultId}`);
   const stateIfNotStalled = faultId === undefined ? 'open' : 'cut';

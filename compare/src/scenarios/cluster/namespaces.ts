@@ -240,21 +240,21 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'quota-devices',
     covers: ['resourcequota'],
     async run(session) {
-      const claim = (name: string, request: object) =>
+      const makeResourceClaim = (name: string, request: object) =>
         makeManifest('resource.k8s.io/v1', 'ResourceClaim', name, {
           spec: { devices: { requests: [{ name, ...request }] } },
         });
       const gpuRequest = (count: number) => ({ deviceClassName: 'gpu', count });
-      await createAndSettle(session, claim('exact', { exactly: gpuRequest(2) }));
+      await createAndSettle(session, makeResourceClaim('exact', { exactly: gpuRequest(2) }));
       await createAndSettle(session, makeQuota('devices', { 'gpu.deviceclass.resource.k8s.io/devices': 6 }));
       await session.create(
-        claim('either', {
+        makeResourceClaim('either', {
           firstAvailable: [
             { name: 'a', ...gpuRequest(1) },
             { name: 'b', ...gpuRequest(3) },
           ],
         }),
-        claim('all', { exactly: { deviceClassName: 'gpu', allocationMode: 'All' } }),
+        makeResourceClaim('all', { exactly: { deviceClassName: 'gpu', allocationMode: 'All' } }),
       );
       await session.snapshot('counted');
     },

@@ -17,7 +17,7 @@ import {
 } from './script-fragments.js';
 
 const stringType = '{type: string}';
-const addRule = (path: string, expression: string) =>
+const addCelRule = (path: string, expression: string) =>
   `{op: add, path: ${specPointer(0)}${path}/x-kubernetes-validations, value: [{rule: '${expression}'}]}`;
 
 /**
@@ -88,7 +88,7 @@ export const storedScenarios: readonly Scenario[] = [
     MERGE ${thingsPath}/a {metadata: {finalizers: [b.io, a]}}
     ${patchCrd(`{op: add, path: ${specPointer(0)}/properties/tags/x-kubernetes-list-type, value: set},
       {op: add, path: ${specPointer(0)}/properties/free/maxProperties, value: 0},
-      ${addRule('/properties/tags/items', 'self != "a"')}, ${addRule('/properties/pair/properties/a', 'self == oldSelf')}`)}
+      ${addCelRule('/properties/tags/items', 'self != "a"')}, ${addCelRule('/properties/pair/properties/a', 'self == oldSelf')}`)}
     MERGE ${thingsPath}/a {metadata: {labels: {a: b}}}
     MERGE ${thingsPath}/b {metadata: {labels: {a: b}}}
     MERGE ${thingsPath}/b/status {status: {a: 1}}
@@ -98,14 +98,14 @@ export const storedScenarios: readonly Scenario[] = [
     MERGE ${thingsPath}/a {spec: {tags: [b, b]}}
     MERGE ${thingsPath}/a {spec: {pair: {a: 2}}}
     POST ${thingsPath} {${headerOfThing('c')}, spec: {tags: [b, b, b]}}
-    ${patchCrd(`${addRule('/properties/size', 'self < 3')}, {op: add, path: ${specPointer(0)}/required, value: [free]}`)}
+    ${patchCrd(`${addCelRule('/properties/size', 'self < 3')}, {op: add, path: ${specPointer(0)}/required, value: [free]}`)}
     MERGE ${thingsPath}/a {metadata: {labels: {a: c}}}
     MERGE ${thingsPath}/a {spec: {size: 1}}
     MERGE ${thingsPath}/a {metadata: {resourceVersion: null}}
     ${patchCrd('{op: add, path: /spec/versions/0/schema/openAPIV3Schema/required, value: [other]}')}
     MERGE ${thingsPath}/a {}
     MERGE ${thingsPath}/a/status {status: {a: 2}}
-    ${patchCrd(`{op: remove, path: /spec/versions/0/schema/openAPIV3Schema/required}, ${addRule('', 'self.free == self.free')}`)}
+    ${patchCrd(`{op: remove, path: /spec/versions/0/schema/openAPIV3Schema/required}, ${addCelRule('', 'self.free == self.free')}`)}
     MERGE ${thingsPath}/a {}
     ${patchCrd(`{op: remove, path: ${specPointer(0)}/x-kubernetes-validations}`)}
     DELETE ${crdPath} quiet

@@ -23,9 +23,9 @@ export async function sendChanges(session: Session, samples: readonly Sample[], 
   const subjects = samples.map((sample, subjectIndex) =>
     parseSample(sample, session.namespace, subjectIndex),
   );
-  const changesBySubject = generateChanges(subjects);
+  const changesBySample = generateChanges(subjects);
   for (const [subjectIndex, subject] of subjects.entries()) {
-    const changes = (changesBySubject[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
+    const changes = (changesBySample[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
     const { kind, object, sample } = subject;
     const collectionPath = objectPath(kind, session.namespace);
     const path = objectPath(kind, session.namespace, object.metadata.name);

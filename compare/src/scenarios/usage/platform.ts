@@ -10,7 +10,7 @@ const applyTwice = (path: string, body: string) => `APPLY ${path}?fieldManager=h
 /** Server-generated metadata, as a manifest has it when it is restored from a backup. */
 const exportedMetadata =
   "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}";
-const asOperator = 'impersonate-user:system:serviceaccount:$NS:default';
+const asDefaultServiceAccount = 'impersonate-user:system:serviceaccount:$NS:default';
 
 /**
  * Typical tasks of a platform team: node agents, backups, policies, RBAC and Ingresses. Each scenario runs on
@@ -81,10 +81,10 @@ export const platformScenarios: readonly Scenario[] = [
       subjects: [{kind: ServiceAccount, name: default, apiGroup: ''}]}`,
     )}
     ${applyTwice(`${rbacApi}/roles/empty`, `{${header(rbacApi, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
-    APPLY ${rbacApi}/roles/b?fieldManager=a ${asOperator} {${header(rbacApi, 'Role', 'b')}, rules: [{apiGroups: [''],
+    APPLY ${rbacApi}/roles/b?fieldManager=a ${asDefaultServiceAccount} {${header(rbacApi, 'Role', 'b')}, rules: [{apiGroups: [''],
       resources: [secrets, pods], verbs: [get, create]}]}
-    POST ${rbacApi}/rolebindings ${asOperator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
-    GET /api/v1/secrets?limit=500&resourceVersion=0 ${asOperator}`,
+    POST ${rbacApi}/rolebindings ${asDefaultServiceAccount} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
+    GET /api/v1/secrets?limit=500&resourceVersion=0 ${asDefaultServiceAccount}`,
   ),
   scriptedScenario(
     'platform-restore',

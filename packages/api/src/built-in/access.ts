@@ -8,7 +8,7 @@ import type {
   ServiceAccount,
 } from '../generated/types.js';
 import { ageColumn, column, nameColumn, noneText, wide } from '../printing/column.js';
-import { certificateValidator } from '../validate/cluster/certificates.js';
+import { signingRequestValidator } from '../validate/cluster/certificates.js';
 import { podCertificateValidator, trustBundleValidator } from '../validate/cluster/pod-certificates.js';
 import { roleBindingValidator, roleValidator } from '../validate/cluster/rbac.js';
 import { formatAge } from '../values/names-and-times.js';
@@ -93,7 +93,7 @@ export const certificateSigningRequest: BuiltInKind = {
   apiVersion: 'certificates.k8s.io/v1',
   kind: 'CertificateSigningRequest',
   shortNames: ['csr'],
-  validator: certificateValidator,
+  validator: signingRequestValidator,
   columns: [
     nameColumn,
     ageColumn,

@@ -5,7 +5,7 @@ import type { HorizontalPodAutoscaler, PodDisruptionBudget } from '../generated/
 import { isObject } from '../json/json.js';
 import { ageColumn, column, integerType, nameColumn, noneText } from '../printing/column.js';
 import { autoscalerValidator } from '../validate/workloads/autoscaler.js';
-import { budgetValidator } from '../validate/workloads/sets.js';
+import { pdbValidator } from '../validate/workloads/sets.js';
 import type { BuiltInKind } from './contract.js';
 
 /** The Targets column shows at most this many metrics. */
@@ -83,7 +83,7 @@ export const podDisruptionBudget: BuiltInKind = {
   shortNames: ['pdb'],
   hasGeneration: true,
   requiresResourceVersion: true,
-  validator: budgetValidator,
+  validator: pdbValidator,
   columns: [
     nameColumn,
     column<PodDisruptionBudget>('Min Available', ({ spec }) => String(spec?.minAvailable ?? 'N/A')),

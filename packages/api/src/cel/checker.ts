@@ -47,7 +47,7 @@ export interface CheckedExpr {
 }
 
 /** Type-checks a CEL expression, with the rules of cel-go's checker. Throws CompileError. */
-export function check(source: string, expr: Expr, declarations: Declarations): CheckedExpr {
+export function typeCheck(source: string, expr: Expr, declarations: Declarations): CheckedExpr {
   const checker = new Checker(declarations);
   const type = checker.typeOf(expr);
   if (checker.problems.length > 0) throw new CompileError(source, checker.problems);

@@ -1,6 +1,6 @@
 import { getField } from '../json/json.js';
 import { compilePattern } from '../values/regex.js';
-import { type CheckedExpr, check } from './checker.js';
+import { type CheckedExpr, typeCheck } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';
 import { type Functions, indexOverloads } from './functions.js';
@@ -92,7 +92,7 @@ export class CelEnvironment {
   #compile(source: string): CelProgram {
     const { variables, hasPatches = false, allowsMixedTypes = false } = this.#options;
     const expr = parse(source);
-    const checkedExpr = check(source, expr, {
+    const checkedExpr = typeCheck(source, expr, {
       functions: hasPatches ? getFunctionsWithPatches() : getFunctions(),
       variables: new Map(Object.entries(variables)),
       structOf: hasPatches ? resolvePatchType : () => undefined,

@@ -304,15 +304,15 @@ function deferErrors(step: () => Value): Value {
 function planOverloadCall(
   operands: readonly Evaluator[],
   overloads: readonly Overload[],
-  checkCount: number,
+  checkedArgCount: number,
 ): Evaluator {
   const [firstOverload] = overloads;
   return (evaluation) => {
     const values = operands.map((operand) => operand(evaluation));
     const chosenOverload =
-      checkCount === 0
+      checkedArgCount === 0
         ? firstOverload
-        : overloads.find((overload) => matchesOverload(overload, values, checkCount));
+        : overloads.find((overload) => matchesOverload(overload, values, checkedArgCount));
     if (chosenOverload === undefined) throw noOverloadError();
     const result = chosenOverload.call(values);
     evaluation.charge(chosenOverload.cost.actual(values, result));
@@ -320,8 +320,8 @@ function planOverloadCall(
   };
 }
 
-function matchesOverload({ args }: Overload, values: readonly Value[], checkCount: number): boolean {
-  return args.every((type, at) => at >= checkCount || accepts(type, values[at] ?? null));
+function matchesOverload({ args }: Overload, values: readonly Value[], checkedArgCount: number): boolean {
+  return args.every((type, at) => at >= checkedArgCount || accepts(type, values[at] ?? null));
 }
 
 function planAppend(list: Evaluator, item: Evaluator): Evaluator {

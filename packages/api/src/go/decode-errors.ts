@@ -75,7 +75,7 @@ export class MismatchError extends Error {
   }
 }
 
-export function base64Error(text: string): string {
+export function base64ErrorMessage(text: string): string {
   const invalidIndex = text.search(/[^A-Za-z0-9+/\r\n]/);
   return `illegal base64 data at input byte ${invalidIndex >= 0 ? invalidIndex : text.length - (text.length % 4)}`;
 }

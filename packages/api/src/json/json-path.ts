@@ -154,7 +154,7 @@ class PathEvaluator {
     const b = a && this.#evaluateOperand(right, item);
     if (a === undefined || b === undefined) return false;
     const signs = signsByOperator.get(operator) ?? fail(`unrecognized filter operator ${operator}`);
-    const error = comparisonError(a.type, b.type, operator);
+    const error = comparisonErrorMessage(a.type, b.type, operator);
     if (error === undefined) return signs.includes(compareValues(a.value, b.value));
     return this.#isForgiving ? operator === '!=' : fail(error);
   }
@@ -174,7 +174,7 @@ const signsByOperator = new Map(
   Object.entries({ '<': [-1], '<=': [-1, 0], '==': [0], '!=': [-1, 1], '>=': [0, 1], '>': [1] }),
 );
 
-function comparisonError(a: string, b: string, operator: string): string | undefined {
+function comparisonErrorMessage(a: string, b: string, operator: string): string | undefined {
   const invalidTypeMessage = 'invalid type for comparison';
   if (`${a}${b}`.includes('interface')) return invalidTypeMessage;
   if (a !== b) return 'incompatible types for comparison';

@@ -28,7 +28,7 @@ function tooLongText(lengthMax: number): string {
   return `must be no more than ${lengthMax} characters`;
 }
 
-export const anyText: Format = () => [];
+export const acceptAnyText: Format = () => [];
 
 export const dnsSubdomain = regexFormat(
   subdomainPattern,
@@ -112,7 +112,7 @@ export const qualifiedName: Format = (key) => {
   ];
 };
 
-const configKeyCharacters = regexFormat(
+const validateConfigKeyCharacters = regexFormat(
   '[-._a-zA-Z0-9]+',
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.'",
   ['key.name', 'KEY_NAME', 'key-name'],
@@ -120,11 +120,11 @@ const configKeyCharacters = regexFormat(
 );
 
 /** Validates a key of a ConfigMap or Secret, which may become the name of a file. */
-export const configKey: Format = (key) => {
+export const validateConfigKey: Format = (key) => {
   if (key === '.' || key === '..') return [`must not be '${key}'`];
   return key.startsWith('..')
-    ? [...configKeyCharacters(key), "must not start with '..'"]
-    : configKeyCharacters(key);
+    ? [...validateConfigKeyCharacters(key), "must not start with '..'"]
+    : validateConfigKeyCharacters(key);
 };
 
 const portNameRules: readonly (readonly [RegExp, string])[] = [

@@ -84,7 +84,7 @@ export function checkAmount(name: string, amount: FieldCursor<string>): void {
     amount.invalid('must be an integer');
 }
 
-export function checkRequirements(
+export function checkResourceRequirements(
   resources: FieldCursor<ResourceRequirements>,
   checkName: (name: FieldCursor<string>) => void = (name) => name.checkFormat(containerResourceFormat),
 ): void {
@@ -93,7 +93,7 @@ export function checkRequirements(
     for (const [name, amount] of resources.at(list).entries()) {
       checkName(name);
       checkAmount(name.text, amount);
-      if (list === 'requests') checkRequest(resources, name.text, amount.text);
+      if (list === 'requests') checkRequestAgainstLimit(resources, name.text, amount.text);
       hasCpuOrMemory ||= name.text === 'cpu' || name.text === 'memory';
       if (!isHugePage(name.text)) continue;
       hasHugePages = true;
@@ -104,7 +104,7 @@ export function checkRequirements(
   if (hasHugePages && !hasCpuOrMemory) resources.forbidden('HugePages require cpu or memory');
 }
 
-function checkRequest(resources: FieldCursor<ResourceRequirements>, name: string, request: string): void {
+function checkRequestAgainstLimit(resources: FieldCursor<ResourceRequirements>, name: string, request: string): void {
   const limit = getField(resources.fields.limits, name);
   const comparison = compareQuantities(request, limit ?? request);
   if (canOvercommit(name)) {
@@ -124,5 +124,5 @@ export function checkOverhead(overhead: FieldCursor<StringMap>): void {
     undefined,
     overhead.errors,
   );
-  checkRequirements(resources.reportedAt(overhead));
+  checkResourceRequirements(resources.reportedAt(overhead));
 }

@@ -15,9 +15,9 @@ export interface Pattern {
  * patterns. An instruction takes about 7 µs to compile and 160 bytes. `^[a-z]{1,253}$` has 500 instructions.
  */
 const programSizeMax = 50_000;
-const cachedSizeMax = 400_000;
+const cachedInstructionsMax = 400_000;
 const cache = new Map<string, { readonly pattern: Pattern; readonly size: number }>();
-let cachedSize = 0;
+let cachedInstructions = 0;
 
 /**
  * Throws SyntaxError if the pattern is invalid or too expensive. With `prefersLongest`, `a|ab` matches all of
@@ -56,11 +56,11 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
     },
   };
   cache.set(key, { pattern: compiledPattern, size });
-  cachedSize += size;
+  cachedInstructions += size;
   for (const [oldestKey, { size: freedSize }] of cache) {
-    if (cachedSize <= cachedSizeMax) break;
+    if (cachedInstructions <= cachedInstructionsMax) break;
     cache.delete(oldestKey);
-    cachedSize -= freedSize;
+    cachedInstructions -= freedSize;
   }
   return compiledPattern;
 }

@@ -42,12 +42,12 @@ function filesOf({ configMap, secret, downwardAPI, serviceAccountToken }: Volume
 function describeOverlaps(files: readonly VolumeFile[]): string[] {
   const describe = ({ path, source }: VolumeFile) =>
     source === undefined ? `"${path}"` : `"${path}" (${source})`;
-  const contains = ({ path }: VolumeFile, innerFile: VolumeFile) =>
+  const isSameOrParentPath = ({ path }: VolumeFile, innerFile: VolumeFile) =>
     innerFile.path.startsWith(path) && (innerFile.path[path.length] ?? '/') === '/';
   const messages: string[] = [];
   for (const [at, file] of files.entries())
     for (const earlierFile of files.slice(0, at))
-      if (messages.length < filesMax && (contains(file, earlierFile) || contains(earlierFile, file)))
+      if (messages.length < filesMax && (isSameOrParentPath(file, earlierFile) || isSameOrParentPath(earlierFile, file)))
         messages.push(`${describe(file)} with ${describe(earlierFile)}`);
   return messages;
 }

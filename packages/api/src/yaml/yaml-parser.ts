@@ -178,9 +178,9 @@ function constructValues(
   let lastKey = '';
   const trackingMapTag = defineMappingTag(mapTag.tagName, {
     ...mapTag,
-    has: (carrier, lookedUpKey) => {
+    has: (map, lookedUpKey) => {
       lastKey = String(lookedUpKey);
-      return (duplicates ?? []).length === 0 && mapTag.has(carrier, lookedUpKey);
+      return (duplicates ?? []).length === 0 && mapTag.has(map, lookedUpKey);
     },
   });
   const schema = new Schema([...tags, seqTag, trackingMapTag, ...unknownTags]);

@@ -7,7 +7,7 @@ export interface RevisionEntry {
   readonly returnedAtMs: number;
   readonly revision: number;
   /** Whether the operation changed the store. If so, no other write has the same revision. */
-  readonly changed: boolean;
+  readonly changedStore: boolean;
 }
 
 /**
@@ -18,7 +18,7 @@ export interface RevisionEntry {
 export function checkRevisions(entries: readonly RevisionEntry[]): string | undefined {
   const writesByRevision = new Map<number, RevisionEntry>();
   for (const entry of entries) {
-    if (!entry.changed) continue;
+    if (!entry.changedStore) continue;
     const otherWrite = writesByRevision.get(entry.revision);
     if (otherWrite !== undefined)
       return `revision ${entry.revision} was given twice: ${describeEntry(otherWrite)}; ${describeEntry(entry)}`;
@@ -41,7 +41,7 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
     if (highestCompleted === undefined) continue;
     if (
       entry.revision < highestCompleted.revision ||
-      (entry.changed && entry.revision === highestCompleted.revision)
+      (entry.changedStore && entry.revision === highestCompleted.revision)
     )
       return `${describeEntry(entry)} was called after ${describeEntry(highestCompleted)} was answered`;
   }

@@ -293,15 +293,15 @@ class WorkloadClient {
       store.txn({ compare, success, failure }, { deadlineMs: workload.deadlineMs }),
     );
     if (typeof outcome === 'string') return outcome;
-    const { response: answer } = outcome;
-    const changed = answer.responses.some(
+    const { response: txnResponse } = outcome;
+    const changed = txnResponse.responses.some(
       (response) => response.type === 'put' || (response.type === 'deleteRange' && response.deleted > 0),
     );
     recorder.recordRevision(
       name,
       description,
       { calledAtMs, returnedAtMs: world.clock.monotonicMs() },
-      answer.header,
+      txnResponse.header,
       changed,
     );
     return outcome;

@@ -72,8 +72,8 @@ export class Recorder {
     description: string,
     times: { calledAtMs: number; returnedAtMs: number },
     header: ResponseHeader,
-    changed: boolean,
+    changedStore: boolean,
   ): void {
-    this.revisions.push({ client, what: description, ...times, revision: header.revision, changed });
+    this.revisions.push({ client, what: description, ...times, revision: header.revision, changedStore });
   }
 }

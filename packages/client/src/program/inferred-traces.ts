@@ -17,7 +17,7 @@ interface Change {
   readonly span: Span;
   readonly atMs: number;
   /** The program has written the object's status, so the next event is assumed to come from that write. */
-  awaitsEcho?: boolean;
+  awaitsOwnStatusEvent?: boolean;
 }
 
 /**
@@ -62,7 +62,7 @@ export class InferredTraces {
       const { uid = '', ownerReferences = [] } = event.object.metadata;
       for (const owner of ownerReferences) this.#remember(owner.uid, change);
       const previousChange = this.#changes.get(`${resource} ${key}`);
-      if (previousChange?.awaitsEcho === true) previousChange.awaitsEcho = false;
+      if (previousChange?.awaitsOwnStatusEvent === true) previousChange.awaitsOwnStatusEvent = false;
       else for (const name of [`${resource} ${key}`, uid]) this.#remember(name, change);
     }
   }
@@ -78,7 +78,7 @@ export class InferredTraces {
       .filter(({ atMs }) => atMs >= windowStartMs)
       .sort((a, b) => b.atMs - a.atMs);
     const change = this.#changes.get(key);
-    if (change !== undefined && path.endsWith('/status')) change.awaitsEcho = true;
+    if (change !== undefined && path.endsWith('/status')) change.awaitsOwnStatusEvent = true;
     latestChange?.span.end();
     return latestChange?.span.traceparent;
   }

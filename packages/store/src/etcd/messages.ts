@@ -2,7 +2,7 @@ import {
   bool,
   bytes,
   bytesList,
-  choice,
+  enumField,
   enumList,
   exactId,
   hex,
@@ -47,7 +47,7 @@ export const keyValue = message({
   lease: int64(6),
 });
 export const event = message({
-  type: choice(1, ['put', 'delete']),
+  type: enumField(1, ['put', 'delete']),
   kv: packedReader(2, () => keyValue),
   prevKv: packedReader(3, () => keyValue),
 });
@@ -61,8 +61,8 @@ export const rangeRequest = message({
   rangeEnd: optionalBytes(2),
   limit: int(3),
   revision: int(4),
-  sortOrder: choice(5, ['none', 'ascend', 'descend'], throwInvalidSort),
-  sortTarget: choice(6, ['key', 'version', 'createRevision', 'modRevision', 'value'], throwInvalidSort),
+  sortOrder: enumField(5, ['none', 'ascend', 'descend'], throwInvalidSort),
+  sortTarget: enumField(6, ['key', 'version', 'createRevision', 'modRevision', 'value'], throwInvalidSort),
   serializable: bool(7),
   keysOnly: bool(8),
   countOnly: bool(9),
@@ -93,8 +93,8 @@ export const deleteRangeResponse = message({
   prevKvs: messageList(3, () => keyValue),
 });
 export const compare = message({
-  result: choice(1, ['equal', 'greater', 'less', 'notEqual']),
-  target: choice(2, ['version', 'createRevision', 'modRevision', 'value', 'lease']),
+  result: enumField(1, ['equal', 'greater', 'less', 'notEqual']),
+  target: enumField(2, ['version', 'createRevision', 'modRevision', 'value', 'lease']),
   key: bytes(3),
   version: int(4),
   createRevision: int(5),
@@ -244,11 +244,11 @@ export const memberUpdateRequest = message({ id: hex(1), peerUrls: textList(2) }
 export const membersResponse = message({ header: headerField(), members: messageList(2, () => member) });
 
 const alarmTypes = ['none', 'noSpace', 'corrupt'] as const;
-const alarmMember = message({ memberId: hex(1), alarm: choice(2, alarmTypes) });
+const alarmMember = message({ memberId: hex(1), alarm: enumField(2, alarmTypes) });
 export const alarmRequest = message({
-  action: choice(1, ['get', 'activate', 'deactivate']),
+  action: enumField(1, ['get', 'activate', 'deactivate']),
   memberId: hex(2),
-  alarm: choice(3, alarmTypes),
+  alarm: enumField(3, alarmTypes),
 });
 export const alarmResponse = message({ header: headerField(), alarms: messageList(2, () => alarmMember) });
 export const statusResponse = message({
@@ -272,7 +272,7 @@ export const moveLeaderRequest = message({ targetId: hex(1) });
 /* ---------------------------------------------------------------- users, roles, permissions */
 
 const permission = message({
-  type: choice(1, ['read', 'write', 'readWrite']),
+  type: enumField(1, ['read', 'write', 'readWrite']),
   key: bytes(2),
   rangeEnd: optionalBytes(3),
 });
@@ -320,5 +320,5 @@ export const resignRequest = message({ leader: packedReader(1, () => leaderKey) 
 
 export const healthCheckRequest = message({ service: text(1) });
 export const healthCheckResponse = message({
-  status: choice(1, ['unknown', 'serving', 'notServing', 'serviceUnknown']),
+  status: enumField(1, ['unknown', 'serving', 'notServing', 'serviceUnknown']),
 });

@@ -122,13 +122,13 @@ function hashOf(text: string): string {
 type HopHeader = HopStart & Pick<Hop, 'id' | 'skipped' | 'startMs'>;
 
 /** Returns undefined if a hop with this outcome is not recorded. */
-type AdmitHop = (outcome: Outcome) => HopHeader | undefined;
+type CreateHopHeader = (outcome: Outcome) => HopHeader | undefined;
 
 /** A hop in progress. Calls to end() after the first are ignored. */
 export class HopTrace {
   readonly #options: HopRecorderOptions;
   readonly #startMs: number;
-  readonly #admit: AdmitHop;
+  readonly #createHeader: CreateHopHeader;
   #header: HopHeader | undefined;
   #client: HopClient | Promise<HopClient> = {};
   #attempts: readonly Attempt[] = [];
@@ -145,10 +145,10 @@ export class HopTrace {
   /** The search for the client's process, which fails if the client closes its socket first. */
   clientLookup: Promise<unknown> | undefined;
 
-  constructor(options: HopRecorderOptions, startMs: number, admit: AdmitHop) {
+  constructor(options: HopRecorderOptions, startMs: number, createHeader: CreateHopHeader) {
     this.#options = options;
     this.#startMs = startMs;
-    this.#admit = admit;
+    this.#createHeader = createHeader;
     this.#tryStartRecording('open');
     this.#scheduleOpenRecord();
   }
@@ -220,7 +220,7 @@ export class HopTrace {
   }
 
   #tryStartRecording(outcome: Outcome): void {
-    this.#header = this.#admit(outcome);
+    this.#header = this.#createHeader(outcome);
     if (this.#header === undefined) return;
     const onSearch = (search: Promise<unknown>) => {
       this.clientLookup = search;

@@ -12,7 +12,7 @@ const programOutputReasons = /^(Unhealthy|ProbeWarning|RunContainerError|StartEr
  * With these reasons, the message may contain the container runtime's output, unless it matches
  * `podSpecErrors`.
  */
-const creationReasons = /^(Failed|CreateContainer(Config)?Error)$/;
+const containerCreationReasons = /^(Failed|CreateContainer(Config)?Error)$/;
 /** The kubelet's messages about a problem in the pod spec, such as a missing Secret or image. */
 const podSpecErrors =
   /^(Error: )?((configmap|secret) "[^"]*" not found|couldn't find key |couldn't parse env file|environment variable key |missing value for |container('s| has) runAs|failed to mount image volume|Failed to pull image|\w*Image\w*$)/;
@@ -48,6 +48,6 @@ function redactNested(value: unknown, parentField: string, source: OutputSource)
 function redactMessage(message: string, reason: unknown, source: OutputSource): string {
   const mayContainOutput =
     programOutputReasons.test(String(reason)) ||
-    (creationReasons.test(String(reason)) && !podSpecErrors.test(message));
+    (containerCreationReasons.test(String(reason)) && !podSpecErrors.test(message));
   return mayContainOutput ? redactOutput(message, source) : redactText(message);
 }

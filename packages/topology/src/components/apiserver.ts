@@ -46,8 +46,8 @@ export const apiserver = defineComponent({
     ],
   },
   ports: {
-    wire: { offset: 11, container: 6444 },
-    secure: { offset: 1, container: 6443 },
+    wire: { offset: 11, containerPort: 6444 },
+    secure: { offset: 1, containerPort: 6443 },
   },
   flags: (context) => ({
     'secure-listen': context.listenAddress('secure'),
@@ -77,6 +77,6 @@ export const apiserver = defineComponent({
     // The apiserver calls webhooks.
     needsPublicCas: true,
   },
-  container: { address: 30 },
+  container: { ipLastByte: 30 },
   appearance: { zone: 'api', task: 'serves the API', colour: 'cyan' },
 });

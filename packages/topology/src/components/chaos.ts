@@ -14,13 +14,13 @@ export const chaos = defineComponent({
   observer: true,
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.operators] },
-  ports: { wire: { offset: 54, container: 6500, envVariable: 'KUBELAB_CHAOS_PORT' } },
+  ports: { wire: { offset: 54, containerPort: 6500, envVariable: 'KUBELAB_CHAOS_PORT' } },
   flags: (context) => ({
     components: memberList(context.otherInstances().filter(({ kind }) => kind !== 'dashboard')),
     apiserver: addressList(context.peers('apiserver')),
     supervisor: context.settings.supervisor,
     'data-dir': context.dataDirectory,
   }),
-  container: { address: 60, firstMachine: 3, hasDataVolume: true },
+  container: { ipLastByte: 60, firstMachine: 3, hasDataVolume: true },
   appearance: { zone: 'others', task: 'injects faults' },
 });

@@ -15,7 +15,7 @@ export const cloudControllerManager = defineComponent({
   usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:cloud-controller-manager' },
-  ports: { wire: { offset: 73, container: 10_258 } },
+  ports: { wire: { offset: 73, containerPort: 10_258 } },
   flags: (context) => {
     const nodeNames = context.peers('kubelet').map(({ name }) => name);
     return {
@@ -36,6 +36,6 @@ export const cloudControllerManager = defineComponent({
   process: { semiSpaceMiB: 1 },
   // The component shares a node's network to reach pods and load balancers. It needs the capabilities to
   // clone and delete disks, whose files may belong to any user.
-  container: { address: 'machine', capabilities: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'] },
+  container: { ipLastByte: 'machine', capabilities: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'] },
   appearance: { zone: 'controllers', task: 'serves Ingresses', colour: 'magenta' },
 });

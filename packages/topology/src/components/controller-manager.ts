@@ -14,7 +14,7 @@ export const controllerManager = defineComponent({
   usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-controller-manager', sharedKeys: ['sa.key', 'ca.key'] },
-  ports: { wire: { offset: 31, container: 6500 } },
+  ports: { wire: { offset: 31, containerPort: 6500 } },
   flags: (context) => ({
     apiserver: addressList(context.peers('apiserver')),
     'service-account-private-key-file': context.keyFile('sa.key'),
@@ -28,6 +28,6 @@ export const controllerManager = defineComponent({
     ...programFlags(context),
   }),
   process: { semiSpaceMiB: 4, heapGrowthPercent: 50 },
-  container: { address: 40, firstMachine: 2 },
+  container: { ipLastByte: 40, firstMachine: 2 },
   appearance: { zone: 'controllers', task: 'runs controllers', colour: 'magenta' },
 });

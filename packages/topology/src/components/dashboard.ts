@@ -16,10 +16,10 @@ export const dashboard = defineComponent({
   waitsFor: ['apiserver'],
   identity: { groups: [groups.operators], servesUsers: true },
   ports: {
-    wire: { offset: 57, container: 6500 },
-    secure: { offset: 55, container: 8443, isExposed: true, envVariable: 'KUBELAB_DASHBOARD_PORT' },
+    wire: { offset: 57, containerPort: 6500 },
+    secure: { offset: 55, containerPort: 8443, isExposed: true, envVariable: 'KUBELAB_DASHBOARD_PORT' },
     // HTTP, for browsers on this machine.
-    plain: { offset: 56, container: 8080, envVariable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
+    plain: { offset: 56, containerPort: 8080, envVariable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
   },
   flags: (context) => ({
     'secure-listen': context.listenAddress('secure'),
@@ -27,6 +27,6 @@ export const dashboard = defineComponent({
     apiserver: addressList(context.peers('apiserver', 'secure')),
     components: memberList(context.otherInstances()),
   }),
-  container: { address: 70 },
+  container: { ipLastByte: 70 },
   appearance: { zone: 'others', task: 'serves the dashboard' },
 });

@@ -12,7 +12,7 @@ export const dns = defineComponent({
   instanceCount: (topology) => topology.dnsServers ?? 0,
   calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:dns' },
-  ports: { wire: { offset: 71, container: 6500 } },
+  ports: { wire: { offset: 71, containerPort: 6500 } },
   flags: (context) => ({
     apiserver: addressList(context.peers('apiserver')),
     'dns-listen': context.network.dnsListen(context.index),
@@ -25,6 +25,6 @@ export const dns = defineComponent({
     'egress-socket': context.settings.egressSocket,
   }),
   process: { semiSpaceMiB: 1 },
-  container: { address: 80 },
+  container: { ipLastByte: 80 },
   appearance: { zone: 'others', task: 'resolves names for pods' },
 });

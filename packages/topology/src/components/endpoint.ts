@@ -14,8 +14,8 @@ export const endpoint = defineComponent({
   waitsFor: ['apiserver'],
   identity: {},
   ports: {
-    wire: { offset: 51, container: 6495 },
-    api: { offset: 0, container: 6443, isExposed: true, envVariable: 'KUBELAB_PORT' },
+    wire: { offset: 51, containerPort: 6495 },
+    api: { offset: 0, containerPort: 6443, isExposed: true, envVariable: 'KUBELAB_PORT' },
   },
   flags: (context) => {
     const peers = context.peers('apiserver', 'secure');
@@ -28,6 +28,6 @@ export const endpoint = defineComponent({
     };
   },
   process: { semiSpaceMiB: 1 },
-  container: { address: 10 },
+  container: { ipLastByte: 10 },
   appearance: { zone: 'clients', task: 'one address for the API' },
 });

@@ -14,9 +14,9 @@ export const etcdRaft = defineComponent({
   calledKinds: ['etcd-raft'],
   identity: { groups: [groups.etcdMembers] },
   ports: {
-    wire: { offset: 21, container: 2380 },
+    wire: { offset: 21, containerPort: 2380 },
     // For etcdctl and other clients of etcd (gRPC).
-    client: { offset: 61, container: 2379 },
+    client: { offset: 61, containerPort: 2379 },
   },
   flags: (context) => ({
     'data-dir': context.dataDirectory,
@@ -37,6 +37,6 @@ export const etcdRaft = defineComponent({
     // costs a few per cent of CPU time.
     allocator: { MALLOC_TOP_PAD_: '16384' },
   },
-  container: { address: 20, hasDataVolume: true },
+  container: { ipLastByte: 20, hasDataVolume: true },
   appearance: { zone: 'store', colour: 'yellow' },
 });

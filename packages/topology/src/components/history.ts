@@ -14,7 +14,7 @@ export const history = defineComponent({
   observer: true,
   calledKinds: [],
   identity: { user: () => 'kubelab:history', groups: [groups.operators] },
-  ports: { wire: { offset: 59, container: 6500 } },
+  ports: { wire: { offset: 59, containerPort: 6500 } },
   flags: ({ otherInstances, peers, settings, dataDirectory, topology }) => {
     const supervisor = settings.supervisor ?? settings.containerSupervisor;
     return {
@@ -29,7 +29,7 @@ export const history = defineComponent({
   },
   process: { semiSpaceMiB: 2, needsPublicCas: true },
   container: {
-    address: 65,
+    ipLastByte: 65,
     firstMachine: 2,
     hasDataVolume: true,
     envVariables: [

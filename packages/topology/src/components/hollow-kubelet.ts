@@ -13,7 +13,7 @@ export const hollowKubelet = defineComponent({
   instanceCount: (topology) => topology.hollowKubelets ?? 0,
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.hollowNodes] },
-  ports: { wire: { offset: 53, container: 6500 } },
+  ports: { wire: { offset: 53, containerPort: 6500 } },
   flags: (context) => ({
     apiserver: addressList(context.peers('apiserver')),
     nodes: context.settings.hollowNodes,
@@ -21,6 +21,6 @@ export const hollowKubelet = defineComponent({
     // If the cluster also has real nodes, hollow nodes are tainted, so pods must opt in to them.
     taint: context.topology.nodes > 0 ? true : undefined,
   }),
-  container: { address: 90 },
+  container: { ipLastByte: 90 },
   appearance: { zone: 'machine', task: 'simulates nodes' },
 });

@@ -13,7 +13,7 @@ export const kubeProxy = defineComponent({
   perNode: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-proxy' },
-  ports: { wire: { offset: 101, step: 2, container: 10_256 } },
+  ports: { wire: { offset: 101, step: 2, containerPort: 10_256 } },
   flags: ({ index, network, settings, peers }) => ({
     apiserver: addressList(peers('apiserver')),
     'node-name': `node-${index}`,
@@ -28,6 +28,6 @@ export const kubeProxy = defineComponent({
   // A smaller V8 semi-space fills up while connections are still open. The garbage collector then has to copy
   // their objects, which costs 25% more CPU time.
   process: { semiSpaceMiB: 4 },
-  container: { address: 'machine', capabilities: ['NET_ADMIN', 'NET_BIND_SERVICE'] },
+  container: { ipLastByte: 'machine', capabilities: ['NET_ADMIN', 'NET_BIND_SERVICE'] },
   appearance: { zone: 'machine', task: 'routes Services', colour: 'blue' },
 });

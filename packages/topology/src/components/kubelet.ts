@@ -29,7 +29,7 @@ export const kubelet = defineComponent({
   instancePrefix: 'node',
   calledKinds: ['apiserver'],
   identity: { user: (name) => `system:node:${name}`, groups: [groups.nodes] },
-  ports: { wire: { offset: 100, step: 2, container: 10_250 } },
+  ports: { wire: { offset: 100, step: 2, containerPort: 10_250 } },
   flags: ({ topology, name, index, instanceSettings, network, settings, dataDirectory, peers }) => ({
     apiserver: addressList(peers('apiserver')),
     'node-name': name,
@@ -67,7 +67,7 @@ export const kubelet = defineComponent({
   // The kubelet calls image registries.
   process: { semiSpaceMiB: 2, needsPublicCas: true },
   container: {
-    address: 'machine',
+    ipLastByte: 'machine',
     hasDataVolume: true,
     // The kubelet sets addresses and routes, and manages files and processes of all users. Pods listen on low
     // ports.

@@ -16,7 +16,7 @@ export const loadBalancer = defineComponent({
   // Nodes are not listed: the load balancer checks their health, but must start without waiting for them.
   calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:load-balancer' },
-  ports: { wire: { offset: 58, container: 6500 } },
+  ports: { wire: { offset: 58, containerPort: 6500 } },
   flags: ({ topology, peers, publishedAddress }) => ({
     apiserver: addressList(peers('apiserver')),
     'node-ports': publishedNodePorts(topology)
@@ -25,10 +25,10 @@ export const loadBalancer = defineComponent({
     nodes: peers('kubelet')
       .map(({ name }) => name)
       .join(','),
-    'kubelet-port': String(kubelet.ports.wire.container),
-    'kube-proxy-port': String(kubeProxy.ports.wire.container),
+    'kubelet-port': String(kubelet.ports.wire.containerPort),
+    'kube-proxy-port': String(kubeProxy.ports.wire.containerPort),
   }),
   process: { semiSpaceMiB: 2 },
-  container: { address: 15, publishedPorts: publishedNodePorts },
+  container: { ipLastByte: 15, publishedPorts: publishedNodePorts },
   appearance: { zone: 'clients', task: 'forwards to NodePorts' },
 });

@@ -14,7 +14,7 @@ export const scheduler = defineComponent({
   usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-scheduler' },
-  ports: { wire: { offset: 41, container: 6500 } },
+  ports: { wire: { offset: 41, containerPort: 6500 } },
   flags: (context) => ({
     apiserver: addressList(context.peers('apiserver')),
     timings: context.settings.timings,
@@ -24,6 +24,6 @@ export const scheduler = defineComponent({
     ...programFlags(context),
   }),
   process: { semiSpaceMiB: 4, heapGrowthPercent: 50 },
-  container: { address: 50, firstMachine: 3 },
+  container: { ipLastByte: 50, firstMachine: 3 },
   appearance: { zone: 'schedulers', task: 'chooses nodes', colour: 'green' },
 });

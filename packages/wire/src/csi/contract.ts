@@ -1,7 +1,7 @@
 import type { GrpcClient, GrpcHandlers } from '../grpc/index.js';
 import {
   bool,
-  choice,
+  enumField,
   int,
   type Message,
   type MessageInput,
@@ -59,7 +59,7 @@ const pluginCapability = message({
 });
 
 const accessMode = message({
-  mode: choice(1, [
+  mode: enumField(1, [
     'UNKNOWN',
     'SINGLE_NODE_WRITER',
     'SINGLE_NODE_READER_ONLY',

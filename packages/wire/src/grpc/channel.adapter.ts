@@ -40,7 +40,7 @@ export class GrpcChannel {
   }
 
   /** Returns the transport function that `createGrpcClient` takes. */
-  createExchange(timeoutMs: number): Exchange {
+  createTransport(timeoutMs: number): Exchange {
     return (path, request) => this.#send(path, request, timeoutMs);
   }
 

@@ -121,7 +121,7 @@ function requireWireType(id: number, actualWireType: number, expectedWireType: n
     throw new ProtobufError(`field ${id} has wire type ${actualWireType}, not ${expectedWireType}`);
 }
 
-const bytesKind: ValueCodec<Uint8Array> = {
+const bytesCodec: ValueCodec<Uint8Array> = {
   wire: lengthDelimited,
   zero: new Uint8Array(),
   isZero: (value) => value.byteLength === 0,
@@ -152,7 +152,7 @@ const intKind: ValueCodec<number> = {
   write: (writer, value) => writer.varint(value),
 };
 
-const boolKind: ValueCodec<boolean> = {
+const boolCodec: ValueCodec<boolean> = {
   wire: varint,
   zero: false,
   isZero: (value) => !value,
@@ -200,7 +200,7 @@ const hexKind: ValueCodec<string> = {
 };
 
 /** `onUnknown` throws the error for an unknown number. */
-function choiceKind<const Names extends readonly string[]>(
+function enumCodec<const Names extends readonly string[]>(
   names: Names,
   onUnknown?: () => never,
 ): ValueCodec<Names[number]> {
@@ -270,13 +270,13 @@ function repeatedField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Ou
   };
 }
 
-export const bytes = (id: number) => plainField(id, bytesKind);
+export const bytes = (id: number) => plainField(id, bytesCodec);
 /** Undefined if the field is absent or empty. */
 export function optionalBytes(id: number): Field<Uint8Array, Uint8Array, true> {
-  return { ...singularField(id, bytesKind), optional: true, initial: () => undefined };
+  return { ...singularField(id, bytesCodec), optional: true, initial: () => undefined };
 }
 export const text = (id: number) => plainField(id, textKind);
-export const bool = (id: number) => plainField(id, boolKind);
+export const bool = (id: number) => plainField(id, boolCodec);
 /** Any of protobuf's varint types. Values beyond 2^53 are clamped to the safe integers. */
 export const int = (id: number) => plainField(id, intKind);
 export const int64 = (id: number) => plainField(id, int64Kind);
@@ -285,17 +285,17 @@ export const exactId = (id: number) => plainField(id, idKind);
 /** A uint64 that serves as an id, as 16 hex digits. */
 export const hex = (id: number) => plainField(id, hexKind);
 /** An enum. `names` are in the order of their numbers, from 0. */
-export const choice = <const Names extends readonly string[]>(
+export const enumField = <const Names extends readonly string[]>(
   id: number,
   names: Names,
   onUnknown?: () => never,
-) => plainField(id, choiceKind(names, onUnknown));
+) => plainField(id, enumCodec(names, onUnknown));
 export function packedReader<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
   return { ...singularField(id, messageKind(type)), optional: true };
 }
 export const messageList = <Out, In>(id: number, type: () => MessageType<Out, In>) =>
   repeatedField(id, messageKind(type));
-export const bytesList = (id: number) => repeatedField(id, bytesKind);
+export const bytesList = (id: number) => repeatedField(id, bytesCodec);
 export const textList = (id: number) => repeatedField(id, textKind);
 export const intList = (id: number) => repeatedField(id, intKind);
 /** A `map<string, string>`, which has the format of a list of pairs. */

@@ -196,7 +196,7 @@ class Pipe {
     for (const end of [this.client, this.server]) {
       if (end.host !== host) continue;
       end.closeSilently();
-      this.otherEnd(end).breakLater();
+      this.otherEnd(end).scheduleAbruptClose();
     }
   }
 }
@@ -302,7 +302,7 @@ class ConnectionEnd implements Connection {
       }
       if (this.#kernel.nowMs - this.#stalledSinceMs > stallTimeoutMs) {
         this.#finishClose(1006, 'the link is broken');
-        this.#pipe.otherEnd(this).breakLater();
+        this.#pipe.otherEnd(this).scheduleAbruptClose();
         return;
       }
       this.#kernel.schedule(stallCheckMs, checkLink);
@@ -317,7 +317,7 @@ class ConnectionEnd implements Connection {
       if (!isDropped) otherEnd.receive(data);
       else if (!isDatagram) {
         otherEnd.endFromPeer(1006, '');
-        this.breakLater();
+        this.scheduleAbruptClose();
       }
     };
     this.#kernel.scheduleOn(this.#otherHost, delayMs, arrive, data);
@@ -358,7 +358,7 @@ class ConnectionEnd implements Connection {
   }
 
   /** The other host disappeared without closing the connection. */
-  breakLater(): void {
+  scheduleAbruptClose(): void {
     this.#kernel.scheduleOn(
       this.host,
       this.#network.delayMs(this.#otherHost, this.host) + this.#random.next() * 50,

@@ -1,5 +1,5 @@
 import { type KindInfo, secretKind } from '@kubelab/api';
-import type { Companions, Storage } from '../storage/storage.js';
+import type { TxnAdditions, Storage } from '../storage/storage.js';
 import { noCompanions } from '../storage/storage.js';
 import type {
   AdmissionObserver,
@@ -125,7 +125,7 @@ export class Admission {
    */
   async withReservations<T>(
     attributes: Attributes,
-    write: (companions: Companions) => Promise<T>,
+    write: (txnAdditions: TxnAdditions) => Promise<T>,
   ): Promise<T> {
     for (const plugin of this.#reservingPlugins) {
       if (plugin.lockKey === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
@@ -137,7 +137,7 @@ export class Admission {
     return write(await this.#reserve(attributes));
   }
 
-  async #reserve(attributes: Attributes): Promise<Companions> {
+  async #reserve(attributes: Attributes): Promise<TxnAdditions> {
     let reservations = noCompanions;
     for (const plugin of this.#reservingPlugins) {
       if (plugin.reserve === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
@@ -149,7 +149,7 @@ export class Admission {
   }
 }
 
-export function mergeCompanions(first: Companions, second: Companions): Companions {
+export function mergeCompanions(first: TxnAdditions, second: TxnAdditions): TxnAdditions {
   if (second === noCompanions) return first;
   return {
     compare: [...first.compare, ...second.compare],

@@ -4,7 +4,7 @@ import type { Authorizer } from '../auth/authorize.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { GroupVersion } from '../request/group-version.js';
 import type { RequestScope } from '../request/scope.js';
-import type { Companions, Storage } from '../storage/storage.js';
+import type { TxnAdditions, Storage } from '../storage/storage.js';
 import type { WebhookCaller } from '../webhook/webhook-caller.js';
 
 /** Describes a write request to the admission plugins, like Kubernetes' admission.Attributes. */
@@ -77,7 +77,7 @@ export interface AdmissionPlugin {
    * Returns conditions and writes for the transaction that writes the object, so nothing is reserved if that
    * write fails. Returns undefined if there is nothing to reserve.
    */
-  reserve?(attributes: Attributes): Promise<Companions | undefined>;
+  reserve?(attributes: Attributes): Promise<TxnAdditions | undefined>;
   /**
    * Returns a key if concurrent writes would compete for the same reservation. This server runs
    * writes with equal keys one at a time.

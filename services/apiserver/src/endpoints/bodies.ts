@@ -129,9 +129,9 @@ export function readPatch(request: BodyRequest, parentKind = request.kind): Patc
     };
   }
   checkPatchShape(type, value);
-  const bodyFindings = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
+  const bodyProblems = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
   const onUnknownFields = (fields: readonly string[], patchedObject: unknown) => {
-    const findings = [...bodyFindings, ...fields.map((field) => `unknown field "${field}"`)];
+    const findings = [...bodyProblems, ...fields.map((field) => `unknown field "${field}"`)];
     validatePatchFields(call, findings, scope, () =>
       type === 'strategic' ? value : jsonText(patchedObject),
     );

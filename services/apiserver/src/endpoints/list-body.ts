@@ -40,10 +40,10 @@ const auditedListBytesMax = 10 * 2 ** 20;
 function listForAudit(context: ListContext, page: readonly StoredObject[]): unknown {
   if (bytesOf(page) > auditedListBytesMax) return undefined;
   const form = { ...context.form, type: jsonForm.type };
-  return parseExact(encodeWhole(createWriter({ ...context, form }, page.length === 0), page).toString());
+  return parseExact(encodeWhole(createListEncoder({ ...context, form }, page.length === 0), page).toString());
 }
 
-const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => sum + stored.bytes, 0);
+const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => sum + stored.sizeBytes, 0);
 
 function encodeWhole(writer: ListWriter, page: readonly StoredObject[]): Buffer {
   const encodedItems = page.flatMap((stored, at) => writer.item(stored, at === 0));
@@ -53,7 +53,7 @@ function encodeWhole(writer: ListWriter, page: readonly StoredObject[]): Buffer 
 async function encodeList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
   if (context.form.type === protobufType) return protobufListReply(context, page);
   const headers = { 'content-type': context.form.type };
-  const writer = createWriter(context, page.length === 0);
+  const writer = createListEncoder(context, page.length === 0);
   if (bytesOf(page) > listChunkBytes)
     return { code: 200, headers, body: encodeChunks(writer, page, context), finite: true };
   return { code: 200, headers, body: new Uint8Array(encodeWhole(writer, page)) };
@@ -85,7 +85,7 @@ async function* encodeChunks(
   yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }
 
-function createWriter(context: ListContext, isEmpty: boolean): ListWriter {
+function createListEncoder(context: ListContext, isEmpty: boolean): ListWriter {
   const { form, kind, metadata, call, nowMs, kubernetesVersion } = context;
   if (form.form === 'table') {
     const includeObject = includeObjectOf(call);

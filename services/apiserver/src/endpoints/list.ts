@@ -106,7 +106,7 @@ export async function listPage(request: ListRequest) {
  */
 export function pacingContext(storage: Storage): EventLoop & Versioned & { readonly nowMs: number } {
   return {
-    yieldToEventLoop: storage.beginWork(),
+    yieldToEventLoop: storage.createYielder(),
     monotonicMs: () => storage.monotonicMs(),
     nowMs: storage.nowMs(),
     kubernetesVersion: storage.kubernetesVersion,
@@ -198,7 +198,7 @@ async function readStorePage(
   const limit = options.limit === 0 ? Number.POSITIVE_INFINITY : options.limit;
   const objects: StoredObject[] = [];
   const undecodableKeys: string[] = [];
-  const yieldToEventLoop = storage.beginWork();
+  const yieldToEventLoop = storage.createYielder();
   let { after } = options;
   let batchSize = Math.min(storePageMax, limit);
   for (;;) {

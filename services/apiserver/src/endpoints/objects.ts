@@ -12,7 +12,7 @@ import {
 import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ApiObjects } from '../objects/api-objects.js';
-import { type Aspect, mainAspect, statusAspect } from '../objects/aspects.js';
+import { type MergeRule, mainAspect, statusAspect } from '../objects/aspects.js';
 import type { ObjectRef } from '../objects/preconditions.js';
 import { checkNameMatchesUrl, checkNamespace } from '../objects/preconditions.js';
 import { continueTrace } from '../objects/trace-annotation.js';
@@ -37,7 +37,7 @@ import {
   parseOptionalBody,
   reply,
 } from './negotiate.js';
-import { approvalAspect, finalizeAspect } from './subresources/object-aspects.js';
+import { approvalMergeRule, finalizeAspect } from './subresources/object-aspects.js';
 import { ephemeralAspect, resizeAspect } from './subresources/pod-aspects.js';
 
 const lineFeed = Buffer.from('\n');
@@ -113,7 +113,7 @@ export async function updateObject(request: ObjectCall): Promise<ApiReply> {
     scope,
     objectRefOf(request),
     sentObject,
-    aspectOf(request),
+    mergeRuleOf(request),
   );
   return objectReply(request, created ? 201 : 200, object);
 }
@@ -121,7 +121,7 @@ export async function updateObject(request: ObjectCall): Promise<ApiReply> {
 export async function patchObject(request: ObjectCall): Promise<ApiReply> {
   const { scope, apiObjects } = request;
   const patch = readPatch(request);
-  const { object, created } = await apiObjects.patch(scope, objectRefOf(request), patch, aspectOf(request));
+  const { object, created } = await apiObjects.patch(scope, objectRefOf(request), patch, mergeRuleOf(request));
   return objectReply(request, created ? 201 : 200, object);
 }
 
@@ -207,10 +207,10 @@ function objectRefOf({ kind, namespace, name }: ObjectCall): ObjectRef {
 }
 
 /** Returns the rule that decides which fields a write to the requested subresource may change. */
-function aspectOf({ subresource }: ObjectCall): Aspect {
+function mergeRuleOf({ subresource }: ObjectCall): MergeRule {
   if (subresource === 'status') return statusAspect;
   if (subresource === 'finalize') return finalizeAspect;
-  if (subresource === 'approval') return approvalAspect;
+  if (subresource === 'approval') return approvalMergeRule;
   if (subresource === 'ephemeralcontainers') return ephemeralAspect;
   if (subresource === 'resize') return resizeAspect;
   return mainAspect;

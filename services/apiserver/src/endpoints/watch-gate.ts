@@ -22,9 +22,9 @@ export interface WatchSink {
  * preserves the order of all calls, and forwards them immediately if no fault is active.
  */
 export interface WatchGate {
-  change(change: WatchChange): void;
+  sendChange(change: WatchChange): void;
   /** Calls `send` after all earlier changes have been sent. The bookmark may also be dropped. */
-  bookmark(send: () => void): void;
+  sendBookmark(send: () => void): void;
   /** Ends the watch. `finalEvent` is sent only if all earlier changes have been sent. */
   end(finalEvent: Uint8Array | undefined): void;
   /** Called when the watch has ended. Idempotent. */

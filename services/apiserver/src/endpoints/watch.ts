@@ -135,14 +135,14 @@ function startStream(
   const unsubscribe = cache.subscribe(startRevision, {
     onEvent: (event) => {
       const change = event.revision > startRevision ? changeOf(event, selects) : undefined;
-      if (change !== undefined) gate.change(change);
+      if (change !== undefined) gate.sendChange(change);
     },
     onClosed: () => gate.end(undefined),
     onExpired: () => queue.finish(expiredEvent()),
   });
   const sendBookmark = () => {
     const bookmark = encoder.encodeBookmark(latestRevision());
-    gate.bookmark(() => queue.push(bookmark, undefined));
+    gate.sendBookmark(() => queue.push(bookmark, undefined));
   };
   const timeoutSeconds =
     (options.timeoutSeconds ?? 0) === 0
@@ -171,7 +171,7 @@ function startStream(
     sendInitialEvents === true && allowsBookmarks
       ? encoder.encodeBookmark(startRevision, { [initialEventsEndAnnotation]: 'true' })
       : undefined;
-  const initialChunks = initialEvents(initialObjects, activeWatch, storage.beginWork());
+  const initialChunks = initialEvents(initialObjects, activeWatch, storage.createYielder());
   return {
     body: streamBody(initialChunks, initialEventsBookmark, queue, stopWatch),
     setChunkSink: (take) => {
@@ -194,7 +194,7 @@ function createSender(
       const chunk =
         type === 'DELETED' ? encoder.encodeDeletion(stored, revision) : encoder.encodeChange(type, stored);
       sentEvents.value += 1;
-      const hasSpan = countWatcher(cache, revision) <= spansPerChangeMax;
+      const hasSpan = incrementWatcherCount(cache, revision) <= spansPerChangeMax;
       queue.push(chunk, trace, hasSpan ? watchSpan(tracer, call, kind, change) : undefined);
     } catch (error) {
       // Another program stored an object that has no protobuf form. Only this watch ends.
@@ -239,7 +239,7 @@ async function* singleChunk(chunk: StreamChunk): AsyncGenerator<StreamChunk> {
 }
 
 /** Counts one more watcher that received the change at `revision`, and returns the total so far. */
-function countWatcher(cache: WatchCache, revision: number): number {
+function incrementWatcherCount(cache: WatchCache, revision: number): number {
   const last = lastChanges.get(cache);
   if (last?.revision === revision) return ++last.watchers;
   lastChanges.set(cache, { revision, watchers: 1 });

@@ -63,7 +63,7 @@ export class FaultyWatch implements WatchGate {
     this.#onHeal(activeFault, () => this.#disarm(activeFault));
   }
 
-  change(change: WatchChange): void {
+  sendChange(change: WatchChange): void {
     const { outlet, getRequest } = this.#options;
     const observers = this.#options.getObservers();
     if (this.#isClosed) return;
@@ -79,13 +79,13 @@ export class FaultyWatch implements WatchGate {
       this.#disarm(activeFault);
       this.#applyIfHit(activeFault);
     }
-    this.#enqueue(stored.bytes, () => {
+    this.#enqueue(stored.sizeBytes, () => {
       outlet.send(change);
       for (const observer of this.#options.getObservers() ?? []) observer.onDelivered?.(getRequest(), event);
     });
   }
 
-  bookmark(send: () => void): void {
+  sendBookmark(send: () => void): void {
     this.#enqueue(0, send);
   }
 

@@ -2,16 +2,16 @@ import { deepEqual, type FlowSchema, type FlowSchemaCondition, withCondition } f
 import { flowSchemaKind, priorityLevelKind } from '../admission/kinds.js';
 import type { ApiObjects } from '../objects/api-objects.js';
 import { applyStatus } from '../objects/apply-status.js';
-import { type CheckDependencies, CheckOnChange } from '../objects/check-on-change.js';
+import { type CacheControllerDependencies, CacheController } from '../objects/check-on-change.js';
 
 /**
  * Reports in each FlowSchema whether its priority level is missing (condition `Dangling`, column MISSINGPL).
  * The result depends only on the content of the store, so all apiservers write the same condition.
  */
 export function flowSchemaStatusController(
-  dependencies: CheckDependencies,
+  dependencies: CacheControllerDependencies,
   apiObjects: ApiObjects,
-): CheckOnChange {
+): CacheController {
   const { world, storage } = dependencies;
   const updateCondition = async (schema: FlowSchema, levelNames: ReadonlySet<string>) => {
     const allConditions = withDanglingCondition(schema, levelNames, world.clock.nowMs());
@@ -34,7 +34,7 @@ export function flowSchemaStatusController(
     for (const { object } of storage.cache(flowSchemaKind).all()) await updateCondition(object, levelNames);
   };
   // Calls `run` whenever an object of these kinds changes.
-  return new CheckOnChange(dependencies, {
+  return new CacheController(dependencies, {
     name: 'flowschemas',
     kinds: [flowSchemaKind, priorityLevelKind],
     run,

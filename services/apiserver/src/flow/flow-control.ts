@@ -121,7 +121,7 @@ export class FlowControl {
       ? 1
       : estimateSeats(info, query, {
           levelSeats: level.seatLimit,
-          count: () => this.#objectCount(info),
+          countObjects: () => this.#objectCount(info),
         });
     const distinguisher = () => distinguisherOf(schema, user, info);
     const acquisition = level.acquire({ schema: schema.metadata.name, distinguisher, seats, signal });

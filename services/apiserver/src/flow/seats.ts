@@ -10,17 +10,17 @@ const shareMax = 0.15;
 
 /**
  * Estimates a request's cost in seats, the concurrency unit of API Priority and Fairness. Lists take more
- * than one, depending on how many objects are read for them. `count` returns the number of stored objects.
+ * than one, depending on how many objects are read for them. `countObjects` returns the number of stored objects.
  */
 export function estimateSeats(
   info: RequestInfo,
   query: Query,
-  { levelSeats, count }: { readonly levelSeats: number; readonly count: () => number },
+  { levelSeats, countObjects }: { readonly levelSeats: number; readonly countObjects: () => number },
 ): number {
   if (!info.resource || info.verb !== 'list') return 1;
   const readParameter = (name: string) => query[name]?.[0] ?? '';
   if (/(^|,)metadata\.name=/.test(readParameter('fieldSelector'))) return 1;
-  const objectCount = count();
+  const objectCount = countObjects();
   const limit = Number(readParameter('limit')) || objectCount;
   const isPage =
     readParameter('continue') !== '' || (limit < objectCount && readParameter('resourceVersion') !== '0');

@@ -17,7 +17,7 @@ import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import { isReadAsStored, simulateStorage } from '../storage/stored-form.js';
-import type { Aspect } from './aspects.js';
+import type { MergeRule } from './aspects.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dedupeOwnerReferences } from './identity.js';
 import { withConversions } from './managed-fields-conversion.js';
@@ -115,7 +115,7 @@ export class ApiObjects {
   }
 
   async #storeNew(scope: RequestScope, kind: KindInfo, object: KubeObject): Promise<KubeObject> {
-    const companions = await this.#strategyOf(kind).companions?.(undefined, object, scope);
+    const txnAdditions = await this.#strategyOf(kind).txnAdditions?.(undefined, object, scope);
     return this.#admission.withReservations(creationAttributes(scope, kind, object), async (reservations) => {
       if (scope.dryRun) {
         const { namespace = '', name } = object.metadata;
@@ -123,23 +123,23 @@ export class ApiObjects {
         if (existingObject === undefined) return simulateStorage(kind, object);
         throw alreadyExistsError(kind, object, existingObject);
       }
-      const allCompanions = mergeCompanions(companions ?? noCompanions, reservations);
+      const allTxnAdditions = mergeCompanions(txnAdditions ?? noCompanions, reservations);
       return writeWithSizeFallback(scope, object, (toStore) =>
-        this.storage.create(kind, toStore, { scope, companions: allCompanions }),
+        this.storage.create(kind, toStore, { scope, txnAdditions: allTxnAdditions }),
       );
     });
   }
 
-  /** Handles a PUT. `aspect` decides which fields the endpoint may change. */
+  /** Handles a PUT. `mergeRule` decides which fields the endpoint may change. */
   async update(
     scope: RequestScope,
     ref: ObjectRef,
     sent: KubeObject,
-    aspect: Aspect,
+    mergeRule: MergeRule,
   ): Promise<{ object: KubeObject; created: boolean }> {
     const expectedVersion = sent.metadata.resourceVersion;
     try {
-      const object = await this.#readModifyWrite(scope, ref, aspect, (old) => {
+      const object = await this.#readModifyWrite(scope, ref, mergeRule, (old) => {
         checkVersionRequired(ref, sent);
         checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: expectedVersion });
         const newObject = deepClone(sent);
@@ -149,7 +149,7 @@ export class ApiObjects {
       return { object, created: false };
     } catch (error) {
       const isNotFound = error instanceof ApiError && error.reason === 'NotFound';
-      if (!isNotFound || !ref.kind.createOnUpdate || aspect.subresource !== '') throw error;
+      if (!isNotFound || !ref.kind.createOnUpdate || mergeRule.subresource !== '') throw error;
       checkUid(ref, '', sent.metadata.uid);
       scope.authorizeCreate?.();
       delete sent.metadata.resourceVersion;
@@ -161,17 +161,17 @@ export class ApiObjects {
     scope: RequestScope,
     ref: ObjectRef,
     patch: Patch,
-    aspect: Aspect,
+    mergeRule: MergeRule,
   ): Promise<{ object: KubeObject; created: boolean }> {
     for (let attempt = 1; patch.type === 'apply'; attempt += 1) {
       try {
-        return await this.#apply(scope, ref, patch, aspect);
+        return await this.#apply(scope, ref, patch, mergeRule);
       } catch (error) {
         // Another request has created the object meanwhile, so the next attempt changes it.
         if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists' || attempt > 2) throw error;
       }
     }
-    const object = await this.#readModifyWrite(scope, ref, aspect, (old) => {
+    const object = await this.#readModifyWrite(scope, ref, mergeRule, (old) => {
       const patchedJson = applyPlainPatch(ref.kind, old, patch);
       const { object: newObject, unknownFields } = decodePatched(ref.kind, patchedJson, patch, scope.world);
       patch.onUnknownFields(unknownFields, patchedJson);
@@ -187,23 +187,23 @@ export class ApiObjects {
     scope: RequestScope,
     ref: ObjectRef,
     patch: Patch & { type: 'apply' },
-    aspect: Aspect,
+    mergeRule: MergeRule,
   ): Promise<{ object: KubeObject; created: boolean }> {
     const { kind } = ref;
     // The intent is the partial object that the client sends in a server-side apply.
-    const intent = aspect.filterApply?.(kind, patch.intent) ?? patch.intent;
+    const intent = mergeRule.filterApply?.(kind, patch.intent) ?? patch.intent;
     if (intent.metadata.managedFields !== undefined)
       throw statusErrors.badRequest('metadata.managedFields must be nil');
     const context = {
       kind,
       manager: scope.fieldManager,
-      subresource: aspect.subresource,
+      subresource: mergeRule.subresource,
       nowMs: scope.world.clock.nowMs(),
       force: patch.force,
-      sent: patch.sent && (aspect.filterApply?.(kind, patch.sent) ?? patch.sent),
+      sent: patch.sent && (mergeRule.filterApply?.(kind, patch.sent) ?? patch.sent),
     };
     const liveObject = await this.storage.get(kind, ref.namespace, ref.name);
-    const isCreate = liveObject === undefined && aspect.subresource === '';
+    const isCreate = liveObject === undefined && mergeRule.subresource === '';
     if (!isCreate) intent.metadata.name ||= ref.name;
     checkNameMatchesUrl(ref, intent);
     if (isCreate) {
@@ -221,7 +221,7 @@ export class ApiObjects {
     const object = await this.#readModifyWrite(
       scope,
       ref,
-      aspect,
+      mergeRule,
       (old) => {
         checkPreconditions(ref, old, { resourceVersion: expectedVersion });
         // Clones the intent for each attempt: the result shares parts with it, and admission changes those.
@@ -242,7 +242,7 @@ export class ApiObjects {
   async #readModifyWrite(
     scope: RequestScope,
     ref: ObjectRef,
-    aspect: Aspect,
+    mergeRule: MergeRule,
     change: Change,
     options: FieldTracking = {},
   ): Promise<KubeObject> {
@@ -253,7 +253,7 @@ export class ApiObjects {
       const isOutdated = async () => cachedObject !== undefined && !isSameRevision(old, await this.get(ref));
       let attributes: Attributes;
       try {
-        attributes = await this.#preparation.prepareUpdate(scope, kind, aspect, old, {
+        attributes = await this.#preparation.prepareUpdate(scope, kind, mergeRule, old, {
           change,
           attempt,
           ...options,
@@ -274,15 +274,15 @@ export class ApiObjects {
       cachedObject = undefined;
       // The cached object was outdated, so try again with the object from the store.
       if (isUnchanged && readsAsStored) continue;
-      const companions =
-        aspect.subresource === ''
-          ? await this.#strategyOf(kind).companions?.(old, newObject, scope)
+      const txnAdditions =
+        mergeRule.subresource === ''
+          ? await this.#strategyOf(kind).txnAdditions?.(old, newObject, scope)
           : undefined;
       try {
         return await this.#admission.withReservations(attributes, async (reservations) => {
           if (scope.dryRun) return simulateStorage(kind, newObject);
-          const allCompanions = mergeCompanions(companions ?? noCompanions, reservations);
-          const writeOptions: WriteOptions = { scope, companions: allCompanions };
+          const allTxnAdditions = mergeCompanions(txnAdditions ?? noCompanions, reservations);
+          const writeOptions: WriteOptions = { scope, txnAdditions: allTxnAdditions };
           if (canBeRemoved(newObject)) return this.#finishDelete(kind, old, newObject, writeOptions);
           return writeWithSizeFallback(scope, annotateTrace(scope, newObject), (toStore) =>
             this.storage.replace(kind, old, toStore, writeOptions),
@@ -304,8 +304,8 @@ export class ApiObjects {
     newObject: KubeObject,
     writeOptions: WriteOptions,
   ): Promise<KubeObject> {
-    const companions = (await this.#strategyOf(kind).companions?.(old, undefined)) ?? noCompanions;
-    await this.storage.remove(kind, old, { ...writeOptions, companions });
+    const txnAdditions = (await this.#strategyOf(kind).txnAdditions?.(old, undefined)) ?? noCompanions;
+    await this.storage.remove(kind, old, { ...writeOptions, txnAdditions });
     return newObject;
   }
 
@@ -333,8 +333,8 @@ export class ApiObjects {
       try {
         if (staysStored)
           return { object: await this.storage.replace(kind, old, newObject, { scope }), isRemoved: false };
-        const companions = (await strategy.companions?.(old, undefined)) ?? noCompanions;
-        const revision = await this.storage.remove(kind, old, { scope, companions });
+        const txnAdditions = (await strategy.txnAdditions?.(old, undefined)) ?? noCompanions;
+        const revision = await this.storage.remove(kind, old, { scope, txnAdditions });
         const finalState = strategy.decideDelete === undefined ? old : newObject;
         return {
           object: { ...finalState, metadata: { ...finalState.metadata, resourceVersion: String(revision) } },
@@ -392,13 +392,13 @@ export class ApiObjects {
     change: (object: KubeObject) => void | Promise<void>,
     tracking: FieldTracking = {},
   ): Promise<KubeObject> {
-    const aspect: Aspect = { subresource, merge: (_kind, _old, sent) => sent, byServer: true };
+    const mergeRule: MergeRule = { subresource, merge: (_kind, _old, sent) => sent, isServerWrite: true };
     const applyChange = async (old: KubeObject) => {
       const newObject = deepClone(old);
       await change(newObject);
       return newObject;
     };
-    return this.#readModifyWrite(scope, ref, aspect, applyChange, tracking);
+    return this.#readModifyWrite(scope, ref, mergeRule, applyChange, tracking);
   }
 }
 

@@ -23,8 +23,8 @@ export function applyStatus(
     metadata: { name },
     status,
   };
-  const aspect = { ...statusAspect, byServer: true };
+  const mergeRule = { ...statusAspect, isServerWrite: true };
   return ignoreNotFound(
-    apiObjects.patch(scope, { kind, namespace: '', name }, { type: 'apply', intent, force: true }, aspect),
+    apiObjects.patch(scope, { kind, namespace: '', name }, { type: 'apply', intent, force: true }, mergeRule),
   );
 }

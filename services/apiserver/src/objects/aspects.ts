@@ -2,7 +2,7 @@ import type { KindInfo, KubeObject } from '@kubelab/api';
 import { deploymentKind } from '@kubelab/api';
 
 /** Defines which part of an object an endpoint may change. For example, /status cannot change the spec. */
-export interface Aspect {
+export interface MergeRule {
   /** Empty for the object itself. */
   readonly subresource: string;
   /** Takes the writable fields from the request's object, and all other fields from the stored object. */
@@ -13,7 +13,7 @@ export interface Aspect {
    */
   readonly filterApply?: (kind: KindInfo, intent: KubeObject) => KubeObject;
   /** The server itself makes the change, so the status needs no validation. */
-  readonly byServer?: boolean;
+  readonly isServerWrite?: boolean;
 }
 
 /** Leaves out the fields that an update of the main endpoint ignores. Those fields get no field manager. */
@@ -25,7 +25,7 @@ export function withoutIgnoredFields(kind: KindInfo, object: KubeObject): KubeOb
 }
 
 /** The main endpoint changes everything but the status. */
-export const mainAspect: Aspect = {
+export const mainAspect: MergeRule = {
   subresource: '',
   filterApply: withoutIgnoredFields,
   merge: (kind, old, sentObject) => {
@@ -49,7 +49,7 @@ const statusOnlyKinds: ReadonlySet<string> = new Set([
 ]);
 
 /** The /status endpoint changes the status and, for most kinds, the metadata. */
-export const statusAspect: Aspect = {
+export const statusAspect: MergeRule = {
   subresource: 'status',
   filterApply: (_kind, { apiVersion, kind, metadata, status }) =>
     status === undefined ? { apiVersion, kind, metadata } : { apiVersion, kind, metadata, status },

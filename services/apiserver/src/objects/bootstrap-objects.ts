@@ -38,7 +38,7 @@ function runtimeClass(name: string): readonly [KindInfo, KubeObject] {
 }
 
 /** Admission needs these PriorityClasses, so they are created before the server becomes ready. */
-export const admissionObjects: DesiredObjects = [
+export const systemPriorityClasses: DesiredObjects = [
   priorityClass('system-cluster-critical', 2_000_000_000, 'For what the cluster needs, on any of its nodes.'),
   priorityClass('system-node-critical', 2_000_001_000, 'For what each node needs, and cannot be moved.'),
 ];

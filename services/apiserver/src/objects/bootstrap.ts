@@ -30,7 +30,7 @@ import type { ApiObjects } from './api-objects.js';
 import { ApiserverEndpoints } from './apiserver-endpoints.js';
 import { applyStatus } from './apply-status.js';
 import {
-  admissionObjects,
+  systemPriorityClasses,
   type DesiredObjects,
   defaultServiceCidr,
   defaultStorageClass,
@@ -191,7 +191,7 @@ export class Bootstrap {
 
   async #initialize(): Promise<void> {
     const { timers } = this.#dependencies.world;
-    while (!this.#stopped && !(await this.#runLoggingErrors('format', () => this.#claimStore())))
+    while (!this.#stopped && !(await this.#runLoggingErrors('format', () => this.#checkStoreFormat())))
       await timers.sleep(200);
     if (!this.#initializedStore) await this.#waitForInitializer();
     if (this.#stopped) return;
@@ -208,7 +208,7 @@ export class Bootstrap {
       await timers.sleep(200);
   }
 
-  async #claimStore(): Promise<void> {
+  async #checkStoreFormat(): Promise<void> {
     try {
       this.#initializedStore = await ensureStoreFormat(
         this.#dependencies.apiObjects.storage.store,
@@ -258,7 +258,7 @@ export class Bootstrap {
       await this.#systemObjects.ensureAll(kind, desiredObjects.filter(isWanted));
     await this.#systemObjects.withdrawSubjects();
     await this.#systemObjects.createMissing([
-      ...admissionObjects,
+      ...systemPriorityClasses,
       ...(extraObjects === 'all' ? objectsForPods : []),
     ]);
     await this.#systemObjects.ensure(serviceKind, this.#buildKubernetesService());
@@ -302,7 +302,7 @@ export class Bootstrap {
       await this.#createDeferredObjects();
     const desiredObjects: DesiredObjects = [
       ...namespaceObjects,
-      ...admissionObjects,
+      ...systemPriorityClasses,
       [serviceKind, this.#buildKubernetesService()],
     ];
     await this.#systemObjects.createMissing(desiredObjects.filter(isMissing));

@@ -13,7 +13,7 @@ const debounceMs = 200;
 /** The only key of the queue: each change leads to a check of all objects. */
 const queueKey = 'all';
 
-export interface CheckDependencies {
+export interface CacheControllerDependencies {
   readonly world: World;
   readonly storage: Storage;
   readonly log: Logger;
@@ -40,13 +40,13 @@ export async function ignoreNotFound(write: Promise<unknown>): Promise<void> {
  * A minimal controller inside the apiserver: runs a function shortly after any object of the given kinds
  * changes. Used, for example, to maintain the status of FlowSchemas.
  */
-export class CheckOnChange {
-  readonly #dependencies: CheckDependencies;
+export class CacheController {
+  readonly #dependencies: CacheControllerDependencies;
   readonly #check: Check;
   readonly #queue: WorkQueue;
   #unsubscribes: (() => void)[] = [];
 
-  constructor(dependencies: CheckDependencies, check: Check) {
+  constructor(dependencies: CacheControllerDependencies, check: Check) {
     this.#dependencies = dependencies;
     this.#check = check;
     this.#queue = new WorkQueue(dependencies.world);

@@ -4,7 +4,7 @@ import { typeWarnings } from '../admission/dynamic/type-warnings.js';
 import { admissionPolicyKind } from '../admission/kinds.js';
 import type { ApiObjects } from './api-objects.js';
 import { applyStatus } from './apply-status.js';
-import { type CheckDependencies, CheckOnChange } from './check-on-change.js';
+import { type CacheControllerDependencies, CacheController } from './check-on-change.js';
 
 /**
  * Type-checks the CEL expressions of each new generation of a ValidatingAdmissionPolicy, and writes the
@@ -12,10 +12,10 @@ import { type CheckDependencies, CheckOnChange } from './check-on-change.js';
  * status.
  */
 export function policyStatusController(
-  dependencies: CheckDependencies,
+  dependencies: CacheControllerDependencies,
   apiObjects: ApiObjects,
   kindLookup: Pick<AdmissionOptions, 'customKind' | 'groupVersions'>,
-): CheckOnChange {
+): CacheController {
   const typeCheckPolicy = (policy: ValidatingAdmissionPolicy) => {
     const { name, generation: observedGeneration = 1 } = policy.metadata;
     const expressionWarnings = typeWarnings(policy, kindLookup);
@@ -36,5 +36,5 @@ export function policyStatusController(
       if ((policy.metadata.generation ?? 1) > observedGeneration) await typeCheckPolicy(policy);
     }
   };
-  return new CheckOnChange(dependencies, { name: 'policies', kinds: [admissionPolicyKind], run });
+  return new CacheController(dependencies, { name: 'policies', kinds: [admissionPolicyKind], run });
 }

@@ -14,7 +14,7 @@ import {
 import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { RequestScope } from '../request/scope.js';
-import type { Aspect } from './aspects.js';
+import type { MergeRule } from './aspects.js';
 import {
   hasSignificantEmptyField,
   isNewGeneration,
@@ -100,7 +100,7 @@ export class ObjectPreparer {
   async prepareUpdate(
     scope: RequestScope,
     kind: KindInfo,
-    aspect: Aspect,
+    mergeRule: MergeRule,
     old: KubeObject,
     options: {
       readonly change: Change;
@@ -111,13 +111,13 @@ export class ObjectPreparer {
     const sentObject = await options.change(old);
     if (kind.custom !== undefined)
       applyDefaults(kind, sentObject, { keepsNulls: options.keepsManagedFields });
-    const hasEmptyCollection = aspect.subresource === '' && hasSignificantEmptyField(kind, sentObject);
-    let next = aspect.merge(kind, old, sentObject);
+    const hasEmptyCollection = mergeRule.subresource === '' && hasSignificantEmptyField(kind, sentObject);
+    let next = mergeRule.merge(kind, old, sentObject);
     let metadataErrors = identityErrors(next, old);
     restoreIdentity(kind, next, old);
-    if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
-    else if (aspect.subresource === '' && kind.custom === undefined) applyDefaults(kind, next);
-    const { subresource } = aspect;
+    if (mergeRule.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
+    else if (mergeRule.subresource === '' && kind.custom === undefined) applyDefaults(kind, next);
+    const { subresource } = mergeRule;
     normalizeObject(kind, next);
     // Records field owners before admission and strategies run, so the client does not own their changes.
     if (options.keepsManagedFields !== true) {
@@ -128,7 +128,7 @@ export class ObjectPreparer {
     const baseAttributes = { scope, operation: 'UPDATE', kind, subresource, old } as const;
     await this.#admit({ object: next, ...baseAttributes });
     // Merges again, so that webhooks can change only the fields that this endpoint lets the client change.
-    next = aspect.merge(kind, old, next);
+    next = mergeRule.merge(kind, old, next);
     if (metadataErrors.length === 0) metadataErrors = identityErrors(next, old);
     restoreIdentity(kind, next, old);
     const attributes = { object: next, ...baseAttributes };
@@ -136,7 +136,7 @@ export class ObjectPreparer {
     for (const text of applyLateRules(kind, next, old, scope.world)) scope.warn(text);
     this.#strategyOf(kind).prepareUpdate?.(next, old, subresource, scope.world.clock.nowMs());
     normalizeObject(kind, next);
-    const isTrusted = aspect.byServer === true && kind.custom === undefined;
+    const isTrusted = mergeRule.isServerWrite === true && kind.custom === undefined;
     // A status that the server itself writes is valid, and the rest of the object was validated before.
     const validationErrors =
       isTrusted && subresource === 'status' ? [] : await this.#validationErrors(attributes);

@@ -1,6 +1,6 @@
 import type { FieldError, KubeObject } from '@kubelab/api';
 import type { UserInfo } from '../request/scope.js';
-import type { Companions } from '../storage/storage.js';
+import type { TxnAdditions } from '../storage/storage.js';
 
 export interface DeleteDecision {
   /** Grace period in seconds. 0 deletes the object immediately. */
@@ -42,9 +42,9 @@ export interface Strategy {
    * reserve a ClusterIP. May also store allocations in the object, in place. `before` is undefined for a
    * creation, `after` for a deletion.
    */
-  companions?(
+  txnAdditions?(
     before: KubeObject | undefined,
     after: KubeObject | undefined,
     scope?: { readonly dryRun: boolean },
-  ): Promise<Companions>;
+  ): Promise<TxnAdditions>;
 }

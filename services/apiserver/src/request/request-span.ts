@@ -11,18 +11,18 @@ import type { AcceptedWrite } from './scope.js';
 export interface TraceDependencies {
   readonly world: World;
   readonly tracer: Tracer;
-  readonly changes: WriteTraceSampler;
+  readonly writeSampler: WriteTraceSampler;
 }
 
 /** Derives the trace context of a request from the one that the caller sent. */
 export function deriveTraceContext(
   traceparentHeader: string | undefined,
-  { world, tracer, changes }: TraceDependencies,
+  { world, tracer, writeSampler }: TraceDependencies,
   request: RequestHead,
 ): Pick<ApiCall, 'trace' | 'parent'> {
   if (parseTraceparent(traceparentHeader) === undefined || traceparentHeader === undefined) {
     const trace = tracer.newRootContext();
-    return { trace: changes.shouldSample(request) ? sampledTraceparent(trace) : trace, parent: undefined };
+    return { trace: writeSampler.shouldSample(request) ? sampledTraceparent(trace) : trace, parent: undefined };
   }
   // Unsampled traces get no span, so their context is passed on unchanged.
   return {
@@ -38,7 +38,7 @@ export function deriveTraceContext(
  * Long-running requests (watch, exec, logs) have no such span; their events have spans of their own.
  */
 export function startRequestSpan(tracer: Tracer, call: ApiCall, info: RequestInfo): Span | undefined {
-  const span = tracer.adopt('HTTP', 'server', call.trace, call.parent);
+  const span = tracer.startWithContext('HTTP', 'server', call.trace, call.parent);
   if (span === undefined) return undefined;
   const subresource = info.resource && info.subresource !== '' ? `/${info.subresource}` : '';
   span.rename(`${call.method} ${info.resource ? `${info.resourceName}${subresource}` : call.path}`);

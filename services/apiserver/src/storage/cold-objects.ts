@@ -22,7 +22,7 @@ export function packColdObjects(caches: Iterable<Pick<WatchCache, 'coldObjects'>
     for (const stored of cache.coldObjects()) {
       if (blockBytes >= bytesLeft) break;
       block.push(stored);
-      blockBytes += stored.bytes;
+      blockBytes += stored.sizeBytes;
     }
     if (blockBytes < blockBytesMin) continue;
     StoredObject.pack(block);

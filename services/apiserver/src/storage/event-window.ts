@@ -96,5 +96,5 @@ export class EventWindow {
 
 /** Returns the size of the object that an event retains. For a deletion, that is the deleted object. */
 function bytesHeldBy({ current, previous }: CacheEvent): number {
-  return (current ?? previous)?.bytes ?? 0;
+  return (current ?? previous)?.sizeBytes ?? 0;
 }

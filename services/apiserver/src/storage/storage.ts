@@ -41,12 +41,12 @@ const historyStepsMax = 16;
  * Conditions and writes in the same transaction as an object, such as allocations.
  * They succeed or fail together.
  */
-export interface Companions {
+export interface TxnAdditions {
   readonly compare: readonly Compare[];
   readonly operations: readonly Operation[];
 }
 
-export const noCompanions: Companions = { compare: [], operations: [] };
+export const noCompanions: TxnAdditions = { compare: [], operations: [] };
 
 export interface PageOptions {
   /** Empty for all namespaces. */
@@ -70,7 +70,7 @@ export interface Listing {
 export interface WriteOptions {
   /** The request's trace context is stored with the revision that the write creates. */
   readonly scope: RequestScope;
-  readonly companions?: Companions;
+  readonly txnAdditions?: TxnAdditions;
 }
 
 /** A condition of the transaction failed: another request has changed the object or taken the allocation. */
@@ -133,7 +133,7 @@ export class Storage {
    * get 410 and have to list again.
    */
   async loadRemainingKinds(): Promise<void> {
-    const yieldToEventLoop = this.beginWork();
+    const yieldToEventLoop = this.createYielder();
     for (const kind of [...kindsReadByServer, ...kindsOf(this)]) {
       if (this.#stopped) return;
       try {
@@ -203,7 +203,7 @@ export class Storage {
    * Registers a long-running task. The caller awaits the returned function between steps, to let other
    * requests run.
    */
-  beginWork(): () => Promise<void> {
+  createYielder(): () => Promise<void> {
     return this.#turnQueue.registerTask();
   }
 
@@ -318,7 +318,7 @@ export class Storage {
     const key = after === '' ? prefix : bytesOf(`${after}\0`);
     const request = { key, rangeEnd: prefixEnd(prefix), revision, limit };
     const { kvs, more, count } = await withStatusErrors(readRangePage(this.store, request));
-    const pace = new TimeSlice({ yieldToEventLoop: this.beginWork(), monotonicMs: () => this.monotonicMs() });
+    const pace = new TimeSlice({ yieldToEventLoop: this.createYielder(), monotonicMs: () => this.monotonicMs() });
     const { objects, undecodable } = await decodeAll(kind, await convertValues(kind, kvs), pace);
     const last = kvs.at(-1);
     return {
@@ -432,11 +432,11 @@ export class Storage {
   async #execute(
     operation: Operation & { readonly key: Uint8Array },
     expectedRevision: number,
-    { companions, scope: { trace } }: WriteOptions,
+    { txnAdditions, scope: { trace } }: WriteOptions,
     findAppliedRevision: () => Promise<number | undefined>,
   ): Promise<{ readonly revision: number; readonly timeMs: number }> {
-    const compare = [compareModRevision(operation.key, expectedRevision), ...(companions?.compare ?? [])];
-    const success = [operation, ...(companions?.operations ?? [])];
+    const compare = [compareModRevision(operation.key, expectedRevision), ...(txnAdditions?.compare ?? [])];
+    const success = [operation, ...(txnAdditions?.operations ?? [])];
     let mayBeApplied = false;
     let timeMs = 0;
     for (let attempt = 1; ; attempt += 1) {

@@ -50,7 +50,7 @@ export class StoredObject {
   readonly revision: number;
   readonly trace: string | undefined;
   /** Size of its JSON in the store. */
-  readonly bytes: number;
+  readonly sizeBytes: number;
   readonly #kind: KindInfo;
   /** At least one of the decoded object and its JSON is set, unless the object is compressed. */
   #object: KubeObject | undefined;
@@ -69,7 +69,7 @@ export class StoredObject {
     this.key = textOf(kv.key);
     this.revision = kv.modRevision;
     this.trace = kv.trace;
-    this.bytes = kv.value.byteLength;
+    this.sizeBytes = kv.value.byteLength;
     this.#kind = kind;
     this.#json = json;
     if (json === undefined) this.#object = decodeStored(kind, kv);
@@ -104,7 +104,7 @@ export class StoredObject {
 
   /** Lets the decoded object, if there is one, share its equal parts with other objects of its kind. */
   shareParts(): void {
-    if (this.#object === undefined || this.bytes > sharingBytesMax) return;
+    if (this.#object === undefined || this.sizeBytes > sharingBytesMax) return;
     shareParts(this.#object, lastDecodedByKind.get(this.#kind));
     lastDecodedByKind.set(this.#kind, this.#object);
   }

@@ -48,7 +48,7 @@ export interface HttpsOptions {
   /** Records requests and responses for later inspection. */
   readonly messages: MessageCollector;
   readonly tracer: Tracer;
-  readonly changes: WriteTraceSampler;
+  readonly writeSampler: WriteTraceSampler;
   /** Returns undefined (401) if the credentials are invalid. */
   readonly authenticate: (credentials: Credentials) => Promise<UserInfo | undefined>;
   readonly log: Logger;

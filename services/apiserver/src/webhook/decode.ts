@@ -2,7 +2,7 @@
 // decoder.
 
 import {
-  base64Error,
+  base64ErrorMessage,
   isObject,
   type JsonObject,
   jsonSyntaxError,
@@ -143,6 +143,6 @@ function jsonTypeOfGoType(type: string): string {
 function fromBase64(text: string): string {
   const singleLine = text.replace(/[\r\n]/g, '');
   if (singleLine.length % 4 !== 0 || !/^[A-Za-z\d+/]*={0,2}$/.test(singleLine))
-    throw new Error(base64Error(text));
+    throw new Error(base64ErrorMessage(text));
   return Buffer.from(singleLine, 'base64').toString();
 }

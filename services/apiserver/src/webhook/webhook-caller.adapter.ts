@@ -19,7 +19,7 @@ const poolsMax = 200;
  */
 const poolAgeMaxMs = 60_000;
 /** Limits the TLS handshake. It equals the highest timeout that a webhook may configure. */
-const connectTimeoutMs = 30_000;
+const handshakeTimeoutMs = 30_000;
 
 /** Opens a connection without TLS. */
 export type OpenConnection = (address: Address) => Promise<Duplex>;
@@ -126,7 +126,7 @@ async function dialTls(
     });
     const timer = setTimeout(
       () => socket.destroy(new Error('net/http: TLS handshake timeout')),
-      connectTimeoutMs,
+      handshakeTimeoutMs,
     ).unref();
     plainSocket.on('error', (error) => socket.destroy(error));
     socket.on('error', reject).once('close', () => {

@@ -19,7 +19,7 @@ const matchRules = (resources: string[], operations: string[] = ['CREATE', 'UPDA
   resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations, resources }],
 });
 
-const celBindings = (object: unknown, overrides: object = {}) => ({
+const celInputs = (object: unknown, overrides: object = {}) => ({
   object: fromJson(object),
   oldObject: null,
   request: fromJson({ operation: 'CREATE' }),
@@ -128,7 +128,7 @@ t.test('a policy accepts or denies an object', async (t) => {
     ],
   ];
   for (const [name, spec, expected] of cases) {
-    const denials = evaluatePolicy(makePolicy(spec), celBindings(object)).map(
+    const denials = evaluatePolicy(makePolicy(spec), celInputs(object)).map(
       ({ reason, message }) => `${reason} ${message}`,
     );
     t.equal(denials.length, expected.length, `${name}: ${denials.join('; ')}`);
@@ -158,18 +158,18 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
   };
   for (const [name, spec] of Object.entries(cases)) {
     t.strictSame(
-      evaluatePolicy(makePolicy(spec), celBindings(object)),
+      evaluatePolicy(makePolicy(spec), celInputs(object)),
       [{ reason: 'Invalid', message }],
       name,
     );
     t.strictSame(
-      evaluatePolicy(makePolicy({ ...spec, failurePolicy: 'Ignore' }), celBindings(object)),
+      evaluatePolicy(makePolicy({ ...spec, failurePolicy: 'Ignore' }), celInputs(object)),
       [],
       name,
     );
   }
   t.strictSame(
-    evaluatePolicy(makePolicy({ validations: [{ expression }] }), celBindings(object)),
+    evaluatePolicy(makePolicy({ validations: [{ expression }] }), celInputs(object)),
     [],
     'a single expression stays within the limit',
   );

@@ -86,7 +86,7 @@ t.test('the request handler never sees the bearer token', async (t) => {
     name: 'apiserver-9',
     messages,
     tracer,
-    changes: new WriteTraceSampler(server.world.clock, 0),
+    writeSampler: new WriteTraceSampler(server.world.clock, 0),
     log,
     authenticate: async () => anonymousUser,
     handler: async (call) => {

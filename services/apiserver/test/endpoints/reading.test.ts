@@ -127,22 +127,22 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ],
   [
     'a continue token of an unknown version',
-    () => ({ continue: continueToken({ v: 'v0', rv: 1, start: 'a' }) }),
+    () => ({ continue: encodeContinueToken({ v: 'v0', rv: 1, start: 'a' }) }),
     [400, /server does not recognize this encoded version$/],
   ],
   [
     'a continue token with revision 0',
-    () => ({ continue: continueToken({ v: 'meta.k8s.io/v1', rv: 0, start: 'a' }) }),
+    () => ({ continue: encodeContinueToken({ v: 'meta.k8s.io/v1', rv: 0, start: 'a' }) }),
     [400, /incorrect encoded start resourceVersion/],
   ],
   [
     'a continue token without a start key',
-    () => ({ continue: continueToken({ v: 'meta.k8s.io/v1', rv: 5, start: '' }) }),
+    () => ({ continue: encodeContinueToken({ v: 'meta.k8s.io/v1', rv: 5, start: '' }) }),
     [400, /encoded start key empty/],
   ],
   [
     'a continue token for the latest revision',
-    () => ({ continue: continueToken({ v: 'meta.k8s.io/v1', rv: -1, start: 'c1' }) }),
+    () => ({ continue: encodeContinueToken({ v: 'meta.k8s.io/v1', rv: -1, start: 'c1' }) }),
     ['c2', 'c3'],
   ],
   ['labels', () => ({ labelSelector: 'odd' }), ['c1', 'c3']],
@@ -240,7 +240,7 @@ const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] =
   ['labels', () => ({ labelSelector: 'odd' }), ['ADDED c1', 'ADDED c3']],
 ];
 
-function continueToken(value: object): string {
+function encodeContinueToken(value: object): string {
   return Buffer.from(JSON.stringify(value)).toString('base64url');
 }
 
@@ -370,7 +370,7 @@ t.test('reading', async (t) => {
     const start = '../../secrets/reading/';
     for (const rv of [-1, Number(revisions.now)]) {
       const response = await call('GET', configMapsPath, {
-        query: { continue: continueToken({ v: 'meta.k8s.io/v1', rv, start }) },
+        query: { continue: encodeContinueToken({ v: 'meta.k8s.io/v1', rv, start }) },
       });
       t.notMatch(response.text, '"Secret"');
     }

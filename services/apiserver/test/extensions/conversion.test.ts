@@ -137,7 +137,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
   const list = await call('GET', v1beta1Path);
   t.equal(list.at('apiVersion'), `${group}/v1beta1`);
   t.strictSame(
-    [0, 1].map((at) => [list.at(`items.${at}.apiVersion`), list.at(`items.${at}.spec.hostPort`)]),
+    [0, 1].map((index) => [list.at(`items.${index}.apiVersion`), list.at(`items.${index}.spec.hostPort`)]),
     [
       [`${group}/v1beta1`, 'x:1'],
       [`${group}/v1beta1`, 'y:80'],

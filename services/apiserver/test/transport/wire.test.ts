@@ -83,7 +83,7 @@ t.test('wire clients authenticate by certificate or token, and group names may c
 t.test('the summary of a watch message names its object, even after long annotations', async (t) => {
   const world = createSimulation({ seed: 1 }).world('apiserver-0');
   const { tracer } = silentTelemetry(world, 'apiserver', 'apiserver-0');
-  const transportOptions = { world, tracer, changes: new WriteTraceSampler(world.clock, 0) };
+  const transportOptions = { world, tracer, writeSampler: new WriteTraceSampler(world.clock, 0) };
   const service = createWireService(
     transportOptions,
     () => Promise.reject(new Error('nothing is asked')),

@@ -33,8 +33,8 @@ export class OperationLog {
   importFrom(recorder: Recorder): void {
     const { revisions, registerHistory, setHistory, txnHistory } = recorder;
     const offsets = this.#readOffsets.get(recorder) ?? { responses: 0, histories: [0, 0, 0] };
-    for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.responses))
-      this.#responses.push({ returnedAtMs, calledAtMs, isWrite: changed });
+    for (const { calledAtMs, returnedAtMs, changedStore } of revisions.slice(offsets.responses))
+      this.#responses.push({ returnedAtMs, calledAtMs, isWrite: changedStore });
     const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
     const ambiguousTimes = [
       ...findAmbiguousWrites(registerHistory, registerOffset, registerModel.isWrite),
@@ -124,7 +124,7 @@ export interface WriteOutcomes {
 export function classifyMissingWrites({ watches, writes, revisions }: Recorder): WriteOutcomes {
   const watchesOfAllKeys = watches.filter((watch) => watch.options.coversAllKeys);
   const callTimeByRevision = new Map(
-    revisions.filter(({ changed }) => changed).map(({ revision, calledAtMs }) => [revision, calledAtMs]),
+    revisions.filter(({ changedStore }) => changedStore).map(({ revision, calledAtMs }) => [revision, calledAtMs]),
   );
   const watchedEvents = new Set(
     watches.flatMap(({ events }) => events.map(({ revision, key }) => `${revision} ${key}`)),

@@ -100,7 +100,7 @@ const sampledResources = {
 };
 const readVerbs = ['get', 'list', 'watch'];
 
-export async function checkAccount(
+export async function checkServiceAccount(
   condition: Condition & { is: 'account' },
   client: Client,
 ): Promise<ConditionResult> {

@@ -10,7 +10,7 @@ import {
 import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
 import { controllerUidOf, isReady } from '../verdict/convergence.js';
-import { checkAccount, checkPolicies } from './access.js';
+import { checkServiceAccount, checkPolicies } from './access.js';
 import { describeMetric, satisfiesComparison } from './condition.js';
 import { formatCount } from './condition-clause.js';
 import { kindInfoOf, type ScenarioDependencies } from './dependencies.js';
@@ -84,7 +84,7 @@ function checkCondition(
     case 'policies':
       return checkPolicies(condition, context.client);
     case 'account':
-      return checkAccount(condition, context.client);
+      return checkServiceAccount(condition, context.client);
     case 'verdict':
       return checkVerdict(condition.state, context.verdict());
     case 'hits':

@@ -27,7 +27,7 @@ export class OutageDetector {
   }
 
   recordFailure(request: {
-    readonly atMs: number;
+    readonly sentAtMs: number;
     readonly nowMs: number;
     readonly readyEndpoints: number;
   }): void {
@@ -36,7 +36,7 @@ export class OutageDetector {
       this.recordSuccess();
       return;
     }
-    this.#firstFailureAtMs ??= request.atMs;
+    this.#firstFailureAtMs ??= request.sentAtMs;
     this.#consecutiveFailures += 1;
     if (this.#consecutiveFailures >= failuresMin)
       this.#longestOutageMs = Math.max(this.#longestOutageMs, request.nowMs - this.#firstFailureAtMs);

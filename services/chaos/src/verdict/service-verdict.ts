@@ -166,7 +166,7 @@ export class ServiceVerdict {
 
   async #probeAndRecord(): Promise<void> {
     const { world, failures } = this.#dependencies;
-    const atMs = world.clock.monotonicMs();
+    const sentAtMs = world.clock.monotonicMs();
     this.#inFlightCount += 1;
     const failure = await this.#probeOnce();
     this.#inFlightCount -= 1;
@@ -179,10 +179,10 @@ export class ServiceVerdict {
     const readyEndpoints = this.#dependencies.countReadyEndpoints(
       `${this.#dependencies.namespace}/${appName}`,
     );
-    this.#outage.recordFailure({ atMs, nowMs: world.clock.monotonicMs(), readyEndpoints });
+    this.#outage.recordFailure({ sentAtMs, nowMs: world.clock.monotonicMs(), readyEndpoints });
     this.#failedCount += 1;
     this.#lastFailure = failure;
-    failures.add(atMs);
+    failures.add(sentAtMs);
   }
 
   /** Returns the error of one request. A request without a Ready node counts as failed. */

@@ -109,7 +109,7 @@ export class StoreVerdict {
    * All operations that completed before this time have been checked. The next field holds the same moment in
    * monotonic time.
    */
-  #checkedToMs = 0;
+  #checkedToEpochMs = 0;
   #judgedToMs = Number.NEGATIVE_INFINITY;
   #checkedWindowCount = 0;
   #latestResponse: RevisionEntry | undefined;
@@ -129,7 +129,7 @@ export class StoreVerdict {
     const maintenanceStore = this.#connectStore();
     this.#maintenanceStore = maintenanceStore;
     this.#watchStores = [this.#connectStore(), this.#connectStore()];
-    this.#checkedToMs = world.clock.nowMs();
+    this.#checkedToEpochMs = world.clock.nowMs();
     const revision = await this.#readRevision(maintenanceStore);
     if (revision === undefined || this.#stopController.signal.aborted) return;
     this.#currentWindow = this.#openWindow(1, revision + 1);
@@ -166,7 +166,7 @@ export class StoreVerdict {
         uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.completedCount, 0),
       unknown:
         this.#unknownCount + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.unknownCount, 0),
-      checkedTo: Math.round(this.#checkedToMs),
+      checkedTo: Math.round(this.#checkedToEpochMs),
       linearizable: this.#finding !== undefined ? false : this.#checkedWindowCount > 0 ? true : null,
       undecided: this.#undecidedKeys,
       finding: this.#finding,
@@ -318,7 +318,7 @@ export class StoreVerdict {
     this.#operationCount += answeredCount;
     this.#unknownCount += recorder.unknownCount;
     this.#checkedWindowCount += 1;
-    this.#checkedToMs = closedAt.epochMs;
+    this.#checkedToEpochMs = closedAt.epochMs;
     this.#judgedToMs = closedAt.monotonicMs;
     this.#undecidedKeys = [...this.#undecidedKeys, ...undecided].slice(-undecidedKeysMax);
     // Keep the first finding that has an HTML visualization of its counterexample. Until then, keep the

@@ -10,7 +10,7 @@ import {
   secretKind,
   serviceKind,
 } from '@kubelab/api';
-import { type ControllerDependencies, type ControllerRun, Informer } from '@kubelab/client';
+import { type ControllerDependencies, type ControllerRunContext, Informer } from '@kubelab/client';
 import { allowed, ingressControllerAt, PolicyFeed, type Verdict, verdictText } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import { waitForAbort } from '@kubelab/world';
@@ -39,7 +39,7 @@ export interface FrontOptions {
  * informers run only while Ingresses exist.
  */
 export class IngressFront {
-  readonly #context: ControllerDependencies & ControllerRun;
+  readonly #context: ControllerDependencies & ControllerRunContext;
   readonly #options: FrontOptions;
   readonly #reports: RequestReports;
   readonly #server: IngressServer;
@@ -54,7 +54,7 @@ export class IngressFront {
   #routes = new RouteTable([]);
   #certificates: ReadonlyMap<string, Certificate> | undefined;
 
-  constructor(context: ControllerDependencies & ControllerRun, options: FrontOptions) {
+  constructor(context: ControllerDependencies & ControllerRunContext, options: FrontOptions) {
     const { client, world, log } = context;
     this.#context = context;
     this.#options = options;

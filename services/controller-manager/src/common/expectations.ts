@@ -12,11 +12,11 @@ const expectationTimeoutMs = 30_000;
 export class Expectations {
   readonly #expectationsByOwner = new Map<
     string,
-    { creations: number; readonly deletions: Set<string>; readonly atMs: number }
+    { creations: number; readonly deletions: Set<string>; readonly recordedAtMs: number }
   >();
 
   expect(ownerKey: string, creations: number, deletions: readonly string[], nowMs: number): void {
-    this.#expectationsByOwner.set(ownerKey, { creations, deletions: new Set(deletions), atMs: nowMs });
+    this.#expectationsByOwner.set(ownerKey, { creations, deletions: new Set(deletions), recordedAtMs: nowMs });
   }
 
   creationObserved(ownerKey: string): void {
@@ -36,7 +36,7 @@ export class Expectations {
     const expectation = this.#expectationsByOwner.get(ownerKey);
     if (expectation === undefined || (expectation.creations <= 0 && expectation.deletions.size === 0))
       return 0;
-    return Math.max(0, expectation.atMs + expectationTimeoutMs - nowMs);
+    return Math.max(0, expectation.recordedAtMs + expectationTimeoutMs - nowMs);
   }
 
   forget(ownerKey: string): void {

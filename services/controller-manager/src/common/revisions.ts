@@ -65,7 +65,7 @@ export async function claimRevisions(
 
 export interface Revisions {
   /** All revisions including `update`, oldest first. */
-  readonly all: readonly ControllerRevision[];
+  readonly allRevisions: readonly ControllerRevision[];
   /** The revision of the current template. */
   readonly update: ControllerRevision;
   readonly collisionCount: number;
@@ -92,12 +92,12 @@ export async function syncRevisions(
     .at(-1);
   if (matchingRevision !== undefined) {
     if (matchingRevision.revision === highestNumber)
-      return { all: existingRevisions, update: matchingRevision, collisionCount };
+      return { allRevisions: existingRevisions, update: matchingRevision, collisionCount };
     const update = await client.update({ ...matchingRevision, revision: highestNumber + 1 }, callContext);
     const otherRevisions = existingRevisions.filter(
       (revision) => revision.metadata.uid !== update.metadata.uid,
     );
-    return { all: [...otherRevisions, update], update, collisionCount };
+    return { allRevisions: [...otherRevisions, update], update, collisionCount };
   }
   for (;;) {
     const createdRevision = await createRevision(
@@ -106,7 +106,7 @@ export async function syncRevisions(
       callContext,
     );
     if (createdRevision !== undefined)
-      return { all: [...existingRevisions, createdRevision], update: createdRevision, collisionCount };
+      return { allRevisions: [...existingRevisions, createdRevision], update: createdRevision, collisionCount };
     collisionCount += 1;
   }
 }
@@ -152,7 +152,7 @@ async function createRevision(
 }
 
 /**
- * Deletes unused revisions, oldest first, to enforce revisionHistoryLimit. `counted` is the number of
+ * Deletes unused revisions, oldest first, to enforce revisionHistoryLimit. `revisionCount` is the number of
  * revisions that count towards the limit.
  */
 export async function truncateHistory(
@@ -160,13 +160,13 @@ export async function truncateHistory(
   owner: RevisionOwner,
   {
     unusedRevisions,
-    counted,
-  }: { readonly unusedRevisions: readonly ControllerRevision[]; readonly counted: number },
+    revisionCount,
+  }: { readonly unusedRevisions: readonly ControllerRevision[]; readonly revisionCount: number },
   callContext: CallContext,
 ): Promise<void> {
   const excessRevisions = unusedRevisions.slice(
     0,
-    Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)),
+    Math.max(0, revisionCount - (owner.spec?.revisionHistoryLimit ?? 10)),
   );
   for (const { metadata } of excessRevisions) {
     const { namespace, name, uid } = metadata;

@@ -129,18 +129,18 @@ async function recountUsage(
   try {
     const quota = await client.get(namespace, name, callContext);
     const hard = quota.spec?.hard ?? {};
-    const counted = limitedKindsOf(quota);
+    const limitedKinds = limitedKindsOf(quota);
     // Only resources of a served kind are counted from 0. Other resources keep the usage in the status, if
     // any.
     const countableResources = Object.keys(hard).filter((resource) =>
-      counted.some((kind) => quotaAppliesToKind(resource, kind)),
+      limitedKinds.some((kind) => quotaAppliesToKind(resource, kind)),
     );
     let used: Resources = {
       ...pickLimitedResources(quota.status?.used ?? {}, hard),
       ...Object.fromEntries(countableResources.map((resource) => [resource, '0'])),
     };
     const nowMs = context.world.clock.nowMs();
-    for (const kind of counted) {
+    for (const kind of limitedKinds) {
       const { items } = await context.client.for(kind).list({ namespace }, callContext);
       for (const item of items)
         if (matchesQuotaScopes(quota, kind, item))

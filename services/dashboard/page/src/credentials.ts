@@ -39,7 +39,7 @@ export function storeSession(sessionToken: string): void {
 }
 
 /** Removes the token that the server has rejected, unless another tab has signed in since then. */
-export function clearSession(rejectedHeaders: { readonly authorization?: string }): void {
+export function clearSessionToken(rejectedHeaders: { readonly authorization?: string }): void {
   if (rejectedHeaders.authorization === authorizationHeader().authorization)
     localStorage.removeItem(storageKey);
 }

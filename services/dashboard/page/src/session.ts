@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { ApiError, requestJson } from './api.js';
-import { authorizationHeader, clearSession, storeSession } from './credentials.js';
+import { authorizationHeader, clearSessionToken, storeSession } from './credentials.js';
 
 export interface Session {
   readonly user: string;
@@ -26,7 +26,7 @@ export async function loadSession(): Promise<void> {
   } catch (error) {
     if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
     const isUnauthenticated = error instanceof ApiError && error.code === 401;
-    if (isUnauthenticated) clearSession(sentAuthorization);
+    if (isUnauthenticated) clearSessionToken(sentAuthorization);
     session.value = null;
     sessionError.value = isUnauthenticated ? linkError : error.message;
   }

@@ -9,7 +9,7 @@ import type { Exchange, Transport } from './contract.js';
 
 /** Clients' resolvers wait 5 s for a response, so two servers can be queried before they give up. */
 const timeoutMs = 2_000;
-const connectHeadBytesMax = 4_096;
+const connectHeaderBytesMax = 4_096;
 
 export interface ExchangeOptions {
   /**
@@ -127,7 +127,7 @@ function openTunnel(
     head = Buffer.concat([head, data]);
     const headersEnd = head.indexOf('\r\n\r\n');
     if (headersEnd < 0) {
-      if (head.length > connectHeadBytesMax)
+      if (head.length > connectHeaderBytesMax)
         handlers.onError(new Error('the egress socket does not speak HTTP'));
       return;
     }

@@ -49,7 +49,7 @@ export const leaseCodec = protobuf.message({
 
 export const alarmCodec = protobuf.message({
   memberId: protobuf.hex(1),
-  alarm: protobuf.choice(2, ['none', 'noSpace', 'corrupt']),
+  alarm: protobuf.enumField(2, ['none', 'noSpace', 'corrupt']),
 });
 
 const userOptionsCodec = protobuf.message({ noPassword: protobuf.bool(1) });
@@ -63,7 +63,7 @@ export const userCodec = protobuf.message({
 });
 
 const permissionCodec = protobuf.message({
-  type: protobuf.choice(1, ['read', 'write', 'readWrite']),
+  type: protobuf.enumField(1, ['read', 'write', 'readWrite']),
   key: protobuf.bytes(2),
   rangeEnd: protobuf.optionalBytes(3),
 });

@@ -79,7 +79,7 @@ export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefine
   for (const bucket of plan.buckets) yield* encodeBucket(bucket);
   const root = rootBucketBatch(plan.buckets);
   const leaf = new Leaf(bucketFlag);
-  for (let at = 0; at < root.length; at += 1) leaf.add(root, at, root.keyBytes(at), root.valueBytes(at));
+  for (let index = 0; index < root.length; index += 1) leaf.add(root, index, root.keyBytes(index), root.valueBytes(index));
   const target = Buffer.alloc(leaf.bytes);
   leaf.write(target, 0, plan.root);
   yield target;
@@ -111,12 +111,12 @@ function rootBucketBatch(buckets: readonly PlannedBucket[]): EntryBatch {
   const bucketKeys = buckets.map(({ name }) => Buffer.from(name));
   return {
     length: buckets.length,
-    keyBytes: (at) => bucketKeys[at]?.byteLength ?? 0,
+    keyBytes: (index) => bucketKeys[index]?.byteLength ?? 0,
     valueBytes: () => bucketBytes,
-    write: (at, target, offset) => {
-      const name = bucketKeys[at] ?? Buffer.alloc(0);
+    write: (index, target, offset) => {
+      const name = bucketKeys[index] ?? Buffer.alloc(0);
       target.set(name, offset);
-      writeUint64(target, offset + name.byteLength, buckets[at]?.root ?? 0);
+      writeUint64(target, offset + name.byteLength, buckets[index]?.root ?? 0);
       writeUint64(target, offset + name.byteLength + 8, 0);
     },
   };
@@ -140,23 +140,23 @@ function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undef
   };
   for (const batch of bucket.batches) {
     const { length } = batch;
-    for (let at = 0; at < length; at += 1) {
-      const keyBytes = batch.keyBytes(at);
-      const valueBytes = batch.valueBytes(at);
+    for (let index = 0; index < length; index += 1) {
+      const keyBytes = batch.keyBytes(index);
+      const valueBytes = batch.valueBytes(index);
       if (!leaf.fits(keyBytes + valueBytes)) {
         const fullChunk = flushLeaf();
         if (fullChunk !== undefined) yield fullChunk;
       }
-      leaf.add(batch, at, keyBytes, valueBytes);
+      leaf.add(batch, index, keyBytes, valueBytes);
     }
   }
   const lastLeafChunk = flushLeaf();
   if (lastLeafChunk !== undefined) yield lastLeafChunk;
   for (const branchCount of bucket.branchCounts) {
     const parentLevel = new TreeLevel();
-    for (let at = 0; at < branchCount; at += 1) {
-      const from = Math.floor((at * nodes.length) / branchCount);
-      const to = Math.floor(((at + 1) * nodes.length) / branchCount);
+    for (let index = 0; index < branchCount; index += 1) {
+      const from = Math.floor((index * nodes.length) / branchCount);
+      const to = Math.floor(((index + 1) * nodes.length) / branchCount);
       const fullChunk = chunkBuffer.reserve(bucket.branchPages * pageBytes);
       if (fullChunk !== undefined) yield fullChunk;
       writeBranch(chunkBuffer, nodes, { from, to, page, pageCount: bucket.branchPages });
@@ -195,11 +195,11 @@ function writeBranch(
   });
   let elementOffset = start + pageHeaderBytes;
   let dataOffset = elementOffset + elementCount * elementBytes;
-  for (let at = from; at < to; at += 1) {
-    const key = nodes.keyAt(at);
+  for (let index = from; index < to; index += 1) {
+    const key = nodes.keyAt(index);
     target.writeUInt32LE(dataOffset - elementOffset, elementOffset);
     target.writeUInt32LE(key.byteLength, elementOffset + 4);
-    writeUint64(target, elementOffset + 8, nodes.pageAt(at));
+    writeUint64(target, elementOffset + 8, nodes.pageAt(index));
     target.set(key, dataOffset);
     dataOffset += key.byteLength;
     elementOffset += elementBytes;
@@ -229,10 +229,10 @@ class Leaf {
     return this.#packer.fits(bytes);
   }
 
-  add(batch: EntryBatch, at: number, keyBytes: number, valueBytes: number): void {
+  add(batch: EntryBatch, index: number, keyBytes: number, valueBytes: number): void {
     this.#packer.add(keyBytes + valueBytes);
     this.#batches.push(batch);
-    this.#indexesInBatch.push(at);
+    this.#indexesInBatch.push(index);
     this.#keyBytes.push(keyBytes);
     this.#valueBytes.push(valueBytes);
   }
@@ -297,12 +297,12 @@ class TreeLevel {
     this.#pages.push(page);
   }
 
-  keyAt(at: number): Buffer {
-    return this.#keys.subarray(at === 0 ? 0 : this.#keyEnds[at - 1], this.#keyEnds[at]);
+  keyAt(index: number): Buffer {
+    return this.#keys.subarray(index === 0 ? 0 : this.#keyEnds[index - 1], this.#keyEnds[index]);
   }
 
-  pageAt(at: number): number {
-    return this.#pages[at] ?? 0;
+  pageAt(index: number): number {
+    return this.#pages[index] ?? 0;
   }
 }
 

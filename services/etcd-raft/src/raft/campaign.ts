@@ -1,7 +1,7 @@
 import type { MemberId } from '@kubelab/store';
 import type { Configuration } from '../contract.js';
 import { isVoter, membersOf } from './configuration.js';
-import type { Core } from './core.js';
+import type { RaftCore } from './core.js';
 
 export function votersExcept(configuration: Configuration, excludedId: MemberId): MemberId[] {
   return membersOf(configuration).filter((member) => member !== excludedId && isVoter(configuration, member));
@@ -11,7 +11,7 @@ export function votersExcept(configuration: Configuration, excludedId: MemberId)
  * Sends a Raft candidate's vote requests to the other voters. A pre-vote carries the next term. `transfer` is
  * true if the leader requested this election to transfer its leadership.
  */
-export function requestVotes(core: Core, type: 'preVote' | 'requestVote', transfer: boolean): void {
+export function requestVotes(core: RaftCore, type: 'preVote' | 'requestVote', transfer: boolean): void {
   const { lastIndex, lastTerm } = core.log;
   for (const member of votersExcept(core.configuration, core.id)) {
     if (type === 'preVote') core.send(member, { type, lastIndex, lastTerm, term: core.term + 1 });

@@ -16,8 +16,8 @@ export type MessageBody = RaftMessage extends infer M
  * The state of one Raft member that its leader, follower and election logic share: its term and vote, its
  * log, the configuration, and its outgoing messages. Only Raft (raft.ts) changes role and term.
  */
-export class Core {
-  readonly config: RaftConfig;
+export class RaftCore {
+  readonly settings: RaftConfig;
   readonly log: RaftLog;
   readonly outbox = new Outbox();
   role: Role = 'follower';
@@ -39,7 +39,7 @@ export class Core {
       readonly configuration: Configuration;
     },
   ) {
-    this.config = config;
+    this.settings = config;
     this.log = savedState.log;
     this.term = savedState.hardState.term;
     this.durableTerm = this.term;
@@ -51,7 +51,7 @@ export class Core {
   }
 
   get id(): MemberId {
-    return this.config.id;
+    return this.settings.id;
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { Core } from './core.js';
+import type { RaftCore } from './core.js';
 
 /**
  * After the leader's process exits, the voters start elections one after another, this many ticks apart. That
@@ -8,7 +8,7 @@ const staggerTicks = 4;
 
 /** Decides when a member without a leader starts an election. All times are in ticks. */
 export class ElectionTimer {
-  readonly #core: Core;
+  readonly #core: RaftCore;
   /** Ticks since the member last heard from a leader, voted or changed its role. */
   elapsedTicks = 0;
   #timeoutTicks = 0;
@@ -25,7 +25,7 @@ export class ElectionTimer {
    */
   #isVoting = false;
 
-  constructor(core: Core) {
+  constructor(core: RaftCore) {
     this.#core = core;
     this.#isLeaderless = this.#mayElectEarly;
   }
@@ -34,7 +34,7 @@ export class ElectionTimer {
    * Whether a member that knows of no leader may start an election before a full election timeout has passed.
    */
   get #mayElectEarly(): boolean {
-    const { leaseMs, electsEarly = true } = this.#core.config;
+    const { leaseMs, electsEarly = true } = this.#core.settings;
     return leaseMs === 0 && electsEarly;
   }
 
@@ -85,13 +85,13 @@ export class ElectionTimer {
    * (paper, 5.2).
    */
   randomizeTimeout(): void {
-    const { electionTicks, config } = this.#core;
+    const { electionTicks, settings } = this.#core;
     const [ticksMin, jitterTicks] = !this.#isLeaderless
       ? [electionTicks, electionTicks]
       : this.#isVoting
         ? [electionTicks / 3, electionTicks / 3]
         : [1, electionTicks / 4];
-    this.#timeoutTicks = Math.floor(ticksMin + config.random() * jitterTicks);
+    this.#timeoutTicks = Math.floor(ticksMin + settings.random() * jitterTicks);
   }
 
   toJSON(): unknown {

@@ -1,5 +1,5 @@
 import { appendToFollower } from './append.js';
-import type { Core } from './core.js';
+import type { RaftCore } from './core.js';
 import type { ReadyTracker } from './ready-tracker.js';
 import type { RaftMessage } from './types.js';
 
@@ -7,7 +7,7 @@ import type { RaftMessage } from './types.js';
  * The follower's side of log replication (Raft paper, section 5.3). All messages are from the current leader.
  */
 export class Follower {
-  readonly #core: Core;
+  readonly #core: RaftCore;
   /** Tracks which log entries must still be written to disk, and whether a snapshot is being restored. */
   readonly #readyTracker: ReadyTracker;
   /**
@@ -16,7 +16,7 @@ export class Follower {
    */
   #acknowledgedRound = 0;
 
-  constructor(core: Core, readyTracker: ReadyTracker) {
+  constructor(core: RaftCore, readyTracker: ReadyTracker) {
     this.#core = core;
     this.#readyTracker = readyTracker;
   }

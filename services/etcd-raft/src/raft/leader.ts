@@ -1,14 +1,14 @@
 import type { MemberId } from '@kubelab/store';
 import type { Configuration, MembershipChange } from '../contract.js';
 import {
-  changed,
+  applyMembershipChanges,
   encodeConfigurationData,
   isJoint,
   isVoter,
   leaveJoint,
   membersOf,
 } from './configuration.js';
-import type { Core } from './core.js';
+import type { RaftCore } from './core.js';
 import { makeEntries, sizeOf } from './entries.js';
 import { Progress } from './progress.js';
 import { Quorum } from './quorum.js';
@@ -38,7 +38,7 @@ const noBytes = new Uint8Array(0);
  * and dropped when it steps down.
  */
 export class Leader {
-  readonly #core: Core;
+  readonly #core: RaftCore;
   #progress = new Map<MemberId, Progress>();
   #uncommittedBytes = 0;
   readonly #reads = new ReadBarriers();
@@ -59,7 +59,7 @@ export class Leader {
   /** Ticks since the latest round of heartbeats began. */
   #roundElapsed = 0;
 
-  constructor(core: Core) {
+  constructor(core: RaftCore) {
     this.#core = core;
     for (const member of this.#peers()) this.#trackFollower(member, false);
   }
@@ -149,13 +149,13 @@ export class Leader {
 
   /** Throws InvalidMembershipChangeError. */
   proposeChange(changes: readonly MembershipChange[], context: Uint8Array): MembershipOutcome {
-    const { configuration, log, config, term } = this.#core;
+    const { configuration, log, settings, term } = this.#core;
     if (this.#transferee !== undefined) return 'transferring';
     if (this.#pendingConfigIndex > log.applied || isJoint(configuration)) return 'changing';
-    const next = changed(configuration, changes);
+    const next = applyMembershipChanges(configuration, changes);
     const learnerLags = changes.some(
       ({ type, id }) =>
-        type === 'promote' && log.lastIndex - this.#matchIndexOf(id) > config.learnerReadyEntries,
+        type === 'promote' && log.lastIndex - this.#matchIndexOf(id) > settings.learnerReadyEntries,
     );
     if (learnerLags) return 'learnerNotReady';
     if (this.#risksQuorum(changes, next)) return 'unhealthy';
@@ -335,11 +335,11 @@ export class Leader {
   }
 
   #broadcastHeartbeat(): void {
-    const { log, config } = this.#core;
+    const { log, settings } = this.#core;
     this.#heartbeatElapsed = 0;
     if (this.#wantsReplies()) {
       this.#roundElapsed = 0;
-      this.#reads.beginRound(config.leaseMs > 0 ? config.nowMs() : 0);
+      this.#reads.beginRound(settings.leaseMs > 0 ? settings.nowMs() : 0);
     }
     for (const [member, progress] of this.#progress) {
       // Entries beyond `match` may differ on the follower and must not become committed there.
@@ -354,8 +354,8 @@ export class Leader {
    * check-quorum.
    */
   #wantsReplies(): boolean {
-    const { log, config, electionTicks, heartbeatTicks } = this.#core;
-    if (this.#reads.round === 0 || this.#reads.size > 0 || config.leaseMs > 0) return true;
+    const { log, settings, electionTicks, heartbeatTicks } = this.#core;
+    if (this.#reads.round === 0 || this.#reads.size > 0 || settings.leaseMs > 0) return true;
     if (this.#roundElapsed + heartbeatTicks > electionTicks / 2) return true;
     for (const { state, match } of this.#progress.values())
       if (state !== 'replicate' || match < log.lastIndex) return true;
@@ -415,7 +415,7 @@ export class Leader {
   }
 
   #leaseHolds(confirmedRound: number): boolean {
-    const { leaseMs, nowMs } = this.#core.config;
+    const { leaseMs, nowMs } = this.#core.settings;
     if (leaseMs <= 0 || this.#isLeaseDisabled) return false;
     const sinceMs = this.#reads.roundSentAtMs(confirmedRound);
     return sinceMs !== undefined && nowMs() - sinceMs < leaseMs;

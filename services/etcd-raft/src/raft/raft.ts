@@ -2,7 +2,7 @@ import type { MemberId } from '@kubelab/store';
 import type { Configuration, MembershipChange } from '../contract.js';
 import { requestVotes, votersExcept } from './campaign.js';
 import { isVoter } from './configuration.js';
-import { Core } from './core.js';
+import { RaftCore } from './core.js';
 import { ElectionTimer } from './election-timer.js';
 import { Follower } from './follower.js';
 import { Leader, type MembershipOutcome, type ProposalOutcome } from './leader.js';
@@ -21,7 +21,7 @@ import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata 
  * dissertation.
  */
 export class Raft {
-  readonly #core: Core;
+  readonly #core: RaftCore;
   #leaderState: Leader | undefined;
   readonly #followerState: Follower;
   readonly #electionTimer: ElectionTimer;
@@ -43,7 +43,7 @@ export class Raft {
       readonly configuration: Configuration;
     },
   ) {
-    this.#core = new Core(config, savedState);
+    this.#core = new RaftCore(config, savedState);
     this.#electionTimer = new ElectionTimer(this.#core);
     this.#readyTracker = new ReadyTracker(this.log, savedState.hardState);
     this.#followerState = new Follower(this.#core, this.#readyTracker);
@@ -281,8 +281,8 @@ export class Raft {
    * full timeout.
    */
   reportUnreachable(member: MemberId): void {
-    const { config, leader, configuration } = this.#core;
-    if (config.leaseMs > 0 || leader !== member || this.role !== 'follower') return;
+    const { settings, leader, configuration } = this.#core;
+    if (settings.leaseMs > 0 || leader !== member || this.role !== 'follower') return;
     const rank = votersExcept(configuration, member).indexOf(this.id);
     this.#electionTimer.onLeaderExit();
     this.#becomeFollower(this.term, undefined);

@@ -1,10 +1,10 @@
 // Sends a Raft member's replies to vote requests and to messages from earlier terms.
 
-import type { Core } from './core.js';
+import type { RaftCore } from './core.js';
 import type { RaftMessage } from './types.js';
 
 /** Replies to a message of an earlier term, if its sender has to learn the newer term. */
-export function replyToOutdated(core: Core, message: RaftMessage): void {
+export function replyToOutdated(core: RaftCore, message: RaftMessage): void {
   switch (message.type) {
     case 'appendEntries':
     case 'heartbeat':
@@ -21,7 +21,7 @@ export function replyToOutdated(core: Core, message: RaftMessage): void {
 }
 
 /** Replies to a pre-vote for a later term: whether this member would vote for the sender. */
-export function replyToPreVote(core: Core, message: RaftMessage & { type: 'preVote' }): void {
+export function replyToPreVote(core: RaftCore, message: RaftMessage & { type: 'preVote' }): void {
   const granted = core.log.isUpToDate(message.lastIndex, message.lastTerm);
   const term = granted ? message.term : core.term;
   core.send(message.from, { type: 'preVoteReply', granted, term });
@@ -31,7 +31,7 @@ export function replyToPreVote(core: Core, message: RaftMessage & { type: 'preVo
  * Grants one vote per term, to the first candidate whose log is at least as up-to-date (Raft paper, 5.2 and
  * 5.4.1). Returns whether the vote was granted.
  */
-export function replyToVote(core: Core, message: RaftMessage & { type: 'requestVote' }): boolean {
+export function replyToVote(core: RaftCore, message: RaftMessage & { type: 'requestVote' }): boolean {
   const { votedFor, leader } = core;
   const canVote = votedFor === undefined ? leader === undefined : votedFor === message.from;
   const granted = canVote && core.log.isUpToDate(message.lastIndex, message.lastTerm);

@@ -35,7 +35,7 @@ export class ExpiryQueue<T> {
   /**
    * The deadline that was set for an item. Taking the item and scheduling its retry do not change the result.
    */
-  at(id: T): number | undefined {
+  deadlineOf(id: T): number | undefined {
     return (this.#takenItems.get(id) ?? this.#scheduledItems.get(id))?.atMs;
   }
 

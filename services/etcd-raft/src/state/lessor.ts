@@ -185,7 +185,7 @@ export class Lessor {
    * Time left on the leader, at least 0. Undefined if the lease does not exist or this member does not lead.
    */
   remainingMs(id: LeaseId, nowMs: number): number | undefined {
-    const expiresAtMs = this.#deadlines.at(id);
+    const expiresAtMs = this.#deadlines.deadlineOf(id);
     return expiresAtMs === undefined ? undefined : Math.max(0, expiresAtMs - nowMs);
   }
 
@@ -197,7 +197,7 @@ export class Lessor {
    */
   renew(id: LeaseId, nowMs: number): { readonly ttl: number } | 'notFound' | 'expired' | 'checkpointed' {
     const lease = this.#leases.get(id);
-    const expiresAtMs = this.#deadlines.at(id);
+    const expiresAtMs = this.#deadlines.deadlineOf(id);
     if (lease === undefined || expiresAtMs === undefined) return 'notFound';
     if (expiresAtMs <= nowMs || this.#deadlines.isTaken(id)) return 'expired';
     if (lease.remainingTtl > 0) return 'checkpointed';
@@ -233,7 +233,7 @@ export class Lessor {
   }
 
   #scheduleCheckpoint(lease: MutableLease, nowMs: number): void {
-    const remainingMs = (this.#deadlines.at(lease.id) ?? 0) - nowMs;
+    const remainingMs = (this.#deadlines.deadlineOf(lease.id) ?? 0) - nowMs;
     if (remainingMs > leaseLimits.checkpointIntervalMs)
       this.#checkpointQueue.set(lease.id, nowMs + leaseLimits.checkpointIntervalMs);
     else this.#checkpointQueue.remove(lease.id);

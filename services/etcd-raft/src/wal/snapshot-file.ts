@@ -147,10 +147,10 @@ export class SnapshotStore {
     const offset = (await this.#disk.exists(path)) ? (await verifyFile(this.#disk, path)).validBytes : 0;
     const file = await this.#disk.open(path, { create: true });
     await file.truncate(offset);
-    return new IncomingSnapshot(file, offset, () => this.#accept(path, offer));
+    return new IncomingSnapshot(file, offset, () => this.#verifyAndPublish(path, offer));
   }
 
-  async #accept(partialPath: string, offer: SnapshotOffer): Promise<SnapshotFile> {
+  async #verifyAndPublish(partialPath: string, offer: SnapshotOffer): Promise<SnapshotFile> {
     const { verifiedFile } = await verifyFile(this.#disk, partialPath);
     if (
       verifiedFile === undefined ||
@@ -191,13 +191,13 @@ export class SnapshotStore {
 /** A snapshot that is being received. The part that has arrived survives a broken connection. */
 export class IncomingSnapshot {
   readonly #file: DiskFile;
-  readonly #accept: () => Promise<SnapshotFile>;
+  readonly #verifyAndPublish: () => Promise<SnapshotFile>;
   #offset: number;
 
   constructor(file: DiskFile, offset: number, accept: () => Promise<SnapshotFile>) {
     this.#file = file;
     this.#offset = offset;
-    this.#accept = accept;
+    this.#verifyAndPublish = accept;
   }
 
   /** Number of bytes received. */
@@ -218,7 +218,7 @@ export class IncomingSnapshot {
   async finish(): Promise<SnapshotFile> {
     await this.#file.sync();
     await this.#file.close();
-    return this.#accept();
+    return this.#verifyAndPublish();
   }
 
   close(): Promise<void> {

@@ -12,7 +12,7 @@ import {
 } from './tagged-log.js';
 
 /** The header of a stored block of changes. Searches use it to skip blocks. */
-export interface ChangeHead extends TaggedHead {
+export interface ChangeBlockHeader extends TaggedHead {
   /** The lowest and the highest revision in the block. */
   readonly revisions: readonly [number, number];
   /**
@@ -57,10 +57,10 @@ const objectFieldMarker = ',"object":';
  * batches.
  */
 export class ChangeLog implements LaneSink {
-  readonly log: TaggedLog<ChangeHead>;
+  readonly log: TaggedLog<ChangeBlockHeader>;
   readonly #listeners: ((record: StoredChange) => void)[] = [];
 
-  constructor(log: TaggedLog<ChangeHead>) {
+  constructor(log: TaggedLog<ChangeBlockHeader>) {
     this.log = log;
   }
 
@@ -81,7 +81,7 @@ export class ChangeLog implements LaneSink {
     const records = splitLines(body).map(parseChange);
     const times = records.map(({ change }) => change.timeMs);
     const revisions = records.map(({ change }) => change.revision);
-    const head: ChangeHead = {
+    const head: ChangeBlockHeader = {
       fromMs: Math.min(...times),
       toMs: Math.max(...times),
       cursor,

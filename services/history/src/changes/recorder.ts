@@ -1,6 +1,6 @@
 import type { Recorder, RecorderContext } from '../recorder.js';
 import { listChanges, listDifferences, listRollouts } from './change-lists.js';
-import { type ChangeHead, ChangeLog } from './change-log.js';
+import { type ChangeBlockHeader, ChangeLog } from './change-log.js';
 import { listEdits } from './edits.js';
 import { listEvents } from './events.js';
 import { getObjectAtRevision, listObjectRevisions } from './object-history.js';
@@ -26,7 +26,7 @@ export async function recordChanges({
 }: RecorderContext): Promise<Recorder & { readonly changes: ChangeLog }> {
   const openLog = async <Head extends TaggedHead>(name: string, diskShare: number) =>
     new TaggedLog(world, await folder.openLog<Head>(name, diskShare));
-  const changes = new ChangeLog(await openLog<ChangeHead>('changes', changesDiskShare));
+  const changes = new ChangeLog(await openLog<ChangeBlockHeader>('changes', changesDiskShare));
   const spans = new SpanLog({
     notable: await openLog<SpanHead>('spans', notableSpansDiskShare),
     routine: await openLog<SpanHead>('routine-spans', routineSpansDiskShare),

@@ -12,7 +12,7 @@ import type { CollectionProgress } from './progress.js';
  * The collector acknowledges records after this many bytes, so that the component can discard them.
  * Acknowledging every batch would double the number of messages.
  */
-const acknowledgeBytes = 32 * 1024;
+const acknowledgeAfterBytes = 32 * 1024;
 const reconnectMs = 100;
 const retryMs = 5_000;
 
@@ -82,7 +82,7 @@ async function storeBatches(
     if (!isStored) return stream.fail(new WireError('resourceExhausted', 'the history cannot be written'));
     progress.reportStored(lane, fromMs);
     const bytes = (unackedBytes.get(lane) ?? 0) + payload.length;
-    unackedBytes.set(lane, bytes < acknowledgeBytes ? bytes : 0);
-    if (bytes >= acknowledgeBytes) stream.send({ head: { lane, last }, payload: noBytes });
+    unackedBytes.set(lane, bytes < acknowledgeAfterBytes ? bytes : 0);
+    if (bytes >= acknowledgeAfterBytes) stream.send({ head: { lane, last }, payload: noBytes });
   }
 }

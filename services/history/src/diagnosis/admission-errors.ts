@@ -3,7 +3,7 @@
 // as a change, and `isInferred` marks a cause that the error does not name.
 
 import type { ValidatingWebhook } from '@kubelab/api';
-import { blame, deletionOf, type Suspect } from './blame.js';
+import { findSuspectedChanges, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange, Ref } from './contract.js';
 import { get } from './findings.js';
 import { referenceTo } from './missing.js';
@@ -100,7 +100,7 @@ export async function blameAdmissionError(
   if (webhookName !== undefined) return blameUnreachableWebhook(evidence, webhookName);
   for (const [pattern, buildSuspects] of admissionErrors) {
     const match = pattern.exec(message);
-    if (match !== null) return blame(evidence, ...buildSuspects(workload, match[1] ?? ''));
+    if (match !== null) return findSuspectedChanges(evidence, ...buildSuspects(workload, match[1] ?? ''));
   }
   return message.includes('is forbidden') ? [] : undefined;
 }
@@ -110,7 +110,7 @@ export async function blameAdmissionError(
  * of its Service or Deployment, if any.
  */
 async function blameUnreachableWebhook(evidence: Evidence, webhookName: string): Promise<ObjectChange[]> {
-  const configChange = (await blame(evidence, ...webhookSuspects(webhookName))).at(-1);
+  const configChange = (await findSuspectedChanges(evidence, ...webhookSuspects(webhookName))).at(-1);
   if (configChange === undefined) return [];
   const serviceRef = findWebhook((await evidence.edits(configChange)).at(-1)?.after, webhookName)
     ?.clientConfig.service;
@@ -123,7 +123,7 @@ async function blameUnreachableWebhook(evidence: Evidence, webhookName: string):
     creation: 'never',
     isInferred: true,
   } as const;
-  const changes = await blame(
+  const changes = await findSuspectedChanges(
     evidence,
     { ...laterEditFilter, kind: 'Service', name: serviceRef.name },
     { ...laterEditFilter, kind: 'Deployment', matchesEdit: (before) => selects(service, before) },

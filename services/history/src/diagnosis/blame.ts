@@ -52,7 +52,7 @@ export function deletionOf(scope: Scope): Suspect {
 }
 
 /** Returns the changes that match the suspects, oldest first. */
-export async function blame(evidence: Evidence, ...suspects: readonly Suspect[]): Promise<ObjectChange[]> {
+export async function findSuspectedChanges(evidence: Evidence, ...suspects: readonly Suspect[]): Promise<ObjectChange[]> {
   const changes: ObjectChange[] = [];
   const creations: ObjectChange[] = [];
   for (const suspect of suspects) {

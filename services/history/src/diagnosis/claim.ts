@@ -1,6 +1,6 @@
 import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
-import { claimChainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
-import { blame, deletionOf } from './blame.js';
+import { claimChainsOf, claimNamesOf, describeClaimAttachment } from '@kubelab/api/pod-claims';
+import { findSuspectedChanges, deletionOf } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { createFinding, get, latestWarning, mostSevere, prependSymptom, refOf } from './findings.js';
 import { kubectlArgsOf } from './formatting.js';
@@ -26,7 +26,7 @@ export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeC
     ),
   );
   if (statefulSet === undefined) return diagnosis;
-  const changes = await blame(evidence, {
+  const changes = await findSuspectedChanges(evidence, {
     ...refOf(statefulSet),
     fields: /^spec.volumeClaimTemplates/,
     matchesField: (change) =>
@@ -47,7 +47,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
       'broken',
       ref,
       'is being deleted, so no new pod can use it',
-      await blame(evidence, deletionOf(ref)),
+      await findSuspectedChanges(evidence, deletionOf(ref)),
     );
   if (claim.status?.phase === 'Bound')
     return createFinding('works', ref, `is bound to the volume ${volumeName}`);
@@ -63,7 +63,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
       'broken',
       ref,
       `is not bound: ${reason}`,
-      await blame(evidence, { ...ref, fields: /^spec/, isInferred: true }),
+      await findSuspectedChanges(evidence, { ...ref, fields: /^spec/, isInferred: true }),
     );
   }
   const needsPod =
@@ -104,10 +104,10 @@ export async function diagnoseClaims(
     const claimFinding = await (chain.claim
       ? diagnoseClaim(evidence, chain.claim)
       : ((await diagnoseRejectedClaim(evidence, pod, chain.name)) ?? diagnoseMissing(evidence, ref, specOwner)));
-    const { text, isAwaited } = claimState(chain, pod.spec?.nodeName ?? '');
+    const { text, isAwaited } = describeClaimAttachment(chain, pod.spec?.nodeName ?? '');
     const referenceChanges =
       chain.claim && claimFinding.state === 'broken'
-        ? await blame(evidence, { ...referenceTo(specOwner, chain.name), creation: 'never' })
+        ? await findSuspectedChanges(evidence, { ...referenceTo(specOwner, chain.name), creation: 'never' })
         : [];
     if (claimFinding.state !== 'works')
       findings.push({

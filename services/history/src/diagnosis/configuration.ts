@@ -1,5 +1,5 @@
 import type { Pod } from '@kubelab/api';
-import { blame, type Suspect } from './blame.js';
+import { findSuspectedChanges, type Suspect } from './blame.js';
 import { configEditSuspects } from './config-edit-suspects.js';
 import type { Evidence, ObjectChange } from './contract.js';
 import { refOf } from './findings.js';
@@ -38,7 +38,7 @@ export async function findConfigChanges(evidence: Evidence, pods: readonly Pod[]
       const creation = isRecreated ? 'counts' : 'never';
       return { ...suspect, creation, ruledOutAfterMs: Number.POSITIVE_INFINITY, isInferred: true };
     });
-  const changes = await blame(evidence, ...(await Promise.all(suspects)));
+  const changes = await findSuspectedChanges(evidence, ...(await Promise.all(suspects)));
   // Only their timing links these changes to the failure.
   return changes.map((change) => ({ ...change, isCircumstantial: true }));
 }

@@ -2,7 +2,7 @@
 // failure.
 
 import type { Probe } from '@kubelab/api';
-import { blame, markCircumstantial, type Suspect } from './blame.js';
+import { findSuspectedChanges, markCircumstantial, type Suspect } from './blame.js';
 import { configEditSuspects } from './config-edit-suspects.js';
 import type { Finding } from './contract.js';
 import {
@@ -18,7 +18,7 @@ import { checkListening } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
 import { startupGraceMs } from './on-time.js';
 import { targetPortOf } from './ports.js';
-import { type ContainerCase, explainProgramFailure } from './program-failure.js';
+import { type ContainerDiagnosisInput, explainProgramFailure } from './program-failure.js';
 import { controllerOf } from './workload-state.js';
 
 /**
@@ -38,7 +38,7 @@ const programFields = 'image$|command|args|env|workingDir|volumeMounts|securityC
  * Explains why a container keeps its pod from becoming ready: an image pull, a configuration error, a crash
  * or a probe. Returns undefined if the container is not the cause.
  */
-export async function diagnoseContainer(context: ContainerCase): Promise<Finding | undefined> {
+export async function diagnoseContainer(context: ContainerDiagnosisInput): Promise<Finding | undefined> {
   const { evidence, pod, specOwner, container, status } = context;
   const { waiting, running, terminated } = status.state ?? {};
   const { reason = '', message = '' } = waiting ?? {};
@@ -49,7 +49,7 @@ export async function diagnoseContainer(context: ContainerCase): Promise<Finding
     const configFinding = await diagnoseConfigError(evidence, message, specOwner);
     if (configFinding !== undefined) return prependSymptom(ref, text, configFinding);
     const suspect = { ...specOwner, fields: new RegExp(programFields), isInferred: true };
-    return createFinding('broken', ref, `${text}: ${message}`, await blame(evidence, suspect));
+    return createFinding('broken', ref, `${text}: ${message}`, await findSuspectedChanges(evidence, suspect));
   }
   // A running init container may be reported as ready, but the pod waits until it exits.
   const blocksPod =
@@ -65,7 +65,7 @@ export async function diagnoseContainer(context: ContainerCase): Promise<Finding
 }
 
 /** Explains a failed pull of the container's image or of an image volume. */
-async function diagnoseImage(context: ContainerCase): Promise<Finding> {
+async function diagnoseImage(context: ContainerDiagnosisInput): Promise<Finding> {
   const { evidence, pod, specOwner, container, status } = context;
   const { reason, message = '' } = status.state?.waiting ?? {};
   const volumes = (pod.spec?.volumes ?? []).filter(({ image }) => image !== undefined);
@@ -92,18 +92,18 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
     : containerSuspect(context, 'image');
   const matchesField: Suspect['matchesField'] = (change) =>
     !/\.(image|reference)$/.test(change.field) || change.new === JSON.stringify(image);
-  return createFinding('broken', refOf(pod), text, await blame(evidence, { ...suspect, matchesField }));
+  return createFinding('broken', refOf(pod), text, await findSuspectedChanges(evidence, { ...suspect, matchesField }));
 }
 
 /**
  * Matches edits to the given fields of this container. `ontainers` covers both `containers` and
  * `initContainers`. The name is a DNS label, so it needs no escaping.
  */
-function containerSuspect({ specOwner, container }: ContainerCase, fields: string): Suspect {
+function containerSuspect({ specOwner, container }: ContainerDiagnosisInput, fields: string): Suspect {
   return { ...specOwner, fields: new RegExp(`ontainers\\[${container.name}\\]\\.(${fields})`) };
 }
 
-async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
+async function diagnoseTermination(context: ContainerDiagnosisInput): Promise<Finding> {
   const { evidence, pod, container, status } = context;
   const { exitCode, reason, message, startedAt, finishedAt } =
     status.state?.terminated ?? status.lastState?.terminated ?? {};
@@ -118,7 +118,7 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
       'broken',
       ref,
       `has a failing container: ${container.name} ${text}`,
-      await blame(evidence, ...suspects),
+      await findSuspectedChanges(evidence, ...suspects),
     ),
     group: controllerOf(pod)?.uid ?? pod.metadata.uid,
     lastLogLine:
@@ -160,19 +160,19 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
   const exitFinding = await failureFinding(
     `terminated with exit code ${exitCode}`,
     inferredSuspect(programFields),
-    ...configSuspects(context),
+    ...recentConfigSuspects(context),
   );
   const previousFlag = status.state?.terminated ? '' : ' --previous';
   const remedy = `To see its logs, run 'kubectl logs -n ${ref.namespace} ${ref.name} -c ${container.name}${previousFlag}'.`;
   return explainProgramFailure(context, { ...exitFinding, remedy }, { output, sinceMs });
 }
 
-async function diagnoseInit(context: ContainerCase, startedAtMs: number): Promise<Finding> {
+async function diagnoseInit(context: ContainerDiagnosisInput, startedAtMs: number): Promise<Finding> {
   const { evidence, pod, container, status } = context;
   const text = `is waiting for its init container ${container.name} to finish`;
   if (evidence.nowMs - startedAtMs <= startupGraceMs)
     return markExpected(createFinding('waiting', refOf(pod), text), status.restartCount === 0);
-  const changes = await blame(evidence, {
+  const changes = await findSuspectedChanges(evidence, {
     ...containerSuspect(context, programFields),
     creation: 'never',
     isInferred: true,
@@ -181,7 +181,7 @@ async function diagnoseInit(context: ContainerCase, startedAtMs: number): Promis
   return explainProgramFailure(context, waitingFinding, { output: '', sinceMs: startedAtMs });
 }
 
-async function diagnoseProbe(context: ContainerCase, startedAtMs: number): Promise<Finding> {
+async function diagnoseProbe(context: ContainerDiagnosisInput, startedAtMs: number): Promise<Finding> {
   const { evidence, pod, container, status } = context;
   const ref = refOf(pod);
   const isStarting = status.started === false && container.startupProbe !== undefined;
@@ -210,8 +210,8 @@ async function diagnoseProbe(context: ContainerCase, startedAtMs: number): Promi
   // A startup probe is expected to fail at first. Only a restart shows that the probe has exceeded its
   // failure threshold.
   const isWithinBudget = isStarting && status.restartCount === 0;
-  const suspects = isWithinBudget ? [] : [{ ...suspect, isInferred: true }, ...configSuspects(context)];
-  const changes = await blame(evidence, ...suspects);
+  const suspects = isWithinBudget ? [] : [{ ...suspect, isInferred: true }, ...recentConfigSuspects(context)];
+  const changes = await findSuspectedChanges(evidence, ...suspects);
   const isNewProbe = changes.some(
     ({ type, fields }) => type === 'updated' && fields.some(({ field }) => field.includes('Probe')),
   );
@@ -236,7 +236,7 @@ async function diagnoseProbe(context: ContainerCase, startedAtMs: number): Promi
   });
 }
 
-function findProbeWarning({ evidence, pod, container }: ContainerCase, messagePattern: RegExp) {
+function findProbeWarning({ evidence, pod, container }: ContainerDiagnosisInput, messagePattern: RegExp) {
   return latestWarning(
     evidence,
     pod,
@@ -255,7 +255,7 @@ function probeFailureBudgetMs({
 }
 
 /** Suspects recent updates of the ConfigMaps and Secrets that the container reads. */
-function configSuspects({ pod, container, status }: ContainerCase): Suspect[] {
+function recentConfigSuspects({ pod, container, status }: ContainerDiagnosisInput): Suspect[] {
   // Each restart can make the pod ready for a moment, so a crash loop may have started long before the Ready
   // condition's last transition.
   const failingSinceMs =

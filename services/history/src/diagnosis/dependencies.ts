@@ -1,7 +1,7 @@
 import type { Container, Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
-import { blame } from './blame.js';
+import { findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { countReadyEndpoints } from './endpoints.js';
 import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
@@ -74,7 +74,7 @@ async function diagnoseDeletedService(
   const { namespace } = refOf(pod);
   const existingKeys = new Set((await evidence.list('Service', namespace)).map(keyOf));
   const failingSinceMs = timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
-  const [deletion] = await blame(evidence, {
+  const [deletion] = await findSuspectedChanges(evidence, {
     kind: 'Service',
     namespace,
     matchesEdit: (before, after) =>
@@ -133,7 +133,7 @@ async function diagnoseNoEndpoints(
   const zeroReplicaWorkloads = workloads.filter(
     (workload) => selects(service, workload) && workload.spec?.replicas === 0,
   );
-  const changes = await blame(
+  const changes = await findSuspectedChanges(
     evidence,
     ...zeroReplicaWorkloads.map((workload) => ({ ...refOf(workload), fields: /^spec.replicas/ })),
   );

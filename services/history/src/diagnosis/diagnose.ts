@@ -1,5 +1,5 @@
 import type { KubeObject, Pod, ServicePort } from '@kubelab/api';
-import { blame } from './blame.js';
+import { findSuspectedChanges } from './blame.js';
 import { diagnoseClaim } from './claim.js';
 import type { Evidence, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDeniedDns } from './denied-dns.js';
@@ -67,5 +67,5 @@ export async function findLastChange(
     creation: 'counts' as const,
     ruledOutAfterMs: Number.POSITIVE_INFINITY,
   }));
-  return (await blame(evidence, ...suspects)).at(-1);
+  return (await findSuspectedChanges(evidence, ...suspects)).at(-1);
 }

@@ -1,5 +1,5 @@
 import type { Service } from '@kubelab/api';
-import { blame, deletionOf } from './blame.js';
+import { findSuspectedChanges, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { createFinding, get, prependSymptom, refOf } from './findings.js';
 
@@ -16,7 +16,7 @@ export async function diagnoseExternalName(evidence: Evidence, service: Service)
   const target = { kind: 'Service', namespace, name };
   if ((await get(evidence, 'Service', target)) !== undefined) return createFinding('works', ref, text);
   // The cause is either the deletion of the target, or an update (not the creation) of this Service.
-  const changes = await blame(evidence, deletionOf(target), {
+  const changes = await findSuspectedChanges(evidence, deletionOf(target), {
     ...ref,
     fields: /^spec\.(type|externalName)$/,
     creation: 'never',

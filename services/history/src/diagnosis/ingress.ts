@@ -1,5 +1,5 @@
 import type { Ingress, IngressServiceBackend } from '@kubelab/api';
-import { blame } from './blame.js';
+import { findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { createFinding, get, prependSymptom, refOf } from './findings.js';
 import { backendsOf, findBackendPort, hasOtherController, hasPort } from './ingress-backends.js';
@@ -38,14 +38,14 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
     ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.['kubernetes.io/ingress.class'];
   // A suspect is a search filter for the recorded edits that may have caused the problem.
   const classSuspect = { ...ref, fields: /ingressClassName/ };
-  if (!name) return createFinding('broken', ref, 'has no ingress class', await blame(evidence, classSuspect));
+  if (!name) return createFinding('broken', ref, 'has no ingress class', await findSuspectedChanges(evidence, classSuspect));
   const classRef = { kind: 'IngressClass', namespace: '', name };
   const ingressClass = await get(evidence, 'IngressClass', classRef);
   if (ingressClass === undefined) return diagnoseMissing(evidence, classRef, ref);
   const { controller = '' } = ingressClass.spec ?? {};
   if (controller.startsWith('kubelab.dev/')) return undefined;
   // Some controllers never publish an address, so its absence matters only after a change of the class.
-  const [change] = await blame(evidence, { ...classSuspect, creation: 'never', isInferred: true });
+  const [change] = await findSuspectedChanges(evidence, { ...classSuspect, creation: 'never', isInferred: true });
   if (change === undefined) return undefined;
   const text = `names the controller ${controller}, which has not published an address for the Ingress`;
   return createFinding(
@@ -81,7 +81,7 @@ async function diagnoseBackend(
     return [{ ...(await diagnoseMissing(evidence, ref, ingress)), symptom: 'noRoute' }];
   if (hasPort(service, backend)) return diagnoseService(evidence, service, findBackendPort(service, backend));
   const backendPort = backend.port?.name || backend.port?.number;
-  const changes = await blame(
+  const changes = await findSuspectedChanges(
     evidence,
     {
       ...ingress,

@@ -5,7 +5,7 @@ import type { Evidence } from './contract.js';
 import { conditionOf, timeOf } from './findings.js';
 import { getSocketSample } from './observed-traffic.js';
 
-const addressesMax = 4;
+const shownAddressesMax = 4;
 
 export type ListenStatus =
   | { readonly state: 'unknown' | 'listening' }
@@ -52,11 +52,11 @@ export async function checkListening(
 }
 
 function formatSockets(sockets: readonly ListeningSocket[]): string {
-  const texts = sockets.slice(0, addressesMax).map(({ address, port, protocol }) => {
+  const texts = sockets.slice(0, shownAddressesMax).map(({ address, port, protocol }) => {
     const host = address.includes(':') ? `[${address}]` : address;
     return `${host}:${port}${protocol === 'TCP' ? '' : `/${protocol}`}`;
   });
   return (
-    texts.join(', ') + (sockets.length > addressesMax ? ` and ${sockets.length - addressesMax} more` : '')
+    texts.join(', ') + (sockets.length > shownAddressesMax ? ` and ${sockets.length - shownAddressesMax} more` : '')
   );
 }

@@ -1,10 +1,10 @@
 import { isObject } from '@kubelab/api';
-import { becameTrue, blame, deletionOf, type Suspect } from './blame.js';
+import { becameTrue, findSuspectedChanges, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { createFinding } from './findings.js';
 
 /**
- * Returns a suspect (a search filter) for `blame` that matches the edits that made `referrer` refer to one of
+ * Returns a suspect (a search filter) for `findSuspectedChanges` that matches the edits that made `referrer` refer to one of
  * these names.
  */
 export function referenceTo(referrer: Ref, ...names: readonly string[]): Suspect {
@@ -25,7 +25,7 @@ export async function diagnoseMissing(evidence: Evidence, missingRef: Ref, refer
     'broken',
     missingRef,
     'does not exist',
-    await blame(evidence, deletionOf(missingRef), ...referenceSuspects),
+    await findSuspectedChanges(evidence, deletionOf(missingRef), ...referenceSuspects),
   );
 }
 
@@ -55,7 +55,7 @@ export async function diagnoseConfigError(
     matchesField: (change) => change.old === undefined || change.new === undefined,
     matchesEdit: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
   };
-  const changes = await blame(evidence, keyRemoval, referenceTo(referrer, key, name ?? key));
+  const changes = await findSuspectedChanges(evidence, keyRemoval, referenceTo(referrer, key, name ?? key));
   return name === undefined
     ? createFinding('broken', referrer, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
     : createFinding('broken', { ...scope, name }, `has no key ${key}`, changes);

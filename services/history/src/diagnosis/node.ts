@@ -1,5 +1,5 @@
 import type { Node } from '@kubelab/api';
-import { blame } from './blame.js';
+import { findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { conditionOf, createFinding, refOf } from './findings.js';
 
@@ -41,7 +41,7 @@ export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Find
       'off',
       ref,
       'is cordoned, so no new pods are scheduled to it',
-      await blame(evidence, { ...ref, fields: /^spec.unschedulable/ }),
+      await findSuspectedChanges(evidence, { ...ref, fields: /^spec.unschedulable/ }),
     );
   const taints = customTaints(node).map(({ key, effect }) => `${key}:${effect}`);
   return createFinding(

@@ -1,5 +1,5 @@
 import { compileRequiredAffinity, type KubeObject, type Pod, tolerates } from '@kubelab/api';
-import { becameTrue, blame, type Suspect } from './blame.js';
+import { becameTrue, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { conditionOf, createFinding, markExpected, prependSymptom, refOf } from './findings.js';
 import { customTaints, diagnoseNotReady } from './node.js';
@@ -42,7 +42,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, specOwner:
       'waiting',
       ref,
       text,
-      await blame(evidence, { ...specOwner, fields: /schedulerName$/, matchesField }),
+      await findSuspectedChanges(evidence, { ...specOwner, fields: /schedulerName$/, matchesField }),
     );
     const usesDefaultScheduler =
       reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
@@ -70,12 +70,12 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, specOwner:
   const workloadChanges =
     fieldPattern === ''
       ? []
-      : await blame(evidence, { ...specOwner, fields: new RegExp(fieldPattern), matchesField: isNotScaleDown });
+      : await findSuspectedChanges(evidence, { ...specOwner, fields: new RegExp(fieldPattern), matchesField: isNotScaleDown });
   if (workloadChanges.length > 0) return createFinding('broken', ref, text, workloadChanges);
   const excludedNodes = nodes.filter((node) => !isEligibleNode(node)).slice(0, nodesMax);
   const matchesEdit = becameTrue((state) => !isEligibleNode(state));
   // If other nodes are still eligible, a node's edit is only a probable (inferred) cause.
-  const changes = await blame(
+  const changes = await findSuspectedChanges(
     evidence,
     ...excludedNodes.map((node) => ({ ...refOf(node), matchesEdit, isInferred: nodes.some(isEligibleNode) })),
   );

@@ -12,7 +12,7 @@ import {
   verdictText,
 } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
-import { becameTrue, blame, type Suspect } from './blame.js';
+import { becameTrue, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
 import { serviceKeyOf } from './endpoints.js';
 import { createFinding, refOf, timeOf } from './findings.js';
@@ -73,7 +73,7 @@ export async function diagnosePolicies(
   if (pods.every(deniesAllIngress)) {
     const policyNames = index.policiesSelecting(pod, 'ingress').map(({ key }) => key);
     const text = `is blocked by NetworkPolicy ${policyNames.join(', ')}, which allows no ingress traffic to its ports`;
-    const changes = await blame(evidence, policySuspect(pod, 'Ingress'));
+    const changes = await findSuspectedChanges(evidence, policySuspect(pod, 'Ingress'));
     // The Service may still be in use, because NetworkPolicies always allow traffic from a pod's node.
     const isServing = acceptsConnections(traffic, { nowMs, sinceMs: changes.at(-1)?.timeMs ?? 0 });
     if (wasDenied || !isServing) return createFinding('broken', refOf(service), text, changes);
@@ -131,7 +131,7 @@ async function diagnoseDeniedClients(
     ...egressBlockedPods.map((clientPod) => policySuspect(clientPod, 'Egress')),
     ...(await namespaceLabelSuspects(evidence, serviceContext, clients)),
   ];
-  const changes = await blame(
+  const changes = await findSuspectedChanges(
     evidence,
     ...suspects.map((suspect) => ({ ...suspect, sinceMs, isInferred: denyingPolicies.size > 1 })),
   );
@@ -221,7 +221,7 @@ export async function diagnoseDenial(
       : policySuspect(pod, 'Egress');
   const text = `is denied ${isDns ? 'DNS queries' : 'connections'} to Service ${key}: ${verdictText(verdict)}`;
   return {
-    ...createFinding('broken', refOf(pod), text, await blame(evidence, suspect)),
+    ...createFinding('broken', refOf(pod), text, await findSuspectedChanges(evidence, suspect)),
     remedy: isDns ? 'An egress policy must also allow port 53 (UDP and TCP) to kube-dns.' : undefined,
   };
 }

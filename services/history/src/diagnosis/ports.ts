@@ -4,7 +4,7 @@
 
 import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { blame, markCircumstantial, type Suspect } from './blame.js';
+import { findSuspectedChanges, markCircumstantial, type Suspect } from './blame.js';
 import { configEditSuspects } from './config-edit-suspects.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { conditionOf, createFinding, prependSymptom, refOf, timeOf } from './findings.js';
@@ -123,7 +123,7 @@ export async function diagnoseTargetPort(
       'broken',
       refOf(service),
       mismatchText,
-      await blamePort({ ...portCase, traffic: {}, refusedSinceMs: undefined }, true),
+      await findPortChange({ ...portCase, traffic: {}, refusedSinceMs: undefined }, true),
     );
   const socketFinding = await diagnoseSockets(portCase);
   if (socketFinding !== undefined) return socketFinding;
@@ -139,7 +139,7 @@ export async function diagnoseTargetPort(
   // Clients of a headless Service connect to the pods directly, so its target ports do not matter.
   if (!isUndeclared || service.spec?.clusterIP === 'None') return undefined;
   // A program may listen on a port that it does not declare.
-  const changes = await blamePort(portCase, true);
+  const changes = await findPortChange(portCase, true);
   const [change] = changes;
   const hasWorked = succeededMs > (change?.type === 'updated' ? change.timeMs + timingToleranceMs : 0);
   return hasWorked ? undefined : createFinding('doubtful', refOf(service), mismatchText, changes);
@@ -179,7 +179,7 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
   // Many Services list ports that are never used, and a headless one may exist only for its DNS records.
   const mayBeUnused = service.spec?.clusterIP === 'None' || (service.spec?.ports?.length ?? 0) > 1;
   if (refusedSinceMs === undefined && (isNewlyReady || mayBeUnused)) return undefined;
-  const suspectChanges = await blame(
+  const suspectChanges = await findSuspectedChanges(
     evidence,
     ...(state === 'wrongAddress'
       ? []
@@ -202,7 +202,7 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
     ({ type, isCircumstantial }) => type === 'updated' && !isCircumstantial,
   );
   const configChanges =
-    refusedSinceMs === undefined || isExplained ? [] : await blameConfigEdit(evidence, pod, actualValues);
+    refusedSinceMs === undefined || isExplained ? [] : await findConfigEdit(evidence, pod, actualValues);
   const changes = configChanges.length > 0 ? configChanges : objectChanges;
   // The pod may redirect the port, or reopen its socket for each client.
   const sinceMs = Math.max(readySinceMs(pod), changes[0]?.timeMs ?? 0);
@@ -226,7 +226,7 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
  * Returns the latest edit that put one of the pod's actual ports or addresses into a ConfigMap or Secret that
  * the pod reads.
  */
-async function blameConfigEdit(
+async function findConfigEdit(
   evidence: Evidence,
   pod: Pod,
   values: readonly string[],
@@ -240,7 +240,7 @@ async function blameConfigEdit(
     values.some((value) => containsWord(change.new, value) && !containsWord(change.old, value));
   const suspects = (pod.spec?.containers ?? []).flatMap((container) => configEditSuspects(pod, container));
   const untilMs = readySinceMs(pod) + timingToleranceMs;
-  return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, matchesField, untilMs })))).slice(
+  return (await findSuspectedChanges(evidence, ...suspects.map((suspect) => ({ ...suspect, matchesField, untilMs })))).slice(
     -1,
   );
 }
@@ -250,7 +250,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
   const { evidence, service, pods, port, traffic, refusedSinceMs = 0 } = portCase;
   const ref = refOf(service);
   const lastFailedAtMs = traffic.failures?.toMs ?? 0;
-  const changes = await blamePort(portCase, isUndeclared);
+  const changes = await findPortChange(portCase, isUndeclared);
   const isStarting =
     changes[0]?.kind !== 'Service' && pods.some((pod) => lastFailedAtMs - readySinceMs(pod) < listenGraceMs);
   const isStale = evidence.nowMs - lastFailedAtMs > trafficAgeMaxMs && changes.length === 0;
@@ -307,7 +307,7 @@ async function workloadEditSuspect({ evidence, pod }: PortCase): Promise<Suspect
 }
 
 /** Returns the latest change that can explain the port's failure, if there is one. */
-async function blamePort(portCase: PortCase, isUndeclared: boolean): Promise<ObjectChange[]> {
+async function findPortChange(portCase: PortCase, isUndeclared: boolean): Promise<ObjectChange[]> {
   const { evidence, service, pod, pods, refusedSinceMs } = portCase;
   const { succeededMs = 0 } = portCase.traffic;
   const lastWorkedAtMs = Math.min(succeededMs, refusedSinceMs ?? succeededMs);
@@ -324,7 +324,7 @@ async function blamePort(portCase: PortCase, isUndeclared: boolean): Promise<Obj
       suspects.push(workloadSuspect);
   }
   return markCircumstantial(
-    (await blame(evidence, ...suspects)).slice(-1),
+    (await findSuspectedChanges(evidence, ...suspects)).slice(-1),
     ({ field }) => !field.includes('.env'),
   );
 }
@@ -347,7 +347,7 @@ export async function diagnoseClosedPort(
         ])
       : [];
   const ref = refOf(service);
-  const [change] = await blame(evidence, {
+  const [change] = await findSuspectedChanges(evidence, {
     ...ref,
     fields: /\.(port|nodePort|protocol|type)$/,
     sinceMs: succeededMs - timingToleranceMs / 3,

@@ -1,5 +1,5 @@
 import type { Container, ContainerStatus, Pod } from '@kubelab/api';
-import { blame, markCircumstantial, mentionsChange } from './blame.js';
+import { findSuspectedChanges, markCircumstantial, mentionsChange } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
 import { appendProbableCause, createFinding, refOf, timeOf } from './findings.js';
@@ -7,7 +7,7 @@ import { kubectlArgsOf, nameOf } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
 /** The input for diagnosing one container. */
-export interface ContainerCase {
+export interface ContainerDiagnosisInput {
   readonly evidence: Evidence;
   readonly pod: Pod;
   /** The object that defines the pod: its workload, or the pod itself. */
@@ -28,7 +28,7 @@ const decisiveFields = /\]\.(image$|command|args|\w+Probe|resources|securityCont
  * printed.
  */
 export async function explainProgramFailure(
-  context: ContainerCase,
+  context: ContainerDiagnosisInput,
   symptom: Finding,
   containerRun: { readonly output: string; readonly sinceMs: number },
 ): Promise<Finding> {
@@ -48,7 +48,7 @@ export async function explainProgramFailure(
  * `APP_PORT=tcp://IP:PORT`, which many programs read as a number.
  */
 async function diagnoseServiceLink(
-  { evidence, pod, specOwner }: ContainerCase,
+  { evidence, pod, specOwner }: ContainerDiagnosisInput,
   output: string,
 ): Promise<Finding | undefined> {
   if (!output.includes('tcp://') || pod.spec?.enableServiceLinks === false) return undefined;
@@ -57,7 +57,7 @@ async function diagnoseServiceLink(
     if (!output.includes(value)) continue;
     const ref = refOf(service);
     const variable = `${ref.name.toUpperCase().replaceAll('-', '_')}_PORT`;
-    const creation = await blame(evidence, { ...ref, matchesEdit: (before) => before === undefined });
+    const creation = await findSuspectedChanges(evidence, { ...ref, matchesEdit: (before) => before === undefined });
     return {
       ...createFinding(
         'broken',
@@ -73,7 +73,7 @@ async function diagnoseServiceLink(
 
 /** Finds a pod that still runs with the previous value of a changed Secret or ConfigMap. */
 async function diagnoseStaleConfig(
-  { evidence, pod, specOwner }: ContainerCase,
+  { evidence, pod, specOwner }: ContainerDiagnosisInput,
   changes: readonly ObjectChange[],
 ): Promise<Finding | undefined> {
   const change = changes.findLast(

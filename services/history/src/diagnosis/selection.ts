@@ -1,6 +1,6 @@
 import { type KubeObject, labelSelectorText, type Service } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
-import { becameTrue, blame, type Suspect } from './blame.js';
+import { becameTrue, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { createFinding, markExpected, mostSevere, refOf } from './findings.js';
 import { diagnoseLostPod } from './lost-pods.js';
@@ -60,7 +60,7 @@ async function diagnoseSelector(
     previousTarget ??= candidates.find((candidate) => selects(before, candidate));
     return true;
   };
-  const [selectorChange] = await blame(evidence, { ...ref, fields: /^spec.selector/, matchesEdit });
+  const [selectorChange] = await findSuspectedChanges(evidence, { ...ref, fields: /^spec.selector/, matchesEdit });
   const becameUnselected = becameTrue(
     (object) => !selects(service, object) || Boolean(object?.metadata.deletionTimestamp),
   );
@@ -77,7 +77,7 @@ async function diagnoseSelector(
         !(before && /^(Pod|ReplicaSet)$/.test(kind) && controllerOf(before)),
     }),
   );
-  const removal = (await blame(evidence, ...removalSuspects)).at(-1);
+  const removal = (await findSuspectedChanges(evidence, ...removalSuspects)).at(-1);
   const lostPodFinding =
     previousTarget === undefined ? await diagnoseLostPod(evidence, service, removal) : undefined;
   if (lostPodFinding !== undefined) return [lostPodFinding];

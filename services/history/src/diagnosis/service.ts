@@ -1,7 +1,7 @@
 import type { Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { isFinished } from '@kubelab/network-policy';
-import { blame, type Suspect } from './blame.js';
+import { findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { countReadyEndpoints, serviceKeyOf } from './endpoints.js';
 import { diagnoseExternalName } from './external-name.js';
@@ -46,7 +46,7 @@ export async function diagnoseService(
     symptom: 'noPod',
   });
   if (readyEndpointCount === 0 && Object.keys(selector).length === 0) {
-    const changes = await blame(evidence, { ...ref, fields: /^spec.selector/ });
+    const changes = await findSuspectedChanges(evidence, { ...ref, fields: /^spec.selector/ });
     const text = 'has no selector, and its EndpointSlices list no ready endpoint';
     return [withNoPodSymptom(createFinding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
   }
@@ -99,7 +99,7 @@ export async function diagnoseService(
       isStale ? 'doubtful' : 'broken',
       ref,
       'has ready endpoints that did not accept connections',
-      await blameEndpointPort(serviceCase),
+      await findEndpointPortEdit(serviceCase),
     );
     if (!isStale || (traffic.succeededMs ?? 0) < toMs)
       return [await withConnectionSymptom(serviceCase, { ...cause, symptom: 'unexplained' })];
@@ -111,7 +111,7 @@ export async function diagnoseService(
  * For a Service without a selector, returns the edits that changed an endpoint's port at the time when
  * connections began to fail.
  */
-async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): Promise<ObjectChange[]> {
+async function findEndpointPortEdit({ evidence, service, traffic }: ServiceCase): Promise<ObjectChange[]> {
   const { namespace, name } = refOf(service);
   const fromMs = traffic.failures?.fromMs ?? 0;
   const portEditFilter: Omit<Suspect, 'kind'> = {
@@ -130,7 +130,7 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
     controllerOf(after) === undefined;
   const isManual = Object.keys(service.spec?.selector ?? {}).length === 0;
   return isManual
-    ? blame(
+    ? findSuspectedChanges(
         evidence,
         { ...portEditFilter, kind: 'EndpointSlice', matchesEdit },
         { ...portEditFilter, kind: 'Endpoints', name },
@@ -204,7 +204,7 @@ async function diagnoseTrafficPolicy({
     'broken',
     ref,
     text,
-    await blame(evidence, {
+    await findSuspectedChanges(evidence, {
       ...ref,
       fields: /TrafficPolicy$/,
       matchesField: (change) => change.new === '"Local"',

@@ -1,6 +1,6 @@
 import type { CronJob, KubeObject, Pod } from '@kubelab/api';
 import { blameAdmissionError } from './admission-errors.js';
-import { blame, deletionOf } from './blame.js';
+import { findSuspectedChanges, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import {
   conditionOf,
@@ -38,9 +38,9 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   // The state `off` means that the workload is inactive on purpose. The finding lists the edits of `fields`
   // that caused this.
   const offFinding = async (text: string, fields: RegExp) =>
-    markExpected(createFinding('off', ref, text, await blame(evidence, { ...ref, fields })));
+    markExpected(createFinding('off', ref, text, await findSuspectedChanges(evidence, { ...ref, fields })));
   if (workload.metadata.deletionTimestamp)
-    return createFinding('off', ref, 'is being deleted', await blame(evidence, deletionOf(ref)));
+    return createFinding('off', ref, 'is being deleted', await findSuspectedChanges(evidence, deletionOf(ref)));
   if (conditionOf(workload, 'Complete')?.status === 'True')
     return createFinding('works', ref, 'has completed');
   if (workload.spec?.suspend === true) return offFinding('is suspended', /^spec.suspend/);
@@ -161,7 +161,7 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   const ref = refOf(cronJob);
   if (cronJob.spec?.suspend === true)
     return markExpected(
-      createFinding('off', ref, 'is suspended', await blame(evidence, { ...ref, fields: /^spec.suspend/ })),
+      createFinding('off', ref, 'is suspended', await findSuspectedChanges(evidence, { ...ref, fields: /^spec.suspend/ })),
     );
   const jobs = (await evidence.list('Job', ref.namespace))
     .filter(isOwnedBy([cronJob]))

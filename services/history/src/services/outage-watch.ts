@@ -185,7 +185,7 @@ export class OutageWatch {
    * A lack of traffic does not prove recovery. Returns whether the outage must stay open until a connection
    * succeeds.
    */
-  #awaitsSuccess(suspect: SuspectedTarget, { state }: Finding, nowMs: number): boolean {
+  #updateAwaitingSuccess(suspect: SuspectedTarget, { state }: Finding, nowMs: number): boolean {
     const { target, reportedOutage } = suspect;
     const { succeededMs = 0, failedMs = 0 } = this.#trafficOf(target);
     const lastFailureMs = Math.max(failedMs, reportedOutage?.changedMs ?? 0);
@@ -333,7 +333,7 @@ export class OutageWatch {
       firstFinding.state === 'works' &&
       traffic.failures !== undefined &&
       acceptsConnections(traffic, { nowMs, sinceMs: 0 });
-    if ((!isServing && this.#awaitsSuccess(suspect, firstFinding, nowMs)) || verdict !== 'fine') return;
+    if ((!isServing && this.#updateAwaitingSuccess(suspect, firstFinding, nowMs)) || verdict !== 'fine') return;
     if (reportedOutage !== undefined)
       await this.#reportRecovery(suspect, reportedOutage, firstFinding, evidence);
     if (nowMs > suspect.changedAtMs + trafficRecheckMs) this.#suspects.delete(subjectOf(target));

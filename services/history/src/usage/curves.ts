@@ -57,7 +57,7 @@ export async function buildUsageResponse(
   };
   let totals = new Map<string, number>();
   await scanEntries((key, pointIndex, entry) => {
-    totals.set(key, (totals.get(key) ?? 0) + amountOf(top, entry));
+    totals.set(key, (totals.get(key) ?? 0) + rankingValueOf(top, entry));
     if (totals.size > candidatesMax) totals = new Map(pickLargest(totals, candidatesMax / 2));
     if (totals.size > limit) return;
     if (!series.has(key)) series.set(key, []);
@@ -104,7 +104,7 @@ function keyOf(by: PodGrouping, entry: Entry): string {
   return `${row[1]} ${by === 'pod' ? row[0] : workloadOf(entry)}`;
 }
 
-function amountOf(top: MetricName, { row, columns, samples }: Entry): number {
+function rankingValueOf(top: MetricName, { row, columns, samples }: Entry): number {
   const value = row[columns.find(({ figure }) => figure === top)?.valueIndex ?? -1];
   if (typeof value !== 'number') return 0;
   return usageMetrics[top].merge === 'sum' ? value : value * samples;

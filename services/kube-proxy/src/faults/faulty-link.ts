@@ -65,10 +65,10 @@ export class FaultyLink implements Link {
         ...fault.shaper.chunkDelays(this.#dependencies.world, this.#transferOf(direction, bytes)),
       }));
     return () => {
-      const activeHolds = holds.filter(({ fault }) => !fault.isHealed);
+      const activeDelays = holds.filter(({ fault }) => !fault.isHealed);
       // The faults' bandwidth queues drain in parallel, so only the longest queue time counts.
-      const slowestMs = Math.max(0, ...activeHolds.map(({ queueMs }) => queueMs));
-      return activeHolds.reduce((sum, { randomMs }) => sum + randomMs, slowestMs);
+      const slowestMs = Math.max(0, ...activeDelays.map(({ queueMs }) => queueMs));
+      return activeDelays.reduce((sum, { randomMs }) => sum + randomMs, slowestMs);
     };
   }
 

@@ -1,5 +1,5 @@
 import { type Service, serviceKind } from '@kubelab/api';
-import { type ControllerDependencies, type ControllerOf, type ControllerRun, keyOf } from '@kubelab/client';
+import { type ControllerDependencies, type ControllerOf, type ControllerRunContext, keyOf } from '@kubelab/client';
 import { publishedAnnotation, publishStatusOf } from './published-annotation.js';
 import type { PublishedPorts } from './published-ports.js';
 
@@ -9,7 +9,7 @@ import type { PublishedPorts } from './published-ports.js';
  */
 export function publishedPortsController(
   publishedPorts: PublishedPorts,
-): ControllerOf<ControllerDependencies & ControllerRun> {
+): ControllerOf<ControllerDependencies & ControllerRunContext> {
   return {
     name: 'published-ports',
     workers: 1,

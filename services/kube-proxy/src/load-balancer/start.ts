@@ -3,7 +3,7 @@ import {
   Client,
   type ControllerDependencies,
   type ControllerOf,
-  type ControllerRun,
+  type ControllerRunContext,
   connectApiserver,
   EventRecorder,
   HealthChecks,
@@ -97,7 +97,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
 function createListenerController(
   nodeNames: MaybeLive<readonly string[]>,
   apply: (objects: Pick<ListenersInput, 'services' | 'slices' | 'nodes'>) => void,
-): ControllerOf<ControllerDependencies & ControllerRun> {
+): ControllerOf<ControllerDependencies & ControllerRunContext> {
   return {
     name: 'listeners',
     workers: 1,

@@ -54,9 +54,9 @@ export class NodePolicies {
     const localIps = hasOwnMachine ? nodeHosts(localNode).internalIps : undefined;
     const socketOwners = new SocketOwners(world.clock);
     const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? localIps : undefined);
-    this.permits = (connection, trace) => {
+    this.permits = (getConnection, trace) => {
       const index = this.#policyFeed.currentIndex();
-      const verdict = index && evaluatePolicies(index, connection(), { socketOwners, nodeIps: nodeIps() });
+      const verdict = index && evaluatePolicies(index, getConnection(), { socketOwners, nodeIps: nodeIps() });
       if (trace !== undefined) trace.policy = verdictText(verdict);
       return verdict?.allowed ?? true;
     };

@@ -54,7 +54,7 @@ export interface TcpConnectionOptions {
    * For protocols in which the client sends first. Called at the client's first bytes. The returned function
    * is called once: at the backend's first bytes, or when either side closes before them.
    */
-  readonly awaitsResponse?: ((backend: Backend) => (hasResponse: boolean) => void) | undefined;
+  readonly beginResponseWait?: ((backend: Backend) => (hasResponse: boolean) => void) | undefined;
   readonly onClosed: (connection: TcpConnection) => void;
 }
 
@@ -193,7 +193,7 @@ export class TcpConnection implements MonitoredConnection {
     const client = this.#client;
     const onFirstByte = this.#options.onConnected(client, target);
     const onRequest = (): void => {
-      this.#onResponse = this.#options.awaitsResponse?.(target);
+      this.#onResponse = this.#options.beginResponseWait?.(target);
     };
     const onResponse = (): void => {
       onFirstByte?.();

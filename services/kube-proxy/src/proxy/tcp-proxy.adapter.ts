@@ -23,7 +23,7 @@ import { describeConnection, TcpConnection, type TcpConnectionOptions } from './
 import type { TcpStream } from './tcp-stream.js';
 import { acceptStreams, connectStream } from './tcp-streams.adapter.js';
 
-const attemptsMax = 8;
+const backendAttemptsMax = 8;
 /** Limit of concurrent connections per listener. Further ones are reset. */
 const connectionsMax = 4_096;
 /** The length of the kernel's accept queue. */
@@ -51,7 +51,7 @@ export interface TcpProxyOptions {
   /** Records each proxied connection (hop) for tracing. */
   readonly hops?: HopRecorder;
   readonly counter?: Pick<ConnectionCounter, 'add'>;
-  readonly awaitsResponse?: TcpConnectionOptions['awaitsResponse'];
+  readonly beginResponseWait?: TcpConnectionOptions['beginResponseWait'];
   /** Accepts and resets connections to an address without backends, so that they can be counted. */
   readonly listensAlways?: boolean;
   /**
@@ -154,7 +154,7 @@ class ProxyListener {
       connect: connectStream,
       openLink: options.openLink,
       mirror: options.mirror,
-      awaitsResponse: options.awaitsResponse,
+      beginResponseWait: options.beginResponseWait,
       shouldKeepConnecting: (connection) =>
         options.world.isStrict === true && !options.mirror?.hasClientClosed(connection),
       avoidedFailure: (client) =>
@@ -280,7 +280,7 @@ class ProxyListener {
     const nowMs = this.#options.world.clock.monotonicMs();
     const lastRefused = refusedBackends.at(-1);
     if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
-    if (refusedBackends.length >= attemptsMax) return undefined;
+    if (refusedBackends.length >= backendAttemptsMax) return undefined;
     const choice = { client: client.remoteAddress().address, nowMs, refusedBackends };
     const healthySpec = this.#options.health?.withHealthyBackends(this.#spec) ?? this.#spec;
     if (trace !== undefined && lastRefused === undefined)

@@ -16,7 +16,7 @@ import type { Neighbours } from './neighbours.js';
 import type { Client } from './udp-flow.adapter.js';
 import { UdpServer } from './udp-server.adapter.js';
 
-const attemptsMax = 8;
+const backendAttemptsMax = 8;
 
 export interface UdpProxyOptions {
   readonly world: World;
@@ -199,7 +199,7 @@ class UdpListener {
     const nowMs = world.clock.monotonicMs();
     const lastRefused = refusedBackends.at(-1);
     if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
-    if (refusedBackends.length >= attemptsMax) return undefined;
+    if (refusedBackends.length >= backendAttemptsMax) return undefined;
     const backend = this.#balancer.choose(this.#spec, { client: address, nowMs, refusedBackends });
     if (backend === undefined) return undefined;
     const { host, port } = this.#spec;

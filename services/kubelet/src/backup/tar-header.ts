@@ -67,7 +67,7 @@ export function sparseHeader(
     `path=${header.path}`,
   ];
   const data = Buffer.from(records.map(paxRecord).join(''), 'latin1');
-  const sizeBytes = extents.reduce((checksum, { bytes }) => checksum + bytes, 0);
+  const sizeBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);
   return Buffer.concat([
     encodeHeaderBlock(
       { ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length },

@@ -20,7 +20,7 @@ export function pluginSockets(registryPath: string): PluginSockets {
     connect: (path, timeoutMs) => {
       const channel = new GrpcChannel(path);
       return {
-        client: createGrpcClient(nodeCalls, channel.createExchange(timeoutMs)),
+        client: createGrpcClient(nodeCalls, channel.createTransport(timeoutMs)),
         close: () => channel.close(),
       };
     },

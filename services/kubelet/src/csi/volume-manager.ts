@@ -143,7 +143,7 @@ export class VolumeManager implements CsiVolumes {
       isPersistent ? 'MountVolume.MountDevice' : 'MountVolume.SetUp',
       source.displayName,
       () => {
-        assertMode(source, driverSpec);
+        assertLifecycleModeSupported(source, driverSpec);
         return this.#requireDriver(source.driver);
       },
     );
@@ -324,7 +324,7 @@ export class VolumeManager implements CsiVolumes {
   }
 }
 
-function assertMode({ driver, mode }: CsiSource, settings: CSIDriverSpec | undefined): void {
+function assertLifecycleModeSupported({ driver, mode }: CsiSource, settings: CSIDriverSpec | undefined): void {
   const modes = settings?.volumeLifecycleModes ?? ['Persistent'];
   if (modes.includes(mode)) return;
   const cause =

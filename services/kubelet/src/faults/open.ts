@@ -27,10 +27,10 @@ export async function openNodeFaults(
   runtime: ContainerRuntime,
 ): Promise<NodeFaults> {
   // The RPC ports of the node's components stay open during a partition, so that chaos-0 can heal it.
-  const nodeComponents = descriptions.filter(({ container }) => container.address === 'machine');
+  const nodeComponents = descriptions.filter(({ container }) => container.ipLastByte === 'machine');
   const ports = new Set([
     config.listen.port,
-    ...nodeComponents.map((kind) => portOf(kind, 'wire').container),
+    ...nodeComponents.map((kind) => portOf(kind, 'wire').containerPort),
   ]);
   // A stopped or paused component listens for start and resume requests on its port plus `holdPortOffset`, so
   // those ports stay open too.

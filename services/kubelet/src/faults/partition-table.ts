@@ -33,7 +33,7 @@ export class PartitionTable {
    * separately.
    */
   #earlierHits = new Map<string, number>();
-  #currentHits = new Map<string, number>();
+  #currentDropCounts = new Map<string, number>();
   #countedAtMs = 0;
 
   constructor(world: World, dataDirectory: string, node: PartitionNode) {
@@ -62,11 +62,11 @@ export class PartitionTable {
     await runNft(this.#world, commands);
     this.#appliedCommands = commands;
     this.#earlierHits = new Map(partitions.map(({ id }) => [id, this.hits(id)]));
-    this.#currentHits = new Map();
+    this.#currentDropCounts = new Map();
   }
 
   hits(id: string): number {
-    return (this.#earlierHits.get(id) ?? 0) + (this.#currentHits.get(id) ?? 0);
+    return (this.#earlierHits.get(id) ?? 0) + (this.#currentDropCounts.get(id) ?? 0);
   }
 
   /**
@@ -79,7 +79,7 @@ export class PartitionTable {
     if (![...this.#earlierHits.keys()].some((id) => isDue || this.hits(id) === 0)) return;
     this.#countedAtMs = nowMs;
     try {
-      this.#currentHits = parseDropCounts(await runNft(this.#world, `list table ${this.#tableName}\n`));
+      this.#currentDropCounts = parseDropCounts(await runNft(this.#world, `list table ${this.#tableName}\n`));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       // A firewall restart has removed the table. The next write restores it, or reports the error.

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 
-let cachedHasSingleId: boolean | undefined;
+let cachedHasSingleUserId: boolean | undefined;
 
 /**
  * Whether this process is limited to one user id, because its user namespace has one id (user_namespaces(7)).
  * That is the case in a rootless cluster whose user has no range in /etc/subuid.
  */
 export function hasSingleId(): boolean {
-  cachedHasSingleId ??= mapsSingleId(readIdMap());
-  return cachedHasSingleId;
+  cachedHasSingleUserId ??= mapsSingleId(readIdMap());
+  return cachedHasSingleUserId;
 }
 
 /** Returns how many user ids this process can use: 2^32 - 1, or fewer in a user namespace. */

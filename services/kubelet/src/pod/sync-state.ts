@@ -88,14 +88,14 @@ export interface ContainerSyncState {
   /** The resources that the container runs with (KEP-1287). */
   actuated?: Pick<ResourceRequirements, 'limits' | 'requests'>;
   /** The pod-level resources that are in effect for the container (KEP-5419). */
-  actuatedOfPod?: ResourceRequirements;
+  actuatedPodResources?: ResourceRequirements;
   resizeError?: string | undefined;
   /** The id of the last run that failed a probe. */
   unhealthyRun?: string;
   /** The time of the last exit that the back-off has considered. */
   lastExitMs?: number;
   /** The id of the last run that crashed. */
-  crashedRun?: string;
+  crashedRunId?: string;
   /** The time of the call that started the latest run, by the tracer's clock. */
   startMs?: number | undefined;
   /** The current run was started after a crash. */

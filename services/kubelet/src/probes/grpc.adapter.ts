@@ -1,5 +1,5 @@
 import { GrpcChannel, GrpcError, grpcCode } from '@kubelab/wire/grpc';
-import { choice, message, text } from '@kubelab/wire/protobuf';
+import { enumField, message, text } from '@kubelab/wire/protobuf';
 import { type ProbeResult, startProbeTimeout } from './probe.adapter.js';
 
 const responseBytesMax = 4_096;
@@ -13,7 +13,7 @@ const deadlineMarginMs = 3_600_000;
 const healthCheckMethod = {
   path: '/grpc.health.v1.Health/Check',
   request: message({ service: text(1) }),
-  response: message({ status: choice(1, ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']) }),
+  response: message({ status: enumField(1, ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']) }),
 };
 
 /** Calls the health service without TLS, like Kubernetes' gRPC probe. Only SERVING counts as healthy. */

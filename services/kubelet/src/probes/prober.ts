@@ -29,7 +29,7 @@ interface ProbeState {
   dueMs: number;
   /** Delays for the first few attempts. When they are used up, periodSeconds applies. */
   readonly earlyDelaysMs?: number[];
-  busy: boolean;
+  isRunning: boolean;
   /** Monotonic time at which the last successful attempt began. */
   passedMs?: number;
 }
@@ -37,7 +37,7 @@ interface ProbeState {
 /** The probe states for one execution of a container. `id` is the container id. */
 export interface ProbeRun {
   readonly id: string;
-  readonly counters: Map<ProbeKind, ProbeState>;
+  readonly probeStates: Map<ProbeKind, ProbeState>;
 }
 
 /**
@@ -45,11 +45,11 @@ export interface ProbeRun {
  * successful.
  */
 export function resumeProbes(id: string, container: Container, passingKinds: readonly ProbeKind[]): ProbeRun {
-  const counters = new Map<ProbeKind, ProbeState>();
+  const probeStates = new Map<ProbeKind, ProbeState>();
   for (const [kind, probe] of probesOf(container))
     if (passingKinds.includes(kind))
-      counters.set(kind, { counter: new ProbeCounter(probe, true), dueMs: 0, busy: false });
-  return { id, counters };
+      probeStates.set(kind, { counter: new ProbeCounter(probe, true), dueMs: 0, isRunning: false });
+  return { id, probeStates };
 }
 
 export interface ProberDependencies {
@@ -84,15 +84,15 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
   const { container } = target;
   const nowMs = dependencies.world.clock.monotonicMs();
   const hasStartedUp =
-    container.startupProbe === undefined || run.counters.get('startup')?.counter.verdict === true;
+    container.startupProbe === undefined || run.probeStates.get('startup')?.counter.verdict === true;
   let waitMs = Number.POSITIVE_INFINITY;
   for (const [kind, probe] of probesOf(container)) {
-    const state = run.counters.get(kind) ?? createProbeState(dependencies, kind, probe, nowMs);
-    run.counters.set(kind, state);
+    const state = run.probeStates.get(kind) ?? createProbeState(dependencies, kind, probe, nowMs);
+    run.probeStates.set(kind, state);
     if (kind === 'startup' ? state.counter.verdict === true : !hasStartedUp) continue;
     if (kind !== 'readiness' && state.counter.verdict === false) return { failed: kind, probe };
-    if (!state.busy && state.dueMs <= nowMs) {
-      state.busy = true;
+    if (!state.isRunning && state.dueMs <= nowMs) {
+      state.isRunning = true;
       dependencies.lastAttemptTimesMs.set(kind, nowMs);
       state.dueMs = nowMs + (state.earlyDelaysMs?.shift() ?? periodMsOf(probe));
       void runProbeAttempt(dependencies, kind, probe, target, state);
@@ -112,7 +112,7 @@ function createProbeState(
 ): ProbeState {
   const sinceLastAttemptMs = nowMs - (lastAttemptTimesMs.get(kind) ?? nowMs);
   const [firstDelayMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe, sinceLastAttemptMs);
-  return { counter: new ProbeCounter(probe), dueMs: nowMs + firstDelayMs, earlyDelaysMs, busy: false };
+  return { counter: new ProbeCounter(probe), dueMs: nowMs + firstDelayMs, earlyDelaysMs, isRunning: false };
 }
 
 /**
@@ -167,7 +167,7 @@ async function runProbeAttempt(
   const startedAtMs = dependencies.world.clock.monotonicMs();
   const result = await probeUntilListening(dependencies, probe, target, state);
   if (result.ok) state.passedMs = startedAtMs;
-  state.busy = false;
+  state.isRunning = false;
   const previousVerdict = state.counter.verdict;
   state.counter.record(result.ok);
   const capitalizedKind = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;

@@ -37,13 +37,13 @@ async function setUp() {
   const onChange = (podKey: string) => void changedKeys.push(podKey);
   const options = { world, log, client, nodeName: 'node-1', directory: '/manifests', pods, onChange };
   const staticPods = new StaticPods(options);
-  const advance = async (ms: number) => {
+  const advanceTime = async (ms: number) => {
     simulation.schedule(ms, () => {});
     await simulation.run({ untilMs: simulation.nowMs + ms });
   };
   /** Advances virtual time so that a simulated disk operation can complete. */
   const awaitDisk = async (operation: Promise<unknown>) => {
-    await advance(100);
+    await advanceTime(100);
     await operation;
   };
   await awaitDisk(world.disk.makeDirectory('/manifests'));
@@ -56,7 +56,7 @@ async function setUp() {
     pods,
     staticPods,
     changedKeys,
-    advance,
+    advance: advanceTime,
     writeManifest,
     removeManifest,
     warnings,
@@ -67,13 +67,13 @@ async function setUp() {
 t.test(
   'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
-    const { api, pods, staticPods, changedKeys, advance, writeManifest } = await setUp();
+    const { api, pods, staticPods, changedKeys, advance: advanceTime, writeManifest } = await setUp();
     api.injectError = () => 503;
     pods.start();
     await writeManifest('web.yaml', manifestWithImage('one'));
     await writeManifest('notes.txt', 'not for us');
     staticPods.start();
-    await advance(3_000);
+    await advanceTime(3_000);
     t.strictSame(changedKeys, [staticPodKey]);
     const pod = staticPods.get(staticPodKey);
     t.match(pod, {
@@ -85,7 +85,7 @@ t.test(
       },
     });
     api.injectError = undefined;
-    await advance(10_000);
+    await advanceTime(10_000);
     t.match(api.pod(mirrorPodName)?.metadata, {
       annotations: {
         'kubernetes.io/config.mirror': pod?.metadata.uid,
@@ -107,18 +107,18 @@ t.test(
 );
 
 t.test('a deleted mirror pod is recreated without restarting the static pod', async (t) => {
-  const { api, pods, staticPods, changedKeys, advance, writeManifest } = await setUp();
+  const { api, pods, staticPods, changedKeys, advance: advanceTime, writeManifest } = await setUp();
   pods.start();
   await writeManifest('web.yaml', manifestWithImage('one'));
   staticPods.start();
-  await advance(5_000);
+  await advanceTime(5_000);
   api.changePod(mirrorPodName, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
-  await advance(100);
+  await advanceTime(100);
   t.equal(staticPods.get(staticPodKey)?.status?.phase, 'Running');
   api.deletePod(mirrorPodName, 0);
-  await advance(100);
+  await advanceTime(100);
   t.equal(staticPods.get(staticPodKey)?.metadata.deletionTimestamp, undefined);
-  await advance(5_000);
+  await advanceTime(5_000);
   t.ok(api.pod(mirrorPodName));
   t.equal(api.pod(mirrorPodName)?.metadata.deletionTimestamp, undefined);
   t.strictSame(changedKeys, [staticPodKey], 'the static pod has not changed');
@@ -127,31 +127,31 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
 });
 
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
-  const { api, pods, staticPods, changedKeys, advance, writeManifest, removeManifest } = await setUp();
+  const { api, pods, staticPods, changedKeys, advance: advanceTime, writeManifest, removeManifest } = await setUp();
   pods.start();
   await writeManifest('web.yaml', manifestWithImage('one'));
   staticPods.start();
-  await advance(5_000);
+  await advanceTime(5_000);
   const firstUid = staticPods.get(staticPodKey)?.metadata.uid;
   await writeManifest('web.yaml', manifestWithImage('two'));
-  await advance(5_000);
+  await advanceTime(5_000);
   const secondPod = staticPods.get(staticPodKey);
   t.not(secondPod?.metadata.uid, firstUid);
   t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'two');
   await writeManifest('web.yaml', 'kind: [broken');
-  await advance(5_000);
+  await advanceTime(5_000);
   t.equal(staticPods.get(staticPodKey), undefined, 'an invalid file defines no pod');
   await writeManifest('web.yaml', manifestWithImage('two'));
-  await advance(5_000);
+  await advanceTime(5_000);
   t.equal(
     staticPods.get(staticPodKey)?.metadata.uid,
     secondPod?.metadata.uid,
     'identical contents give the same UID',
   );
   await removeManifest('web.yaml');
-  await advance(2_000);
+  await advanceTime(2_000);
   t.equal(staticPods.get(staticPodKey), undefined);
-  await advance(3_000);
+  await advanceTime(3_000);
   t.equal(api.pod(mirrorPodName), undefined);
   t.equal(changedKeys.length, 5);
   staticPods.stop();
@@ -161,7 +161,7 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
 t.test(
   'all files except dotfiles are read; an invalid file is logged once and does not affect the others',
   async (t) => {
-    const { api, pods, staticPods, changedKeys, advance, writeManifest, warnings, disk } = await setUp();
+    const { api, pods, staticPods, changedKeys, advance: advanceTime, writeManifest, warnings, disk } = await setUp();
     const manifestNamed = (pod: string, image = 'nginx') =>
       manifestWithImage(image).replace('name: web', `name: ${pod}`);
     void disk.makeDirectory('/manifests/folder');
@@ -176,7 +176,7 @@ t.test(
     api.injectError = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);
     pods.start();
     staticPods.start();
-    await advance(10_000);
+    await advanceTime(10_000);
     t.strictSame(
       changedKeys,
       ['absent/refused', 'default/web', 'default/plain', 'default/upper'].map((pod) => `${pod}-node-1`),
@@ -198,10 +198,10 @@ t.test(
 t.test(
   'a static pod waits only briefly for its status write, because the API may depend on the pod',
   async (t) => {
-    const { options, api, staticPods, advance, writeManifest } = await setUp();
+    const { options, api, staticPods, advance: advanceTime, writeManifest } = await setUp();
     await writeManifest('web.yaml', manifestWithImage('one'));
     staticPods.start();
-    await advance(3_000);
+    await advanceTime(3_000);
     staticPods.stop();
     const requests = t.capture(api, 'request', api.request);
     const runtime = { ListContainers: async () => [] };
@@ -221,7 +221,7 @@ t.test(
 t.test(
   'a static pod that references a Secret is refused if the user has chosen a Kubernetes version',
   async (t) => {
-    const { options, writeManifest, advance, warnings } = await setUp();
+    const { options, writeManifest, advance: advanceTime, warnings } = await setUp();
     await writeManifest('web.yaml', manifestWithImage('web, envFrom: [{ secretRef: { name: a } }]'));
     // `isStrict` means that the user chose the Kubernetes version. Every read logs one warning, so
     // `warningCount` is cumulative.
@@ -233,7 +233,7 @@ t.test(
     ] as const) {
       const world = { ...options.world, kubernetesVersion: { minor, isStrict } };
       const pendingRead = new StaticPodFolder({ ...options, world }).read('/manifests');
-      await advance(1_000);
+      await advanceTime(1_000);
       t.strictSame([(await pendingRead).size, warnings.length], [pods, warningCount]);
     }
     t.match(warnings[1], 'static pods may not reference secrets');

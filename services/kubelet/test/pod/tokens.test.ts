@@ -52,7 +52,7 @@ async function setUp() {
 }
 
 t.test('a token is requested once, bound to the pod, and renewed after 80% of its lifetime', async (t) => {
-  const { api, tokens, advanceSeconds: advance } = await setUp();
+  const { api, tokens, advanceSeconds: advanceSeconds } = await setUp();
   const projection = { audience: 'vault', expirationSeconds: 1000 };
   t.equal(tokens.refreshInMs('pod-uid'), Number.POSITIVE_INFINITY, 'no token, nothing to renew');
   t.equal(await tokens.get(pod, projection), 'token-1');
@@ -69,9 +69,9 @@ t.test('a token is requested once, bound to the pod, and renewed after 80% of it
     },
   });
   t.equal(tokens.refreshInMs('pod-uid'), 800_000);
-  await advance(799);
+  await advanceSeconds(799);
   t.equal(await tokens.get(pod, projection), 'token-1');
-  await advance(1);
+  await advanceSeconds(1);
   t.equal(tokens.refreshInMs('pod-uid'), 0);
   t.equal(await tokens.get(pod, projection), 'token-2');
   t.equal(tokens.refreshInMs('pod-uid'), 800_000);
@@ -94,17 +94,17 @@ t.test('a long-lived token is renewed after a day', async (t) => {
 });
 
 t.test('a token that cannot be renewed is used until it expires', async (t) => {
-  const { api, tokens, advanceSeconds: advance } = await setUp();
+  const { api, tokens, advanceSeconds: advanceSeconds } = await setUp();
   const projection = { expirationSeconds: 1000 };
   await tokens.get(pod, projection);
   api.setUnavailable(true);
-  await advance(900);
+  await advanceSeconds(900);
   t.equal(await tokens.get(pod, projection), 'token-1');
   t.equal(api.requests.length, 2);
   t.equal(tokens.refreshInMs('pod-uid'), 10_000, 'the renewal is retried after 10 s');
   t.equal(await tokens.get(pod, projection), 'token-1');
   t.equal(api.requests.length, 2, 'the renewal is not retried on every call');
-  await advance(101);
+  await advanceSeconds(101);
   await t.rejects(tokens.get(pod, projection), ApiError);
   api.setUnavailable(false);
   t.equal(await tokens.get(pod, projection), 'token-4');

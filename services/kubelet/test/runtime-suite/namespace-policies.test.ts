@@ -200,8 +200,8 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
       const isLocal = (pod: Pod) => pod.spec?.nodeName === name && isKnown(pod);
       const { podCidr } = network;
       const desiredTable = buildFilterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
-      const { apply: change, cleanUp } = diffTables(table, appliedTables.get(name), desiredTable);
-      if (change !== '') await runNft(change);
+      const { apply: applyCommands, cleanUp } = diffTables(table, appliedTables.get(name), desiredTable);
+      if (applyCommands !== '') await runNft(applyCommands);
       if (cleanUp !== '') await runNft(cleanUp);
       appliedTables.set(name, desiredTable);
     }

@@ -50,16 +50,16 @@ export const nodeFacilities: readonly Behaviour[] = [
     name: 'setHostnameAsFQDN and hostnameOverride set the host name',
     unsupportedBy: { process: 'only the HOSTNAME variable is set' },
     run: async (node) => {
-      const createPod = (name: string, spec: object) =>
+      const createHostnamePod = (name: string, spec: object) =>
         createTestPod(node, name, {
           ...neverRestart,
           subdomain: 'db',
           containers: [scriptContainer('uname -n; tail -n 1 /etc/hosts | cut -f 2-')],
           ...spec,
         });
-      const fqdnPod = createPod('fqdn', { setHostnameAsFQDN: true });
-      const overridePod = createPod('overridden', { hostnameOverride: 'a.example' });
-      const tooLongPod = createPod('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
+      const fqdnPod = createHostnamePod('fqdn', { setHostnameAsFQDN: true });
+      const overridePod = createHostnamePod('overridden', { hostnameOverride: 'a.example' });
+      const tooLongPod = createHostnamePod('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
       const name = 'fqdn.db.default.svc.cluster.local';
       assert.equal(await fqdnPod.output(), `${name}\n${name}\tfqdn\n`);
       assert.equal(await overridePod.output(), 'a.example\na.example\n');

@@ -80,7 +80,7 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
       await runtime.CreateContainer('u', ${JSON.stringify({ ...container, mounts })}).catch((error) => {
         if (!error.message.includes('no such user')) throw error;
       });`;
-  const assertRetained = async (when: string) => {
+  const assertVolumeIntact = async (when: string) => {
     t.equal(await readFile(`${directory}/volume/folder/a`, 'utf8').catch(String), 'kept', when);
     t.equal(await readFile(`${directory}/volume/file`, 'utf8').catch(String), 'kept', when);
   };
@@ -90,7 +90,7 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     await runInMountNamespace(`${createTwiceScript}${diskUsageScript}await runtime.RemovePodSandbox('u');`),
     '',
   );
-  await assertRetained('the runtime refuses a container twice, and the pod is removed');
+  await assertVolumeIntact('the runtime refuses a container twice, and the pod is removed');
 
   const quotedDataDirectory = `'${directory}/no de'`;
   const removeNodeScript = `
@@ -98,7 +98,7 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     await endRemoteNode(world, ${quotedDataDirectory}).catch(() => undefined);
     await world.disk.remove(${quotedDataDirectory});`;
   t.equal(await runInMountNamespace(`${createTwiceScript}${removeNodeScript}`), '');
-  await assertRetained(
+  await assertVolumeIntact(
     'the node is torn down while its runtime is unreachable, and its data directory is deleted',
   );
 });

@@ -141,11 +141,11 @@ class AffinityFilter implements NodeFilter {
     const affinityCounts = topologyKeys.map((topologyKey) => ({
       topologyKey,
       counts: countMatchingPods(required, topologyKey, snapshot, lookup),
-      added: new Map<string, number>(),
+      adjustments: new Map<string, number>(),
     }));
     const matchesAffinity = (otherPod: PodInfo) =>
       required.every((term) => termMatches(term, otherPod, labelsOf));
-    this.#affinity = affinityCounts.map(({ topologyKey, counts, added: adjustments }) => ({
+    this.#affinity = affinityCounts.map(({ topologyKey, counts, adjustments: adjustments }) => ({
       topologyKey,
       podsIn: (domain) => counts.podsIn(domain),
       adjustments,
@@ -153,9 +153,9 @@ class AffinityFilter implements NodeFilter {
     }));
     this.#isFirstOfGroup = () =>
       matchesAffinity(info) &&
-      affinityCounts.every(({ counts, added }) => {
+      affinityCounts.every(({ counts, adjustments }) => {
         let pods = counts.totalPods;
-        for (const adjustment of added.values()) pods += adjustment;
+        for (const adjustment of adjustments.values()) pods += adjustment;
         return pods === 0;
       });
     this.#antiAffinity = requiredAnti.map((term) => {

@@ -13,7 +13,7 @@ import { type Shape, shapeFunction } from './resources-fit.js';
 import {
   canProvision,
   claimKey,
-  claimsOf,
+  resolvePvcsOrError,
   findStorageCapacity,
   findVolume,
   hasCapacity,
@@ -66,7 +66,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
   const binder = new VolumeBinder(handle, (args.bindTimeoutSeconds ?? 600) * 1_000);
   const scoreAt = shapeFunction(args.shape ?? defaultShape);
   const preScore: Plugin['preScore'] = (info) => {
-    const claims = info.claimKeys.length === 0 ? [] : claimsOf(info.pod, handle.listers);
+    const claims = info.claimKeys.length === 0 ? [] : resolvePvcsOrError(info.pod, handle.listers);
     if (typeof claims === 'string' || claims.every(isBound)) return undefined;
     return {
       score: ({ node }) => {
@@ -80,7 +80,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
     ...(hasFeature(handle, 'StorageCapacityScoring') && { preScore }),
     preFilter: (info) => {
       if (info.claimKeys.length === 0) return undefined;
-      const claims = claimsOf(info.pod, handle.listers);
+      const claims = resolvePvcsOrError(info.pod, handle.listers);
       if (typeof claims === 'string') return { refused: unresolvable(name, claims) };
       const unboundClaims = claims.filter((claim) => !isBound(claim));
       if (unboundClaims.some((claim) => !waitsForFirstConsumer(claim, handle.listers)))
@@ -217,7 +217,7 @@ class VolumeBinder {
   }
 
   reserve(info: PodInfo, node: Node): Status | undefined {
-    const claims = claimsOf(info.pod, this.#handle.listers);
+    const claims = resolvePvcsOrError(info.pod, this.#handle.listers);
     if (typeof claims === 'string') return unresolvable(name, claims);
     const plan = this.plan(claims, node);
     if ('code' in plan) return plan;
@@ -275,7 +275,7 @@ class VolumeBinder {
       const pod = listers.pods.get(info.key)?.metadata;
       if (pod?.uid !== info.uid || pod.deletionTimestamp !== undefined)
         return errorStatus(name, 'binding volumes: pod does not exist any more');
-      const claims = claimsOf(info.pod, listers);
+      const claims = resolvePvcsOrError(info.pod, listers);
       if (typeof claims === 'string') return errorStatus(name, `binding volumes: ${claims}`);
       const unboundClaims = claims.filter((claim) => !isBound(claim));
       const node = listers.nodes.get(nodeName);

@@ -1,7 +1,7 @@
 import type { PersistentVolume } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
-import { claimsOf, isBound, podPvcChangedHint } from './volume-claims.js';
+import { resolvePvcsOrError, isBound, podPvcChangedHint } from './volume-claims.js';
 
 const name = 'VolumeZone';
 const zoneConflict = unresolvable(name, 'node(s) had no available volume zone');
@@ -31,7 +31,7 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
     name,
     preFilter: ({ pod, claimKeys }) => {
       if (claimKeys.length === 0) return undefined;
-      const pvcs = claimsOf(pod, listers);
+      const pvcs = resolvePvcsOrError(pod, listers);
       if (typeof pvcs === 'string') return { refused: unresolvable(name, pvcs) };
       const volumeNames = pvcs.filter(isBound).map(({ spec }) => spec?.volumeName ?? '');
       const missingVolume = volumeNames.find((volume) => listers.volumes.get(volume) === undefined);

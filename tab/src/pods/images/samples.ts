@@ -9,7 +9,7 @@ import { listen, pathWithoutQuery, waitForSigterm } from './serve.js';
 import { logRequest } from './web-servers.js';
 
 const healthyMs = 10_000;
-const calculationCpuMs = 40;
+const cpuPerRequestMs = 40;
 const digitsMax = 10_000;
 
 type RenderPage = (task: Task, request: HttpRequest) => string;
@@ -51,7 +51,7 @@ export const createEchoServer = (port: number): Program =>
 
 /** Imitates registry.k8s.io/hpa-example, which uses CPU time for each request. */
 export const busyServer = createHttpServer(80, (task) => {
-  requireContainer(task).addCpuTime(calculationCpuMs);
+  requireContainer(task).addCpuTime(cpuPerRequestMs);
   return 'OK!';
 });
 

@@ -2,7 +2,7 @@
 // process. In the spec string of `Options`, `|` separates aliases, and `=` marks an option that takes a
 // value.
 
-import { calculate } from '../sh/arithmetic.js';
+import { evaluateArithmetic } from '../sh/arithmetic.js';
 import { evaluateTest } from '../sh/conditions.js';
 import { runInteractiveShell } from '../sh/interactive.js';
 import { Interpreter } from '../sh/interpreter.js';
@@ -74,7 +74,7 @@ const expr: Program = (task, args) => {
     if (!/^([-+*/%()=<>]|[<>!=]=)$/.test(word)) throw new UnsupportedError(`the argument '${word}'`);
     return word === '=' ? '==' : word;
   });
-  const value = calculate(tokens.join(' '), { get: () => '', set: () => {} });
+  const value = evaluateArithmetic(tokens.join(' '), { get: () => '', set: () => {} });
   printLines(task, [String(value)]);
   return value === 0n ? 1 : 0;
 };

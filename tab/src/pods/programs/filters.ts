@@ -6,7 +6,7 @@ import { unifiedHunks } from '@kubelab/kubectl';
 import { md5 } from '@noble/hashes/legacy.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Program } from '../system/contract.js';
-import { checkLength, ProgramError } from '../system/errors.js';
+import { enforceLengthLimit, ProgramError } from '../system/errors.js';
 import { resolveEscapes } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
@@ -80,7 +80,7 @@ export function formatTable(rows: readonly (readonly string[])[]): string[] {
       .map((cell, at) => cell.padEnd(widths[at] ?? 0))
       .join('  ')
       .trimEnd();
-    totalOutput = checkLength(totalOutput + line);
+    totalOutput = enforceLengthLimit(totalOutput + line);
     return line;
   });
 }

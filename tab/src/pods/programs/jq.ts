@@ -4,7 +4,7 @@ import { ApiError, jsonText, parseExact, parseYaml } from '@kubelab/api';
 import { yamlOutput } from '@kubelab/kubectl';
 import { loadJq } from 'jq-wasm';
 import type { Task } from '../system/contract.js';
-import { checkLength, ProgramError } from '../system/errors.js';
+import { enforceLengthLimit, ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
 import { readInputs, resolvePath } from '../system/task.js';
@@ -46,7 +46,7 @@ async function runJq(task: Task, filter: string, { input, flags }: { input: stri
       flags,
     );
     if (stderr !== '') task.stderr(`${stderr}\n`);
-    return { lines: stdout === '' ? [] : checkLength(stdout).split('\n'), exitCode };
+    return { lines: stdout === '' ? [] : enforceLengthLimit(stdout).split('\n'), exitCode };
   } catch (error) {
     if (error instanceof WebAssembly.RuntimeError || error instanceof RangeError)
       throw new ProgramError('out of memory', 2);

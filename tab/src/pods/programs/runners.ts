@@ -2,7 +2,7 @@
 // simulated process. In the spec string of `Options`, `|` separates aliases, and `=` marks an option that
 // takes a value.
 import type { Program } from '../system/contract.js';
-import { checkLength, ProgramError } from '../system/errors.js';
+import { enforceLengthLimit, ProgramError } from '../system/errors.js';
 import { resolveEscapes } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { Pipe, readAllText } from '../system/pipe.js';
@@ -20,7 +20,7 @@ const watch: Program = async (task, args) => {
   for (;;) {
     let text = options.has('t') ? '' : `Every ${intervalSeconds.toFixed(1)}s: ${command}\n\n`;
     const collectOutput = (piece: string) => {
-      text = checkLength(text + piece);
+      text = enforceLengthLimit(text + piece);
     };
     await runProgram({ ...task, stdin: Pipe.of(''), stdout: collectOutput, stderr: collectOutput }, [
       'sh',

@@ -35,7 +35,7 @@ const operations = new Map(
 );
 
 /** Evaluates the text of `$((...))` with 64-bit integers. */
-export function calculate(text: string, variables: Variables): bigint {
+export function evaluateArithmetic(text: string, variables: Variables): bigint {
   const tokens: string[] = text.match(tokenPattern) ?? [];
   if (tokens.length > tokensMax) {
     throw new ProgramError(`an arithmetic expression may have at most ${tokensMax} tokens`, 2);

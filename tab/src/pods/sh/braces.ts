@@ -4,7 +4,7 @@ import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { joinTexts, type Part, plainText, unquotedText, type Word } from './syntax.js';
 
 const argumentsMax = 10_000;
-const bracedWordLengthMax = 1_000;
+const wordPartsMax = 1_000;
 
 export function checkArgumentCount(count: number): void {
   if (count > argumentsMax) throw new ProgramError(`a command may have at most ${argumentsMax} arguments`, 2);
@@ -21,7 +21,7 @@ export function expandBraces(word: Word): Word[] {
         ?.match(/[{},]|[^{},]+/g)
         ?.map(unquotedText) ?? part,
   );
-  if (parts.length > bracedWordLengthMax) throw new UnsupportedError('brace expansion in such a long word');
+  if (parts.length > wordPartsMax) throw new UnsupportedError('brace expansion in such a long word');
   const pendingWords: Word[] = [parts];
   const expandedWords: Word[] = [];
   for (let nextWord = pendingWords.pop(); nextWord !== undefined; nextWord = pendingWords.pop()) {

@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
-import { checkLength, ProgramError, UnsupportedError } from '../system/errors.js';
+import { enforceLengthLimit, ProgramError, UnsupportedError } from '../system/errors.js';
 import { compileRe2, replaceMatches } from '../system/regex.js';
 import { wildcardToRegex } from '../system/wildcards.js';
-import { calculate } from './arithmetic.js';
+import { evaluateArithmetic } from './arithmetic.js';
 import { checkArgumentCount, expandBraces } from './braces.js';
 import { defaultSeparators, joinPieces, type Piece, piecesToPattern, splitFields } from './fields.js';
 import type { Command, Modifier, Part, Word } from './syntax.js';
@@ -46,7 +46,7 @@ export async function expandPattern(word: Word, shell: Expansions): Promise<stri
 }
 
 export async function expandArithmetic(word: Word, shell: Expansions): Promise<bigint> {
-  return calculate(await expandText(word, shell), {
+  return evaluateArithmetic(await expandText(word, shell), {
     get: (name) => readVariableValue(name, shell),
     set: shell.set,
   });
@@ -62,7 +62,7 @@ export async function expandFields(words: readonly Word[], shell: Expansions): P
     for (const variant of variants) {
       const word = expandTilde(variant, homeFolder(shell), { inValue: variant === originalWord });
       const pieces = await expandPieces(word, shell);
-      totalText = checkLength(totalText + joinPieces(pieces));
+      totalText = enforceLengthLimit(totalText + joinPieces(pieces));
       const separators = shell.get('IFS') ?? defaultSeparators;
       refuseSplitBeforeDollar(pieces, separators);
       for (const field of splitFields(pieces, separators)) {
@@ -94,7 +94,7 @@ export async function expandPieces(word: Word, shell: Expansions): Promise<Piece
   let text = '';
   for (const part of expandTilde(word, homeFolder(shell))) {
     const newPieces = await expandPart(part, shell);
-    text = checkLength(text + joinPieces(newPieces));
+    text = enforceLengthLimit(text + joinPieces(newPieces));
     pieces.push(...newPieces);
   }
   return pieces;

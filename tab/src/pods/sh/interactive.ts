@@ -1,5 +1,5 @@
 import type { Task } from '../system/contract.js';
-import { checkLength } from '../system/errors.js';
+import { enforceLengthLimit } from '../system/errors.js';
 import { linesOf } from '../system/pipe.js';
 import { rejectIfKilled, resolvePath, runInterruptible } from '../system/task.js';
 import { Tty } from '../system/tty.js';
@@ -29,7 +29,7 @@ export async function readContinuationLines({ stdin, stdout, signal }: Task, lin
     if (!stdin.hasBufferedInput) stdout('> ');
     const nextLine = await rejectIfKilled(signal, linesOf(stdin).next());
     if (nextLine.done) break;
-    script = checkLength(`${script}\n${nextLine.value}`);
+    script = enforceLengthLimit(`${script}\n${nextLine.value}`);
   }
   return script;
 }

@@ -1,5 +1,5 @@
 import type { Task } from '../system/contract.js';
-import { checkLength, ProgramError, UnsupportedError } from '../system/errors.js';
+import { enforceLengthLimit, ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
 import { exitCodeIfKilled, fork, requireContainer, runKillable, runProgram, sleep } from '../system/task.js';
 import { matchesWildcards, matchingPaths } from '../system/wildcards.js';
@@ -28,7 +28,7 @@ import {
   subshellState,
 } from './state.js';
 import {
-  type Branch,
+  type CaseBranch,
   type ChainLink,
   type Command,
   type CountingLoop,
@@ -41,7 +41,7 @@ import {
 
 /** A loop iteration takes at least this long, so that `while true` does not occupy the browser. */
 const iterationMinMs = 50;
-const brokenPipeCode = 141;
+const brokenPipeExitCode = 141;
 /** Limits the recursion of functions, `eval` and `source`. */
 const callDepthMax = 64;
 /**
@@ -120,7 +120,7 @@ export class Interpreter implements RunningShell {
     try {
       return await this.#call(task, body);
     } catch (error) {
-      if (error instanceof Jump && error.kind === 'return') return error.argument;
+      if (error instanceof Jump && error.kind === 'return') return error.codeOrLoopCount;
       throw error;
     } finally {
       this.state.canReturn = canReturn;
@@ -223,7 +223,7 @@ export class Interpreter implements RunningShell {
     }
   }
 
-  async #runCase(task: Task, word: Word, branches: readonly Branch[]): Promise<number> {
+  async #runCase(task: Task, word: Word, branches: readonly CaseBranch[]): Promise<number> {
     const expansions = this.#createExpansions(task);
     const text = await expandText(word, expansions);
     for (const { patterns, body } of branches) {
@@ -337,7 +337,7 @@ export class Interpreter implements RunningShell {
         stdin: stages[index - 1]?.output ?? task.stdin,
         stdout: reader === undefined ? task.stdout : writeToReader,
       };
-      return runKillable({ ...task, ...streams }, abortController, brokenPipeCode, (stage) =>
+      return runKillable({ ...task, ...streams }, abortController, brokenPipeExitCode, (stage) =>
         this.#runSubshell(stage, command),
       ).finally(() => output.end());
     });
@@ -351,7 +351,7 @@ export class Interpreter implements RunningShell {
     shell.#activeAliases = new Set(this.#activeAliases);
     return fork(task, 'sh', (child) =>
       shell.#run(child, command).catch((error: unknown) => {
-        if (error instanceof Jump) return error.argument;
+        if (error instanceof Jump) return error.codeOrLoopCount;
         throw error;
       }),
     );
@@ -377,7 +377,7 @@ export class Interpreter implements RunningShell {
         code = await this.#run(task, body);
       } catch (error) {
         if (!(error instanceof Jump) || error.kind === 'exit' || error.kind === 'return') throw error;
-        if (error.argument > 1) throw new Jump(error.kind, error.argument - 1);
+        if (error.codeOrLoopCount > 1) throw new Jump(error.kind, error.codeOrLoopCount - 1);
         if (error.kind === 'break') return 0;
         code = 0;
         this.state.lastExitCode = 0;
@@ -418,7 +418,7 @@ export class Interpreter implements RunningShell {
   async #captureOutput(task: Task, command: Command): Promise<{ text: string; code: number }> {
     let text = '';
     const stdout = (piece: string) => {
-      text = checkLength(text + piece);
+      text = enforceLengthLimit(text + piece);
     };
     const code = await this.#runSubshell({ ...task, stdout }, command);
     return { text, code };
@@ -442,7 +442,7 @@ async function expandCommand(words: readonly Word[], expansions: Expansions): Pr
 }
 
 function exitCodeOfError(error: unknown): number {
-  if (error instanceof Jump) return error.argument;
+  if (error instanceof Jump) return error.codeOrLoopCount;
   if (error instanceof ProgramError) return error.exitCode;
   throw error;
 }

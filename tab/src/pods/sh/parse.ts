@@ -3,7 +3,7 @@ import { parseCondition } from './parse-condition.js';
 import { endOfWord, WordParser } from './parse-word.js';
 import { EarlyEnd, Source, type UnsupportedSyntax } from './source.js';
 import {
-  type Branch,
+  type CaseBranch,
   type ChainLink,
   type Command,
   isAssignment,
@@ -219,7 +219,7 @@ class Parser {
     const scanner = this.#scanner;
     const word = this.#wordParser.parseWord();
     this.#expectKeyword('in');
-    const branches: Branch[] = [];
+    const branches: CaseBranch[] = [];
     for (this.#skipNewlines(); !scanner.acceptToken(keywordPattern('esac')); this.#skipNewlines()) {
       scanner.accept(/\(/y);
       const patterns = [this.#wordParser.parseWord()];

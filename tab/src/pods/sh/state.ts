@@ -72,12 +72,12 @@ export function subshellState(parent: ShellState): ShellState {
 export class Jump extends Error {
   readonly kind: 'exit' | 'return' | 'break' | 'continue';
   /** The exit code, or the number of loops to leave. */
-  readonly argument: number;
+  readonly codeOrLoopCount: number;
 
-  constructor(kind: Jump['kind'], count: number) {
+  constructor(kind: Jump['kind'], codeOrLoopCount: number) {
     super(kind);
     this.kind = kind;
-    this.argument = count;
+    this.codeOrLoopCount = codeOrLoopCount;
   }
 }
 

@@ -7,7 +7,7 @@ export type Command =
   | { readonly kind: 'not' | 'subshell'; readonly command: Command }
   | { readonly kind: 'background'; readonly command: Command; readonly text: string }
   | { readonly kind: 'function'; readonly name: string; readonly body: Command }
-  | { readonly kind: 'case'; readonly word: Word; readonly branches: readonly Branch[] }
+  | { readonly kind: 'case'; readonly word: Word; readonly branches: readonly CaseBranch[] }
   /** `[[ ... ]]` */
   | { readonly kind: 'test'; readonly condition: Condition }
   /** `((...))` */
@@ -38,7 +38,7 @@ export type Condition =
   | { readonly kind: 'unary'; readonly operator: string; readonly word: Word }
   | { readonly kind: 'binary'; readonly operator: string; readonly left: Word; readonly right: Word };
 
-export interface Branch {
+export interface CaseBranch {
   readonly patterns: readonly Word[];
   readonly body: Command;
 }

@@ -24,7 +24,7 @@ export class UnsupportedError extends ProgramError {
   }
 }
 
-export function checkLength(text: string): string {
+export function enforceLengthLimit(text: string): string {
   if (text.length > textLengthMax) {
     throw new ProgramError(`text exceeds the limit of ${textLengthMax} characters`);
   }

@@ -1,5 +1,5 @@
 import type { Mount } from '@kubelab/kubelet/machine';
-import { checkLength, ProgramError, textLengthMax } from './errors.js';
+import { enforceLengthLimit, ProgramError, textLengthMax } from './errors.js';
 
 const filesMax = 2_000;
 const diskLengthMax = 8 * textLengthMax;
@@ -102,7 +102,7 @@ export class Files {
     if (file === '/dev/null') return;
     if (this.list(file) !== undefined) throw new ProgramError(`can't create ${file}: Is a directory`);
     const { disk, path } = this.#locateWritable(file, 'create');
-    writeWithinQuota(disk, path, checkLength(text));
+    writeWithinQuota(disk, path, enforceLengthLimit(text));
   }
 
   makeFolder(folder: string): void {

@@ -1,5 +1,5 @@
 import { exponentNotation, fixedNotation, generalNotation } from './decimals.js';
-import { checkLength, UnsupportedError } from './errors.js';
+import { enforceLengthLimit, UnsupportedError } from './errors.js';
 
 /** The arguments of a format. The shell's printf and awk convert them by different rules. */
 export interface FormatArguments {
@@ -32,7 +32,7 @@ export function applyFormat(format: string, args: FormatArguments): string {
     if (piece === '%%') output += '%';
     else if (piece.startsWith('%')) output += convert(parseConversion(piece), args);
     else output += args.convertLiteral(piece);
-    checkLength(output);
+    enforceLengthLimit(output);
   }
   return output;
 }

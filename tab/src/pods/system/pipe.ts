@@ -1,4 +1,4 @@
-import { checkLength } from './errors.js';
+import { enforceLengthLimit } from './errors.js';
 
 /**
  * A pipe that carries text between simulated programs. write() throws ProgramError if the buffer exceeds its
@@ -18,7 +18,7 @@ export class Pipe implements AsyncIterable<string> {
 
   readonly write = (text: string): void => {
     if (this.#isClosed) return;
-    this.#buffer = checkLength(this.#buffer + text);
+    this.#buffer = enforceLengthLimit(this.#buffer + text);
     for (const wake of this.#waitingReaders.splice(0)) wake();
   };
 
@@ -43,7 +43,7 @@ export class Pipe implements AsyncIterable<string> {
 
 export async function readAllText(input: AsyncIterable<string>): Promise<string> {
   let text = '';
-  for await (const piece of input) text = checkLength(text + piece);
+  for await (const piece of input) text = enforceLengthLimit(text + piece);
   return text;
 }
 
@@ -51,7 +51,7 @@ export async function readAllText(input: AsyncIterable<string>): Promise<string>
 export async function* linesOf(input: AsyncIterable<string>): AsyncGenerator<string> {
   let partialLine = '';
   for await (const piece of input) {
-    const lines = checkLength(partialLine + piece).split('\n');
+    const lines = enforceLengthLimit(partialLine + piece).split('\n');
     partialLine = lines.pop() ?? '';
     yield* lines;
   }

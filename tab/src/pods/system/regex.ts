@@ -1,7 +1,7 @@
 // POSIX regular expressions. They are translated to RE2, whose matching takes linear time.
 import { compilePattern } from '@kubelab/api';
 import { translateBracket } from './brackets.js';
-import { checkLength, ProgramError, UnsupportedError } from './errors.js';
+import { enforceLengthLimit, ProgramError, UnsupportedError } from './errors.js';
 import { controlCharacters } from './escapes.js';
 import { Scanner } from './scanner.js';
 
@@ -52,10 +52,10 @@ export function replaceMatches(
   let insertedText = '';
   const result = regex.replace(text, (groups, index) => {
     const piece = replacement(groups, index);
-    insertedText = checkLength(insertedText + piece);
+    insertedText = enforceLengthLimit(insertedText + piece);
     return piece;
   });
-  return checkLength(result);
+  return enforceLengthLimit(result);
 }
 
 class Translator {

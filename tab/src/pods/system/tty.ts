@@ -1,4 +1,4 @@
-import { checkLength } from './errors.js';
+import { enforceLengthLimit } from './errors.js';
 
 export const controlKeys = { interrupt: '\x03', endOfInput: '\x04' };
 
@@ -34,7 +34,7 @@ export class Tty implements AsyncIterable<string> {
       this.#buffer = '';
       this.#interruptHandlers.at(-1)?.();
     } else {
-      this.#buffer = checkLength(this.#buffer + text);
+      this.#buffer = enforceLengthLimit(this.#buffer + text);
       this.#wakeReader?.();
       this.dropReader();
     }

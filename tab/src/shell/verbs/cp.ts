@@ -1,6 +1,6 @@
 import { KubectlError, type Session as KubectlSession } from '@kubelab/kubectl';
 import type { Task } from '../../pods/system/contract.js';
-import { checkLength } from '../../pods/system/errors.js';
+import { enforceLengthLimit } from '../../pods/system/errors.js';
 import { Pipe } from '../../pods/system/pipe.js';
 import { runProgram } from '../../pods/system/task.js';
 import type { TabVerb } from '../session.js';
@@ -18,7 +18,7 @@ function parseLocation({ args, namespace: currentNamespace }: KubectlSession, ta
   const run = async (command: readonly string[], input = '') => {
     const output = { stdout: '', stderr: '' };
     const createWriter = (name: keyof typeof output) => (text: string) => {
-      output[name] = checkLength(output[name] + text);
+      output[name] = enforceLengthLimit(output[name] + text);
     };
     const streams = { stdin: Pipe.of(input), stdout: createWriter('stdout'), stderr: createWriter('stderr') };
     if ((await runProgram({ ...task, ...streams }, [...execPrefix, ...command])) === 0) return output.stdout;

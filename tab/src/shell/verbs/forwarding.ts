@@ -5,7 +5,7 @@
 import { ApiError, isObject, type Pod, podKind, type Service, serviceKind } from '@kubelab/api';
 import { KubectlError, type Session as KubectlSession, resolvePods } from '@kubelab/kubectl';
 import { ConnectError, type HttpRequest, type HttpResponse } from '../../pods/network/contract.js';
-import { checkLength } from '../../pods/system/errors.js';
+import { enforceLengthLimit } from '../../pods/system/errors.js';
 import type { Session, TabVerb } from '../session.js';
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
@@ -183,6 +183,6 @@ async function proxyToApi({ link }: KubectlSession, request: HttpRequest): Promi
   });
   const decoder = new TextDecoder();
   let body = '';
-  for await (const { bytes } of stream) body = checkLength(body + decoder.decode(bytes, { stream: true }));
+  for await (const { bytes } of stream) body = enforceLengthLimit(body + decoder.decode(bytes, { stream: true }));
   return { status: stream.code, headers: stream.headers, body };
 }

@@ -7,7 +7,7 @@ import {
   type ResourceQuota,
 } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
-import { type ClientSpec, clientKey } from '../contract.js';
+import { type ClientSpec, clientLabelKey } from '../contract.js';
 import { probeResources } from '../install/quota.js';
 import { kindInfo } from '../readiness.js';
 import { pollUntilClear, type Session } from '../session.js';
@@ -51,7 +51,7 @@ export function buildClientPod(
     metadata: {
       namespace,
       name,
-      labels: { ...metadata?.labels, [clientKey]: 'true' },
+      labels: { ...metadata?.labels, [clientLabelKey]: 'true' },
       annotations: metadata?.annotations,
     },
     spec: {

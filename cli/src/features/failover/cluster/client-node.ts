@@ -4,13 +4,13 @@
  * application is scheduled.
  */
 import { type KubeObject, type Node, nodeKind, tolerates } from '@kubelab/api';
-import { clientKey } from '../contract.js';
+import { clientLabelKey } from '../contract.js';
 import { retryWhileUnavailable, type Session } from '../session.js';
 import { hostnameLabel, normalizedCopy, podTemplateOf } from './placement.js';
 
-const clientTaint = { key: clientKey, value: 'true', effect: 'NoSchedule' } as const;
+const clientTaint = { key: clientLabelKey, value: 'true', effect: 'NoSchedule' } as const;
 
-export const clientNode = { labels: { [clientKey]: 'true' }, taints: [`${clientKey}=true:NoSchedule`] };
+export const clientNode = { labels: { [clientLabelKey]: 'true' }, taints: [`${clientLabelKey}=true:NoSchedule`] };
 
 /**
  * Removes the client node's hostname label. Topology spread counts a tainted node as an empty domain, but
@@ -19,7 +19,7 @@ export const clientNode = { labels: { [clientKey]: 'true' }, taints: [`${clientK
 export async function hideFromTopology(session: Session): Promise<void> {
   const nodes = session.api.for<Node>(nodeKind);
   await retryWhileUnavailable(session, async () => {
-    for (const { metadata } of (await nodes.list({ labelSelector: clientKey })).items)
+    for (const { metadata } of (await nodes.list({ labelSelector: clientLabelKey })).items)
       await nodes.patch({ name: metadata.name }, 'merge', {
         metadata: { labels: { [hostnameLabel]: null } },
       });
@@ -40,6 +40,6 @@ export function excludeClientNode(object: KubeObject): KubeObject {
   const { nodeAffinity } = spec.affinity;
   nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution ??= { nodeSelectorTerms: [{}] };
   for (const term of nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms ?? [])
-    term.matchExpressions = [...(term.matchExpressions ?? []), { key: clientKey, operator: 'DoesNotExist' }];
+    term.matchExpressions = [...(term.matchExpressions ?? []), { key: clientLabelKey, operator: 'DoesNotExist' }];
   return copy;
 }

@@ -4,7 +4,7 @@
 import { nodesMax } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { listOf, valueAt } from '@kubelab/world/helpers';
-import { clientKey, exitCodes, type FailoverTest } from '../contract.js';
+import { clientLabelKey, exitCodes, type FailoverTest } from '../contract.js';
 import { clientNode } from './client-node.js';
 import { type Machine, planNodes } from './node-plan.js';
 import { podGroupsOf } from './placement.js';
@@ -31,7 +31,7 @@ export function buildStrictConfig(test: FailoverTest, machine: Machine): Cluster
   const requestedNodes =
     config.nodes ?? planNodes(podGroupsOf(test.objects), machine, minimumWorkerCount(test));
   const nodes = typeof requestedNodes === 'number' ? Array(requestedNodes).fill({}) : listOf(requestedNodes);
-  if (test.client === undefined || nodes.some((node) => valueAt(node, 'labels', clientKey) !== undefined))
+  if (test.client === undefined || nodes.some((node) => valueAt(node, 'labels', clientLabelKey) !== undefined))
     return { ...config, strict: true, nodes };
   if (nodes.length >= nodesMax)
     throw new UsageError(

@@ -62,12 +62,12 @@ function assignGroup(group: PodGroup, neededCount: number, nodes: readonly Plann
   const terms = (requiredAffinity?.nodeSelectorTerms ?? [{}]).map(
     ({ matchExpressions }) => matchExpressions ?? [],
   );
-  const { apart } = topologyKeysOf(spec);
+  const { apart: separatingKeys } = topologyKeysOf(spec);
   // If the placement rules allow only certain zones, no spare zone can be added. Each zone gets a spare node
   // instead.
   const zoneRequirements = terms
     .flat()
-    .filter(({ key, operator }) => operator === 'In' && apart.includes(key));
+    .filter(({ key, operator }) => operator === 'In' && separatingKeys.includes(key));
   const targetCount = Math.max(
     neededCount,
     ...zoneRequirements.map(({ values }) => 2 * (values?.length ?? 0)),

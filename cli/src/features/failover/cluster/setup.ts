@@ -129,7 +129,7 @@ export class ClusterSetup {
 
   async #provideClasses(): Promise<void> {
     const { host, dataDirectory, api, test, progress, warn } = this.#session;
-    const { containers } = (await clusterOf(host, dataDirectory)).cluster;
+    const { containers: isCompose } = (await clusterOf(host, dataDirectory)).cluster;
     const existingObjects: KubeObject[] = [];
     for (const kind of storageKinds) {
       await retryWhileUnavailable(this.#session, async () => {
@@ -143,7 +143,7 @@ export class ClusterSetup {
         );
       });
     }
-    const { classes, missingClasses, sharedClasses } = planStorage(test, existingObjects, !containers);
+    const { classes, missingClasses, sharedClasses } = planStorage(test, existingObjects, !isCompose);
     for (const storageClass of classes) {
       const { name } = storageClass.metadata;
       this.#originalClasses.set(
@@ -153,7 +153,7 @@ export class ClusterSetup {
       await retryWhileUnavailable(this.#session, () => this.#replaceClass(name, storageClass));
       progress(`created StorageClass ${name} with the provisioner ${storageClass.provisioner}`);
     }
-    for (const name of containers ? sharedClasses : [])
+    for (const name of isCompose ? sharedClasses : [])
       warn(`In Compose, pods that share a PVC of StorageClass ${name} have to run on the same node.`);
     if (missingClasses.length === 0) return;
     const mapping = missingClasses.map((name) => `${name}: disk`).join(', ');

@@ -111,7 +111,7 @@ export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
   return { advice, changes: [containerChange(workload, container, { startupProbe })] };
 }
 
-export function addReadinessProbe(row: Row, workload: WorkloadRecord): Remedy {
+export function suggestReadinessProbe(row: Row, workload: WorkloadRecord): Remedy {
   const { port } = findServingContainer(row, workload);
   const handler = findKnownRequest(row, workload, 'probe') ?? (port ? { tcpSocket: { port } } : undefined);
   return {
@@ -155,7 +155,7 @@ export function spreadReplicas(workload: WorkloadRecord, topologyKey: string): C
   return [podChange(workload, fields)];
 }
 
-export function addReplica(row: Row, workload: WorkloadRecord): Remedy {
+export function suggestSecondReplica(row: Row, workload: WorkloadRecord): Remedy {
   const statefulEvidence = statefulReason(row, workload);
   if (statefulEvidence !== undefined)
     return {

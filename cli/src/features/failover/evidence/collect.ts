@@ -10,7 +10,7 @@ import { printable } from '@kubelab/telemetry';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { diagnoseObject } from '../../why/diagnose-object.js';
 import { type LiveEvidence, withSession } from '../../why/read-evidence.js';
-import { clientKey } from '../contract.js';
+import { clientLabelKey } from '../contract.js';
 import { kindInfo, rolloutObstacle } from '../readiness.js';
 import { isSetupError, type Session } from '../session.js';
 import type {
@@ -79,7 +79,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
 }
 
 function isClient({ pod }: RecordedPod): boolean {
-  return pod.metadata.labels?.[clientKey] !== undefined;
+  return pod.metadata.labels?.[clientLabelKey] !== undefined;
 }
 
 function toPodRecord(recordedPod: RecordedPod, logs: readonly ContainerLog[]): PodRecord {

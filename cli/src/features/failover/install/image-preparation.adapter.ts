@@ -67,7 +67,7 @@ export class ImagePreparation {
       if (storedImages.includes(name)) imageNames.unshift(name);
       else if (
         imagePullPolicy !== 'Never' &&
-        !(await host.world.disk.exists(localImages.builtInFolder(name)))
+        !(await host.world.disk.exists(localImages.builtInImageFolder(name)))
       )
         imageNames.push(name);
     }

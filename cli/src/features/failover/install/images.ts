@@ -48,7 +48,7 @@ export class TestImages {
     const { test, host, api } = this.#session;
     const template = test.client?.template ?? {};
     for (const name of imagesOf([template])) {
-      if (await host.world.disk.exists(this.#localImages.builtInFolder(name))) continue;
+      if (await host.world.disk.exists(this.#localImages.builtInImageFolder(name))) continue;
       if (!(await this.#store.exists()) || (await this.#localImages.storedNames()).includes(name)) continue;
       const account = await api
         .for<ServiceAccount>(serviceAccountKind)
@@ -117,13 +117,13 @@ export class TestImages {
       // This command runs in a container that lacks the user's registry login, so let the host's Docker pull
       // the image.
       await runTool(host, { tool: 'docker-pull', parameters: [name], signal });
-      if (!(await this.#localImages.copyFromEngine(name))) throw error;
+      if (!(await this.#localImages.copyFromDockerOrPodman(name))) throw error;
     }
   }
 
   async #unavailableError(name: string, cause: string): Promise<UsageError> {
     const builtInFolders = await this.#session.host.world.disk.list(
-      this.#localImages.builtInFolder('kubelab'),
+      this.#localImages.builtInImageFolder('kubelab'),
     );
     const storedImages = (await this.#store.exists()) ? await this.#localImages.storedNames() : [];
     const similarNames = similarImages(name, [

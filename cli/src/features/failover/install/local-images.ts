@@ -43,13 +43,13 @@ export class LocalImages {
     }
     for (const name of neededImages) {
       // An image that is built into kubelab takes precedence, so it need not be loaded.
-      if (await shadowsPulledImage(host.world, this.builtInFolder(name))) neededImages.delete(name);
+      if (await shadowsPulledImage(host.world, this.builtInImageFolder(name))) neededImages.delete(name);
     }
     if (neededImages.size > 0 && (await this.#store.exists())) {
       const storedImages = await this.storedNames();
       for (const name of neededImages) {
         if (storedImages.includes(name)) progress(`the cluster already has image ${name}`);
-        else await this.copyFromEngine(name);
+        else await this.copyFromDockerOrPodman(name);
       }
     }
   }
@@ -72,7 +72,7 @@ export class LocalImages {
   }
 
   /** Returns false if neither Docker nor Podman provides the image. */
-  async copyFromEngine(name: string): Promise<boolean> {
+  async copyFromDockerOrPodman(name: string): Promise<boolean> {
     const { host, signal, progress } = this.#session;
     for (const engine of ['docker', 'podman'] as const) {
       const output = streamTool(host, { tool: `${engine}-save`, parameters: [name], signal });
@@ -118,7 +118,7 @@ export class LocalImages {
     return images.map(({ name }) => familiarName(name));
   }
 
-  builtInFolder(name: string): string {
+  builtInImageFolder(name: string): string {
     return `${this.#session.host.root}/images/${repositoryOf(name)}`;
   }
 }

@@ -3,12 +3,12 @@
  * allow the probe's traffic.
  */
 import { type KubeObject, matchesSelector, type NetworkPolicy } from '@kubelab/api';
-import { clientKey } from '../contract.js';
+import { clientLabelKey } from '../contract.js';
 import { containersOf, ofKind, podTemplateOf } from '../install/objects.js';
 import type { EntryPoint } from './entry.js';
 import { podLabelsOf } from './topology.js';
 
-const clientLabels = { [clientKey]: 'true' };
+const clientLabels = { [clientLabelKey]: 'true' };
 const ingressLabels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
 
 /** By default, the probe bypasses the Ingress, because kubelab's controller ignores Ingress annotations. */

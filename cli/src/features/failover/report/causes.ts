@@ -9,7 +9,7 @@ import { type Cause, causeTitles } from '../diagnosis/contract.js';
 import { causeKey } from '../diagnosis/diagnose.js';
 import { isSameObject } from '../evidence/records.js';
 import { includesChange } from '../fixes/patches.js';
-import { cellsOf, headings } from './summary.js';
+import { resultTableCells, headings } from './summary.js';
 
 export interface Explanation {
   readonly title: string;
@@ -107,8 +107,8 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
   const rows = cases.flatMap((originalRow) => {
     const rerunRow = fixes?.reruns.find(({ id }) => id === originalRow.id);
     if (rerunRow === undefined) return [];
-    const rerunCells = visibleCells(cellsOf(rerunRow));
-    const cells = visibleCells(cellsOf(originalRow)).map((originalCell, index) =>
+    const rerunCells = visibleCells(resultTableCells(rerunRow));
+    const cells = visibleCells(resultTableCells(originalRow)).map((originalCell, index) =>
       originalCell === '-' && rerunCells[index] === '-'
         ? originalCell
         : `${originalCell} -> ${rerunCells[index]}`,

@@ -13,7 +13,7 @@ import {
   trialSummary,
 } from './causes.js';
 import { chartMarkup } from './chart.js';
-import { cellsOf, detailsOf, formatTotals, headings, legend } from './summary.js';
+import { resultTableCells, detailsOf, formatTotals, headings, legend } from './summary.js';
 
 /**
  * The report's own CSS. The `story*` classes come from the incident report, whose stylesheet this page
@@ -83,7 +83,7 @@ export function htmlReport(report: TestReport): string {
 }
 
 function renderRow(result: CaseResult): Markup {
-  const cells = cellsOf(result);
+  const cells = resultTableCells(result);
   return element(
     'tr',
     {},
@@ -143,7 +143,7 @@ function caseMarkup(result: CaseResult): Markup {
   return element(
     'section',
     { class: 'story-card case', id },
-    element('h2', {}, `${id}: `, element('span', { class: `verdict-${verdict}` }, cellsOf(result).at(-1))),
+    element('h2', {}, `${id}: `, element('span', { class: `verdict-${verdict}` }, resultTableCells(result).at(-1))),
     ...renderParagraphs(faults.map(({ text }) => text)),
     ...renderParagraphs(failures, 'verdict-failed'),
     ...renderParagraphs(causes.map(causeTitle)),

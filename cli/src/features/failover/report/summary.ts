@@ -19,7 +19,7 @@ export const headings = [
 export const legend =
   "Max gap is the longest time between two of the client's successes, which expect.outage limits. Unlike an incident's downtime, it includes slow responses and the time between requests.";
 
-export function cellsOf(row: CaseResult): string[] {
+export function resultTableCells(row: CaseResult): string[] {
   const { id, figures, replicas } = row;
   const verdictCell = verdictText(row);
   const replicaCount = replicas.reduce((sum, workload) => sum + workload.total, 0);

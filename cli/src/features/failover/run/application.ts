@@ -15,7 +15,7 @@ import {
 import type { ObjectName } from '@kubelab/chaos-engine/scenario';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
-import { clientKey } from '../contract.js';
+import { clientLabelKey } from '../contract.js';
 import { builtInKind } from '../file/manifests.js';
 import {
   describePodState,
@@ -38,7 +38,7 @@ export function readWorkload({ api }: Session, name: ObjectName): Promise<Deploy
 export async function listOwnedPods({ api }: Session, workload: Deployment, target?: string): Promise<Pod[]> {
   const { namespace } = workload.metadata;
   const selector = labelSelectorText(workload.spec?.selector ?? {});
-  const labelSelector = [selector, target, `!${clientKey}`].filter(Boolean).join(',');
+  const labelSelector = [selector, target, `!${clientLabelKey}`].filter(Boolean).join(',');
   const { items } = await api.for<Pod>(podKind).list({ namespace, labelSelector });
   let owners: readonly KubeObject[] = [workload];
   if (workload.kind === 'Deployment') {
@@ -138,7 +138,7 @@ export async function chooseClientNode(
   const requestedNode = client?.node ?? client?.template.spec?.nodeName;
   const placementCost = ({ metadata: { name, labels } }: Node) => {
     if (isAtRisk(name)) return pods.length + 1;
-    return labels?.[clientKey] === undefined ? countPodsOnNode(pods, name) : -1;
+    return labels?.[clientLabelKey] === undefined ? countPodsOnNode(pods, name) : -1;
   };
   // Hollow nodes are simulated, so they cannot run the client.
   const [node] = (await listReadyNodes(session))

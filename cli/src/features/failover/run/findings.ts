@@ -9,7 +9,7 @@ import { type Gap, healthyMs, stallMs } from '../client/metrics.js';
 import {
   type CaseResult,
   type ClientMetrics,
-  clientKey,
+  clientLabelKey,
   type FailoverTest,
   type FaultKind,
   type FaultPeriod,
@@ -241,7 +241,7 @@ export function podKey({ namespace, name }: Pick<Pod['metadata'], 'namespace' | 
 }
 
 function isClient({ metadata }: Pod): boolean {
-  return metadata.labels?.[clientKey] !== undefined;
+  return metadata.labels?.[clientLabelKey] !== undefined;
 }
 
 function belongsTo(application: Application, { metadata }: Pod): boolean {

@@ -1,6 +1,6 @@
 import { Readable, Writable } from 'node:stream';
 import { ApiError, objectPath, type Pod, podKind } from '@kubelab/api';
-import { ConnectionError, createHttpsLink } from '@kubelab/kubectl';
+import { ConnectionError, createHttpsConnection } from '@kubelab/kubectl';
 import { kubectlAddress } from '@kubelab/supervisor/cluster';
 import { clusterOf } from '../../../cluster/running-cluster.js';
 import type { Session } from '../session.js';
@@ -19,7 +19,7 @@ export async function runLeaderCheck(
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const address = kubectlAddress(cluster);
   const nullOutput = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const apiConnection = createHttpsLink(
+  const apiConnection = createHttpsConnection(
     { url: `https://${address.host}:${address.port}`, tls },
     { stdin: Readable.from([]), stdout: nullOutput, stderr: nullOutput },
   );

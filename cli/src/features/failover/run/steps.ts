@@ -126,7 +126,7 @@ function recordFaults(
   const holdTimesMs = holdDurationsMs(steps, stepEndTimesMs);
   const knownPods = [...initialPods, ...podsAtFaults.flat()];
   const hasClient = test.client !== undefined;
-  const checksHits = steps.some((step) => step.do === 'expect' && step.expectation.condition.is === 'hits');
+  const assertsHitCount = steps.some((step) => step.do === 'expect' && step.expectation.condition.is === 'hits');
   for (const [index, record] of records.entries()) {
     const period = { fromMs: record.injectedAtMs, toMs: record.healedAtMs ?? host.world.clock.nowMs() };
     // The fault's duration excludes the time spent injecting and healing it.
@@ -136,7 +136,7 @@ function recordFaults(
     findings.faults.push({ text: record.text, kind: stepFaultKind(record), healedMs, ...period });
     if (healedMs !== undefined) findings.lastingFaults.push({ ...period, toMs: healedMs });
     findings.notes.push(...(record.warnings ?? []));
-    if (!hasClient && (!identifiesPods(application) || (checksHits && record.hits === 0))) continue;
+    if (!hasClient && (!identifiesPods(application) || (assertsHitCount && record.hits === 0))) continue;
     const podsAtFault = podsAtFaults[index] ?? [];
     const defect =
       findFaultDefect(record, podsAtFault, application) ??

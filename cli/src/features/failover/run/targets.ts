@@ -1,7 +1,7 @@
 import { type Lease, leaseKind, type Pod, podKind } from '@kubelab/api';
 import type { ObjectName } from '@kubelab/chaos-engine/scenario';
 import { UsageError } from '@kubelab/terminal';
-import { type CaseResult, clientKey, type SuiteCase } from '../contract.js';
+import { type CaseResult, clientLabelKey, type SuiteCase } from '../contract.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { countPodsOnNode, listWorkloadPods, workloadText } from './application.js';
@@ -88,7 +88,7 @@ export class Targets {
     const kubelabCommand = this.#session.host.env.KUBELAB_COMMAND ?? 'kubelab';
     throw new RuleFailure(
       'decided',
-      `pod ${skippedPod.metadata.name} was not tested, because it runs on the client's own node; reserve a node for the client: ${kubelabCommand} add node --label ${clientKey}=true --taint ${clientKey}=true:NoSchedule`,
+      `pod ${skippedPod.metadata.name} was not tested, because it runs on the client's own node; reserve a node for the client: ${kubelabCommand} add node --label ${clientLabelKey}=true --taint ${clientLabelKey}=true:NoSchedule`,
     );
   }
 

@@ -8,7 +8,7 @@ import { conditionStatuses } from '../metadata.js';
 const decisionTypes = ['Approved', 'Denied'];
 const permanentConditionTypes = [...decisionTypes, 'Failed'];
 
-export const certificateValidator: Validator<CertificateSigningRequest> = {
+export const signingRequestValidator: Validator<CertificateSigningRequest> = {
   nameFormat: pathSegment,
   strictFinalizers: true,
   check(request) {
@@ -28,7 +28,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   checkStatus(request, old) {
     const certificate = request.at('status').at('certificate');
     checkRequestConditions(request, old);
-    const error = certificate.text && certificateChainError(certificate.text);
+    const error = certificate.text && certificateChainErrorMessage(certificate.text);
     if (error) certificate.invalid(error, '<certificate data>');
     const conditions = request.at('status').at('conditions');
     for (const type of decisionTypes) {
@@ -45,7 +45,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   checkSubresource: checkRequestConditions,
 };
 
-function certificateChainError(base64Pem: string): string | undefined {
+function certificateChainErrorMessage(base64Pem: string): string | undefined {
   const blocks = parsePemBlocks(base64Pem);
   for (const { type, hasHeaders } of blocks) {
     if (type !== 'CERTIFICATE') return `only CERTIFICATE PEM blocks are allowed, found "${type}"`;

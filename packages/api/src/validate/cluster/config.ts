@@ -4,7 +4,7 @@ import { jsonSyntaxError } from '../../go/json-syntax.js';
 import { deepEqual, getField, isObject } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { configKey } from '../formats.js';
+import { validateConfigKey } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 
 const dataBytesMax = 2 ** 20;
@@ -16,10 +16,10 @@ export const configMapValidator: Validator<ConfigMap> = {
     const { data, binaryData } = configMap.fields;
     if (old?.immutable) checkImmutableFields(configMap, old, ['immutable', 'data', 'binaryData']);
     for (const [key] of configMap.at('data').entries()) {
-      key.checkFormat(configKey);
+      key.checkFormat(validateConfigKey);
       if (getField(binaryData, key.text) !== undefined) key.invalid('duplicate of key present in binaryData');
     }
-    for (const [key] of configMap.at('binaryData').entries()) key.checkFormat(configKey);
+    for (const [key] of configMap.at('binaryData').entries()) key.checkFormat(validateConfigKey);
     // Kubernetes reports this error with an empty field path, which it prints as `[]`.
     configMap
       .reportedAt('[]')
@@ -33,7 +33,7 @@ export const secretValidator: Validator<Secret> = {
     if (old !== undefined) secret.at('type').immutable(old.type);
     if (old?.immutable) checkImmutableFields(secret, old, ['immutable', 'data']);
     const data = secret.at('data');
-    for (const [key] of data.entries()) key.checkFormat(configKey);
+    for (const [key] of data.entries()) key.checkFormat(validateConfigKey);
     data.maxBytes(dataBytesMax, totalBytes(data.value, 'base64'));
     checkSecretType(secret);
   },

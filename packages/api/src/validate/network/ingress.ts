@@ -34,7 +34,7 @@ export const ingressValidator: Validator<Ingress> = {
     for (const rule of spec.itemsAt('rules')) {
       rule.ifSet('host')?.checkFormat(notAnIp);
       rule.ifSet('host')?.checkFormat(hostFormat);
-      rule.ifSet('http')?.requireField('paths')?.items().forEach(checkRoute);
+      rule.ifSet('http')?.requireField('paths')?.items().forEach(checkHttpPath);
     }
     for (const tls of spec.itemsAt('tls')) {
       for (const host of tls.itemsAt('hosts')) host.checkFormat(hostFormat);
@@ -51,7 +51,7 @@ export const ingressValidator: Validator<Ingress> = {
     ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),
 };
 
-function checkRoute(route: FieldCursor<HTTPIngressPath>): void {
+function checkHttpPath(route: FieldCursor<HTTPIngressPath>): void {
   const [type, path] = [route.at('pathType'), route.at('path')];
   if (type.value === undefined) {
     type.required('pathType must be specified');

@@ -10,10 +10,10 @@ import type {
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
 import { dnsLabel, type Format, portName } from '../formats.js';
 import { checkPort, protocols } from '../network/addresses.js';
-import { checkRequirements } from '../resources.js';
+import { checkResourceRequirements } from '../resources.js';
 import { checkEnvFileVolumes, checkEnvironment } from './environment.js';
 import { checkBlockDevices, checkMounts, type Volumes } from './mounts.js';
-import { checkHandlers, probeFields } from './probes.js';
+import { checkHooksAndProbes, probeFields } from './probes.js';
 import { checkContainerSecurity } from './security.js';
 
 /** The parts of a pod to which its containers refer. */
@@ -52,7 +52,7 @@ export function checkContainers(spec: FieldCursor<PodSpec>, volumes: Volumes): v
   for (const container of containers) {
     checkContainer(container, pod);
     container.at('name').unique(seenNames);
-    checkHandlers(container, graceSeconds);
+    checkHooksAndProbes(container, graceSeconds);
   }
   checkHostPorts(containers);
   for (const container of spec.itemsAt('initContainers')) {
@@ -60,7 +60,7 @@ export function checkContainers(spec: FieldCursor<PodSpec>, volumes: Volumes): v
     container.at('name').unique(seenNames);
     // Init containers run one after the other, so they may use the same ports.
     checkHostPorts([container.reportedAt(spec, '.initContainers[0]')]);
-    if (container.fields.restartPolicy === 'Always') checkHandlers(container, graceSeconds);
+    if (container.fields.restartPolicy === 'Always') checkHooksAndProbes(container, graceSeconds);
     else
       for (const name of ['lifecycle', ...probeFields] as const)
         container.ifSet(name)?.forbidden('may not be set for init containers without restartPolicy=Always');
@@ -105,7 +105,7 @@ function checkContainer(container: FieldCursor<Container>, pod: PodContext): voi
   checkBlockDevices(container, pod.volumes);
   container.requireField('imagePullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']);
   const resources = container.at('resources');
-  checkRequirements(resources);
+  checkResourceRequirements(resources);
   resources.ifSet('claims')?.check((claims) => checkUsedClaims(claims, pod.claims));
   container.ifSet('resizePolicy')?.check((policies) => checkResizePolicies(policies, pod));
   container.ifSet('securityContext')?.check((context) => checkContainerSecurity(context, pod.spec));

@@ -11,7 +11,7 @@ import type {
 import type { FieldCursor } from '../cursor.js';
 import {
   asPrefix,
-  configKey,
+  validateConfigKey,
   dnsLabel,
   dnsSubdomain,
   type Format,
@@ -86,7 +86,7 @@ function checkVariableSource(variable: FieldCursor<EnvVar>): void {
   source.ifSet('resourceFieldRef')?.check(checkResourceReference);
   for (const reference of [source.ifSet('configMapKeyRef'), source.ifSet('secretKeyRef')]) {
     reference?.at('name').checkFormat(dnsSubdomain);
-    reference?.requireField('key')?.checkFormat(configKey);
+    reference?.requireField('key')?.checkFormat(validateConfigKey);
   }
   source.ifSet('fileKeyRef')?.check(checkFileReference);
   const lastChoices = hasFeature(source, 'EnvFiles')

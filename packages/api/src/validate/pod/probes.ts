@@ -14,7 +14,7 @@ const headerNameFormat = regexFormat(
 );
 
 /** Checks the lifecycle hooks and probes of an app container or sidecar. */
-export function checkHandlers(container: FieldCursor<Container>, graceSeconds = 30): void {
+export function checkHooksAndProbes(container: FieldCursor<Container>, graceSeconds = 30): void {
   const lifecycle = container.ifSet('lifecycle');
   for (const hook of [lifecycle?.ifSet('postStart'), lifecycle?.ifSet('preStop')])
     if (hook !== undefined) checkHandler(hook, graceSeconds);

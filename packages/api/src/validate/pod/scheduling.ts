@@ -8,7 +8,7 @@ import type {
   TopologySpreadConstraint,
 } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { anyText, dnsLabel, labelValue, qualifiedName, withJoinedErrors } from '../formats.js';
+import { acceptAnyText, dnsLabel, labelValue, qualifiedName, withJoinedErrors } from '../formats.js';
 import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js';
 
 export const requiredTermsField = 'requiredDuringSchedulingIgnoredDuringExecution';
@@ -22,7 +22,7 @@ export function checkAffinity(affinity: FieldCursor<Affinity>): void {
   nodeAffinity.ifSet(requiredTermsField)?.check(checkNodeSelector);
   for (const term of nodeAffinity.itemsAt(preferredTermsField)) {
     term.at('weight').between(1, 100, weightText);
-    checkNodeTerm(term.at('preference'), anyText);
+    checkNodeTerm(term.at('preference'), acceptAnyText);
   }
   for (const podAffinity of [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]) {
     podAffinity.itemsAt(requiredTermsField).forEach(checkPodAffinityTerm);

@@ -12,7 +12,7 @@ import type { FieldCursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName, searchDomain } from '../formats.js';
 import { checkLabels, checkLabelsAndAnnotations } from '../metadata.js';
 import { checkIp } from '../network/addresses.js';
-import { checkOverhead, checkRequirements, isHugePage, resourceNameFormat } from '../resources.js';
+import { checkOverhead, checkResourceRequirements, isHugePage, resourceNameFormat } from '../resources.js';
 import { checkAnnotatedProfiles, checkPodAnnotations } from './annotations.js';
 import { allContainers, checkContainers, checkUsedClaims } from './containers.js';
 import { checkAffinity, checkToleration, checkTopologySpread } from './scheduling.js';
@@ -98,7 +98,7 @@ function checkPodResources(spec: FieldCursor<PodSpec>): void {
     return;
   }
   resources.ifSet('claims')?.forbidden('claims may not be set for Resources at pod-level');
-  checkRequirements(resources, (name) => {
+  checkResourceRequirements(resources, (name) => {
     if (name.checkFormat(resourceNameFormat) && !isPodLevelResource(name.text))
       name.unsupported(['cpu', 'hugepages-', 'memory']);
   });

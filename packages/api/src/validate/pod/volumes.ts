@@ -16,7 +16,7 @@ import { checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkClaimSpec } from '../storage/claim.js';
 import {
-  checkInitiator,
+  checkIscsiInterfaceName,
   checkIscsi,
   createSourceUnionCheck,
   requireFields,
@@ -48,7 +48,7 @@ const sourceChecks: SourceChecks<Volume> = {
   awsElasticBlockStore: sharedSourceChecks.awsElasticBlockStore,
   secret: (source) => {
     source.requireField('secretName');
-    checkKeyItems(source);
+    checkItemsAndDefaultMode(source);
   },
   nfs: sharedSourceChecks.nfs,
   iscsi: (source) => checkIscsi(source, 'must be valid format starting with iqn, eui, or naa'),
@@ -63,14 +63,14 @@ const sourceChecks: SourceChecks<Volume> = {
   cephfs: requireFields('monitors'),
   quobyte: sharedSourceChecks.quobyte,
   downwardAPI: (source) => {
-    source.ifSet('defaultMode')?.check(checkMode);
+    source.ifSet('defaultMode')?.check(checkFileMode);
     for (const item of source.itemsAt('items')) checkDownwardFile(item.reportedAt(source));
   },
   fc: sharedSourceChecks.fc,
   flexVolume: sharedSourceChecks.flexVolume,
   configMap: (source) => {
     source.requireField('name');
-    checkKeyItems(source);
+    checkItemsAndDefaultMode(source);
   },
   azureFile: requireFields('secretName', 'shareName'),
   vsphereVolume: requireFields('volumePath'),
@@ -106,7 +106,7 @@ export function checkVolumes(list: FieldCursor<Volume[]>, podName: string | unde
     const name = volume.at('name');
     const isValid = volume.passes(() => {
       checkSource(volume);
-      checkInitiator(volume.fields.iscsi, name);
+      checkIscsiInterfaceName(volume.fields.iscsi, name);
       if (podName && name.text && volume.fields.ephemeral)
         for (const detail of dnsSubdomain(ephemeralPvcName(name.text)))
           name.invalid(`PVC name "${ephemeralPvcName(name.text)}": ${detail}`);
@@ -121,7 +121,7 @@ export function checkVolumes(list: FieldCursor<Volume[]>, podName: string | unde
   return validVolumes;
 }
 
-function checkMode(mode: FieldCursor<number>): void {
+function checkFileMode(mode: FieldCursor<number>): void {
   mode.between(0, 0o777, 'must be a number between 0 and 0777 (octal), both inclusive');
 }
 
@@ -130,15 +130,15 @@ function checkFilePath(path: FieldCursor<string>): void {
   else path.checkFormat(filePathFormat);
 }
 
-function checkKeyItems(source: FieldCursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
-  source.ifSet('defaultMode')?.check(checkMode);
-  source.itemsAt('items').forEach(checkKeyFile);
+function checkItemsAndDefaultMode(source: FieldCursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
+  source.ifSet('defaultMode')?.check(checkFileMode);
+  source.itemsAt('items').forEach(checkKeyToPath);
 }
 
-function checkKeyFile(file: FieldCursor<KeyToPath>): void {
+function checkKeyToPath(file: FieldCursor<KeyToPath>): void {
   file.requireField('key');
   checkFilePath(file.at('path'));
-  file.ifSet('mode')?.check(checkMode);
+  file.ifSet('mode')?.check(checkFileMode);
 }
 
 function checkDownwardFile(file: FieldCursor<DownwardAPIVolumeFile>): void {
@@ -150,13 +150,13 @@ function checkDownwardFile(file: FieldCursor<DownwardAPIVolumeFile>): void {
       file.invalid('fieldRef and resourceFieldRef can not be specified simultaneously', 'resource');
   } else if (resourceRef === undefined) file.required('one of fieldRef and resourceFieldRef is required');
   else if (resourceRef.requireField('containerName')) checkResourceReference(resourceRef);
-  file.ifSet('mode')?.check(checkMode);
+  file.ifSet('mode')?.check(checkFileMode);
 }
 
 const certificatePathFields = ['credentialBundlePath', 'keyPath', 'certificateChainPath'] as const;
 
 function checkProjected(projected: FieldCursor<ProjectedVolumeSource>): void {
-  projected.ifSet('defaultMode')?.check(checkMode);
+  projected.ifSet('defaultMode')?.check(checkFileMode);
   const seenPaths = new Set<string>();
   const checkUniquePath = ({ path = '' }, printedValue = path) => {
     if (path !== '' && wasSeenBefore(seenPaths, path))
@@ -166,7 +166,7 @@ function checkProjected(projected: FieldCursor<ProjectedVolumeSource>): void {
     for (const keySource of [source.ifSet('secret'), source.ifSet('configMap')]) {
       keySource?.requireField('name');
       for (const file of keySource?.itemsAt('items') ?? []) {
-        checkKeyFile(file);
+        checkKeyToPath(file);
         checkUniquePath(file.fields, keySource?.fields.name ?? '');
       }
     }

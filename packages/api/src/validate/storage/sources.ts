@@ -137,7 +137,7 @@ export function checkIscsi(source: FieldCursor<ISCSIVolumeSource>, unknownPrefix
 }
 
 /** The volume name and the target portal together form the iSCSI interface name, whose length is limited. */
-export function checkInitiator(
+export function checkIscsiInterfaceName(
   source: ISCSIVolumeSource | undefined,
   field: FieldCursor<string>,
   volumeName = field.text,

@@ -12,7 +12,7 @@ import { positiveAmount } from '../resources.js';
 import { checkNodeSelector } from '../selectors.js';
 import { checkAccessModes, checkStorageQuantity } from './claim.js';
 import {
-  checkInitiator,
+  checkIscsiInterfaceName,
   checkIscsi,
   createSourceUnionCheck,
   requireFields,
@@ -80,7 +80,7 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
     }
   },
 };
-const checkSource = createSourceUnionCheck(sourceChecks);
+const checkExactlyOneSource = createSourceUnionCheck(sourceChecks);
 
 export const volumeValidator: Validator<PersistentVolume> = {
   strictFinalizers: true,
@@ -94,7 +94,7 @@ export const volumeValidator: Validator<PersistentVolume> = {
       .ifSet('nodeAffinity')
       ?.requireField('required', 'must specify required node constraints')
       ?.check(checkNodeSelector);
-    checkInitiator(
+    checkIscsiInterfaceName(
       spec.fields.iscsi,
       spec.at('iscsi').at('targetPortal').reportedAt('spec.iscsi.targetportal'),
       volume.fields.metadata?.name,
@@ -120,7 +120,7 @@ function checkSources(spec: FieldCursor<PersistentVolumeSpec>): void {
     .some((name) => name in spec.fields);
   const { flexVolume: _flexVolume, ...otherFields } = spec.fields;
 
-  checkSource(hasEarlierSource ? spec.withValue(otherFields) : spec);
+  checkExactlyOneSource(hasEarlierSource ? spec.withValue(otherFields) : spec);
   if (hasEarlierSource) spec.ifSet('flexVolume')?.check(sharedSourceChecks.flexVolume);
 }
 

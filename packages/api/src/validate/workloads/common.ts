@@ -20,13 +20,13 @@ export function checkIntOrPercent(amount: FieldCursor<number | string>): void {
 }
 
 export function checkAtMost100Percent(amount: FieldCursor<number | string>): void {
-  if (amount.text.endsWith('%') && amountOf(amount) > 100) amount.invalid('must not be greater than 100%');
+  if (amount.text.endsWith('%') && numericPartOf(amount) > 100) amount.invalid('must not be greater than 100%');
 }
 
 /**
  * Returns the numeric part of a count or percentage, such as 25 for `25%`. Returns 0 for a malformed string.
  */
-export function amountOf({ value = 0 }: FieldCursor<number | string>): number {
+export function numericPartOf({ value = 0 }: FieldCursor<number | string>): number {
   return typeof value === 'number' ? value : Number(/^(\d+)%?$/.exec(value)?.[1] ?? 0);
 }
 
@@ -51,10 +51,10 @@ export function checkSelectorNotEmpty(selector: FieldCursor<LabelSelector>, kind
   if (deepEqual(selector.value, {})) selector.invalid(`empty selector is invalid for ${kind}`);
 }
 
-type Counts = Pick<ReplicaSetStatus, 'readyReplicas' | 'availableReplicas'> & { replicas?: number };
+type ReplicaCounts = Pick<ReplicaSetStatus, 'readyReplicas' | 'availableReplicas'> & { replicas?: number };
 
 /** The counts named in `countFields`, such as readyReplicas, must not exceed `replicas`. */
-export function checkReplicaCounts<T extends Counts>(
+export function checkReplicaCounts<T extends ReplicaCounts>(
   status: FieldCursor<T>,
   countFields: readonly (keyof T & string)[],
   readyFieldName = 'readyReplicas',

@@ -3,7 +3,7 @@ import { omittedValue } from '../../status-errors.js';
 import type { FieldCursor } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
 import { allContainers } from '../pod/containers.js';
-import { checkIndexes } from './job-indexes.js';
+import { parseAndCheckIndexes } from './job-indexes.js';
 
 const rulesMax = 20;
 
@@ -63,7 +63,7 @@ export function checkSuccessPolicy(spec: FieldCursor<JobSpec>): void {
     if (!indexes && !succeededCount)
       rule.required('at least one of succeededCount or succeededIndexes must be specified');
     indexes?.maxBytes(64 * 1024);
-    const indexCount = checkIndexes(rule, 'succeededIndexes', completions).reduce(
+    const indexCount = parseAndCheckIndexes(rule, 'succeededIndexes', completions).reduce(
       (sum, [from, to]) => sum + to - from + 1,
       0,
     );

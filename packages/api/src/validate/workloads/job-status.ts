@@ -1,7 +1,7 @@
 import type { Job, JobSpec, JobStatus } from '../../generated/types.js';
 import { omittedValue } from '../../status-errors.js';
 import type { FieldCursor } from '../cursor.js';
-import { checkIndexes } from './job-indexes.js';
+import { parseAndCheckIndexes } from './job-indexes.js';
 
 function hasCondition(status: JobStatus | undefined, type: string, conditionStatus = 'True'): boolean {
   return (status?.conditions ?? []).some(
@@ -64,7 +64,7 @@ function checkTerminalConditions(status: FieldCursor<JobStatus>): void {
 function checkFinishedIndexes(status: FieldCursor<JobStatus>, spec: Partial<JobSpec>): void {
   const { completionMode, backoffLimitPerIndex, completions } = spec;
   const intervals = (['completedIndexes', 'failedIndexes'] as const).flatMap((name) =>
-    completions === undefined ? [] : checkIndexes(status, name, completions),
+    completions === undefined ? [] : parseAndCheckIndexes(status, name, completions),
   );
   if (completionMode !== 'Indexed')
     status

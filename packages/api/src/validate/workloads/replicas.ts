@@ -14,7 +14,7 @@ import type { FieldCursor } from '../cursor.js';
 import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
 import {
-  amountOf,
+  numericPartOf,
   checkAtMost100Percent,
   checkCollisionCount,
   checkIntOrPercent,
@@ -75,7 +75,7 @@ function checkStrategy(strategy: FieldCursor<DeploymentStrategy>): void {
     const [maxUnavailable, maxSurge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
     checkIntOrPercent(maxUnavailable);
     checkIntOrPercent(maxSurge);
-    if (amountOf(maxUnavailable) === 0 && amountOf(maxSurge) === 0)
+    if (numericPartOf(maxUnavailable) === 0 && numericPartOf(maxSurge) === 0)
       maxUnavailable.invalid('may not be 0 when `maxSurge` is 0');
     checkAtMost100Percent(maxUnavailable);
   }

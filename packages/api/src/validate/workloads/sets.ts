@@ -18,7 +18,7 @@ import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
 import { checkClaimSpec } from '../storage/claim.js';
 import {
-  amountOf,
+  numericPartOf,
   checkAtMost100Percent,
   checkCollisionCount,
   checkIntOrPercent,
@@ -66,9 +66,9 @@ function checkDaemonRollout(rollingUpdate: FieldCursor<RollingUpdateDaemonSet>):
   const [maxUnavailable, maxSurge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
   [maxUnavailable, maxSurge].forEach(checkIntOrPercent);
   [maxUnavailable, maxSurge].forEach(checkAtMost100Percent);
-  if (amountOf(maxUnavailable) !== 0 && amountOf(maxSurge) !== 0)
+  if (numericPartOf(maxUnavailable) !== 0 && numericPartOf(maxSurge) !== 0)
     maxSurge.invalid('may not be set when maxUnavailable is non-zero');
-  if (amountOf(maxUnavailable) === 0 && amountOf(maxSurge) === 0)
+  if (numericPartOf(maxUnavailable) === 0 && numericPartOf(maxSurge) === 0)
     maxUnavailable.required('cannot be 0 when maxSurge is 0');
 }
 
@@ -116,7 +116,7 @@ function checkStatefulRollout(strategy: FieldCursor<StatefulSetUpdateStrategy>):
   const maxUnavailable = rollingUpdate?.ifSet('maxUnavailable');
   if (maxUnavailable === undefined) return;
   checkIntOrPercent(maxUnavailable);
-  if (amountOf(maxUnavailable) === 0) maxUnavailable.invalid('cannot be 0');
+  if (numericPartOf(maxUnavailable) === 0) maxUnavailable.invalid('cannot be 0');
   checkAtMost100Percent(maxUnavailable);
 }
 
@@ -157,7 +157,7 @@ export const revisionValidator: Validator<ControllerRevision> = {
   },
 };
 
-export const budgetValidator: Validator<PodDisruptionBudget> = {
+export const pdbValidator: Validator<PodDisruptionBudget> = {
   nameFormat: pathSegment,
   check(budget) {
     const spec = budget.at('spec');

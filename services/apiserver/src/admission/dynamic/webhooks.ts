@@ -48,7 +48,7 @@ interface MatchedWebhook {
   readonly matchedKind: KindInfo;
   readonly configuration: string;
   /** The suffix of the webhook's audit annotation keys, with the round and the webhook's index. */
-  readonly auditKey: string;
+  readonly auditKeySuffix: string;
 }
 
 /** Matches and calls either the mutating or the validating admission webhooks, depending on `kind`. */
@@ -96,7 +96,7 @@ class Webhooks {
         hook,
         matchedKind,
         configuration,
-        auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}`,
+        auditKeySuffix: `webhook.admission.k8s.io/round_${round}_index_${index}`,
       };
     }
   }
@@ -134,7 +134,7 @@ class Webhooks {
    */
   async invoke(
     attributes: ReviewedAttributes,
-    { hook, matchedKind, auditKey }: MatchedWebhook,
+    { hook, matchedKind, auditKeySuffix }: MatchedWebhook,
   ): Promise<ReviewResponse | undefined> {
     const { scope } = attributes;
     if (scope.dryRun && hook.sideEffects !== 'None' && hook.sideEffects !== 'NoneOnDryRun')
@@ -146,7 +146,7 @@ class Webhooks {
     );
     if (response === undefined) {
       const type = this.#configurationKind === mutatingWebhookKind ? 'mutation' : 'validating';
-      scope.annotate?.(`failed-open.${type}.${auditKey}`, hook.name);
+      scope.annotate?.(`failed-open.${type}.${auditKeySuffix}`, hook.name);
       return undefined;
     }
     for (const [key, value] of Object.entries(response.auditAnnotations ?? {}))
@@ -282,14 +282,14 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
 
 function annotateMutation(
   { scope }: ReviewedAttributes,
-  { hook, configuration, auditKey }: MatchedWebhook,
+  { hook, configuration, auditKeySuffix }: MatchedWebhook,
   { mutated, patch }: { readonly mutated: boolean; readonly patch: unknown },
 ): void {
   const webhookIdentity = { configuration, webhook: hook.name };
-  scope.annotate?.(`mutation.${auditKey}`, jsonText({ ...webhookIdentity, mutated }));
+  scope.annotate?.(`mutation.${auditKeySuffix}`, jsonText({ ...webhookIdentity, mutated }));
   if (patch !== undefined)
     scope.annotate?.(
-      `patch.${auditKey}`,
+      `patch.${auditKeySuffix}`,
       jsonText({ ...webhookIdentity, patch, patchType: 'JSONPatch' }),
       'Request',
     );

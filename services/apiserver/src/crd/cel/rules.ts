@@ -62,7 +62,7 @@ interface RuleNode {
   readonly rules: readonly CompiledRule[];
   readonly properties: ReadonlyMap<string, RuleNode>;
   readonly items: RuleNode | undefined;
-  readonly additional: RuleNode | undefined;
+  readonly additionalProperties: RuleNode | undefined;
 }
 
 export interface CompiledRules {
@@ -191,7 +191,7 @@ class Compiler {
     const validations = schema['x-kubernetes-validations'] ?? [];
     this.ruleCount += validations.length;
     const { type, rules } = this.#compileRules(schema, validations, location);
-    return { schema, type, rules, properties, items: itemsNode, additional: additionalNode };
+    return { schema, type, rules, properties, items: itemsNode, additionalProperties: additionalNode };
   }
 
   #compileRules(
@@ -363,7 +363,7 @@ class RuleEvaluator {
     if (!isObject(value)) return;
     for (const [name, item] of Object.entries(value)) {
       const isMapEntry = propertyOf(node.schema, name) === undefined;
-      const child = isMapEntry ? node.additional : node.properties.get(name);
+      const child = isMapEntry ? node.additionalProperties : node.properties.get(name);
       if (child === undefined) continue;
       const childPath = isMapEntry ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
       this.validateNode(child, {

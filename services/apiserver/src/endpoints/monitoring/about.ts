@@ -5,12 +5,12 @@ import type { ApiCall, ApiReply } from '../../request/contract.js';
 import { jsonForm, reply, textReply } from '../negotiate.js';
 
 /** The handlers of /version, /statusz and /flagz, by path. */
-export type AboutPages = ReadonlyMap<string, (call: ApiCall) => ApiReply>;
+export type InfoEndpoints = ReadonlyMap<string, (call: ApiCall) => ApiReply>;
 
 /** The diagnostic endpoints that /statusz lists. */
 const paths = ['/flagz', '/healthz', '/livez', '/metrics', '/readyz', '/version'];
 
-export function createAboutPages(world: World, flags: object = {}): AboutPages {
+export function createInfoEndpoints(world: World, flags: object = {}): InfoEndpoints {
   const startedAtMs = world.clock.nowMs();
   const pages = new Map([
     ['/version', (call: ApiCall): ApiReply => reply(call, 200, versionInfo(world), jsonForm)],

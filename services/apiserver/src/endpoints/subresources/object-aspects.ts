@@ -2,10 +2,10 @@
 // object with the one in the request.
 
 import { isObject } from '@kubelab/api';
-import type { Aspect } from '../../objects/aspects.js';
+import type { MergeRule } from '../../objects/aspects.js';
 
 /** A Namespace's /finalize changes everything but the status. */
-export const finalizeAspect: Aspect = {
+export const finalizeAspect: MergeRule = {
   subresource: 'finalize',
   merge: (_kind, { status }, sent) => {
     const { status: _status, ...rest } = sent;
@@ -14,7 +14,7 @@ export const finalizeAspect: Aspect = {
 };
 
 /** A CertificateSigningRequest's /approval changes the metadata and the conditions. */
-export const approvalAspect: Aspect = {
+export const approvalMergeRule: MergeRule = {
   subresource: 'approval',
   merge: (_kind, old, { metadata, status }) => {
     const { conditions = [] } = isObject(status) ? status : {};

@@ -12,13 +12,13 @@ import {
   podKind,
   statusErrors,
 } from '@kubelab/api';
-import type { Aspect } from '../../objects/aspects.js';
+import type { MergeRule } from '../../objects/aspects.js';
 
 /**
  * `kubectl debug` adds ephemeral containers to a running pod (KEP-277). They can be
  * added, but not changed or removed.
  */
-export const ephemeralAspect: Aspect = {
+export const ephemeralAspect: MergeRule = {
   subresource: 'ephemeralcontainers',
   merge: (_kind, old, sent) => {
     const [oldSpec, requestedSpec] = [(old as Pod).spec, (sent as Pod).spec];
@@ -37,7 +37,7 @@ export const ephemeralAspect: Aspect = {
  * In-place resize (KEP-1287): changes cpu and memory of existing containers. All other
  * changes in the request are ignored.
  */
-export const resizeAspect: Aspect = {
+export const resizeAspect: MergeRule = {
   subresource: 'resize',
   merge: (_kind, old, sent) => {
     const oldSpec = (old as Pod).spec;

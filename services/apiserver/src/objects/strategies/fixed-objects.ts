@@ -1,13 +1,13 @@
 import { deepEqual, fieldErrors, type KindInfo, statusErrors } from '@kubelab/api';
 import { priorityClassKind } from '../../admission/kinds.js';
-import { admissionObjects, flowControlObjects } from '../bootstrap-objects.js';
+import { systemPriorityClasses, flowControlObjects } from '../bootstrap-objects.js';
 import type { Strategy } from '../strategy.js';
 
 /* Strategies that protect objects without which a cluster does not work. */
 
 export const priorityClassStrategy: Strategy = {
   checkDelete: (name) => {
-    if (admissionObjects.some(([, { metadata }]) => metadata.name === name))
+    if (systemPriorityClasses.some(([, { metadata }]) => metadata.name === name))
       throw statusErrors.forbidden(
         priorityClassKind,
         name,

@@ -4,9 +4,9 @@ import type { World } from '@kubelab/world';
 import { ipAddressKind } from '../../admission/kinds.js';
 import { serverScope } from '../../request/scope.js';
 import { objectKey, objectKeyText } from '../../storage/keys.js';
-import { type Companions, withStatusErrors } from '../../storage/storage.js';
+import { type TxnAdditions, withStatusErrors } from '../../storage/storage.js';
 import { encodeStored } from '../../storage/stored-object.js';
-import { type CheckDependencies, CheckOnChange } from '../check-on-change.js';
+import { type CacheControllerDependencies, CacheController } from '../check-on-change.js';
 import { assignIdentity } from '../identity.js';
 import { trackCreate } from '../track-create.js';
 
@@ -16,7 +16,7 @@ export function canonicalAddress(address: string): string {
   return parsed === undefined ? address : formatIp(parsed);
 }
 
-export function clusterAddresses(service: Service | undefined): string[] {
+export function clusterIpsOf(service: Service | undefined): string[] {
   const { clusterIP = '', clusterIPs = [clusterIP] } = service?.spec ?? {};
   return clusterIP === '' || clusterIP === 'None' ? [] : clusterIPs.map(canonicalAddress);
 }
@@ -30,12 +30,12 @@ const absentCondition = (address: string): Compare => ({
 });
 
 /** Creates and deletes the IPAddress objects of a Service in the transaction that writes it (KEP-1880). */
-export function addressCompanions(
+export function ipAddressTxnAdditions(
   world: World,
   oldService: Service | undefined,
   newService: Service | undefined,
-): Companions {
-  const [oldAddresses, newAddresses] = [clusterAddresses(oldService), clusterAddresses(newService)];
+): TxnAdditions {
+  const [oldAddresses, newAddresses] = [clusterIpsOf(oldService), clusterIpsOf(newService)];
   const addedAddresses = newAddresses.filter((address) => !oldAddresses.includes(address));
   const puts =
     newService === undefined
@@ -71,12 +71,12 @@ function buildPutOperation(
  * Creates missing IPAddress objects. A client may have deleted one, or an earlier kubelab release may have
  * created the Service without one.
  */
-export function ipAddressRepairController(dependencies: CheckDependencies): CheckOnChange {
+export function ipAddressRepairController(dependencies: CacheControllerDependencies): CacheController {
   const { world, storage } = dependencies;
   const run = async () => {
     for (const { object, key, revision } of [...storage.cache(serviceKind).all()]) {
       const service: Service = object;
-      for (const address of clusterAddresses(service)) {
+      for (const address of clusterIpsOf(service)) {
         if (storage.cache(ipAddressKind).get(objectKeyText(ipAddressKind, '', address)) !== undefined)
           continue;
         const serviceUnchanged: Compare = {
@@ -92,5 +92,5 @@ export function ipAddressRepairController(dependencies: CheckDependencies): Chec
       }
     }
   };
-  return new CheckOnChange(dependencies, { name: 'ipaddresses', kinds: [serviceKind, ipAddressKind], run });
+  return new CacheController(dependencies, { name: 'ipaddresses', kinds: [serviceKind, ipAddressKind], run });
 }

@@ -44,11 +44,11 @@ export function completeFamilies(
 
 const otherFamily = (family: string): IpFamily => (family === 'IPv4' ? 'IPv6' : 'IPv4');
 
-function familiesAreUnchanged(spec: ServiceSpec, before: ServiceSpec | undefined): boolean {
-  if (before === undefined || before.type === 'ExternalName') return false;
+function familiesAreUnchanged(spec: ServiceSpec, oldSpec: ServiceSpec | undefined): boolean {
+  if (oldSpec === undefined || oldSpec.type === 'ExternalName') return false;
   const gainsSelector =
-    spec.clusterIP === 'None' && before.selector === undefined && spec.selector !== undefined;
-  return !gainsSelector && hasSameFamilies(spec, before);
+    spec.clusterIP === 'None' && oldSpec.selector === undefined && spec.selector !== undefined;
+  return !gainsSelector && hasSameFamilies(spec, oldSpec);
 }
 
 const isSameList = (list: readonly string[], other: readonly string[]) => list.join() === other.join();
@@ -56,9 +56,9 @@ const isReduced = (current: readonly string[], before: readonly string[]) =>
   current.length > 0 && current.length < before.length;
 
 /** Setting the policy to SingleStack is enough to release the second address and family. */
-function releaseSecondFamily(spec: ServiceSpec, before: ServiceSpec): FieldError[] {
+function releaseSecondFamily(spec: ServiceSpec, oldSpec: ServiceSpec): FieldError[] {
   const { clusterIPs = [], ipFamilies = [], ipFamilyPolicy: policy } = spec;
-  const { clusterIPs: oldAddresses = [], ipFamilies: oldFamilies = [] } = before;
+  const { clusterIPs: oldAddresses = [], ipFamilies: oldFamilies = [] } = oldSpec;
   if (policy === 'SingleStack') {
     if (isSameList(clusterIPs, oldAddresses)) spec.clusterIPs = clusterIPs.slice(0, 1);
     if (isSameList(ipFamilies, oldFamilies)) spec.ipFamilies = ipFamilies.slice(0, 1);

@@ -18,8 +18,8 @@ import type { World } from '@kubelab/world';
 import { mergeCompanions } from '../../admission/admission.js';
 import { ipAddressKind, serviceCidrKind } from '../../admission/kinds.js';
 import { bytesOf, collectionPrefix, internalPrefix, textOf } from '../../storage/keys.js';
-import { type Companions, type Storage, withStatusErrors } from '../../storage/storage.js';
-import { addressCompanions, canonicalAddress, clusterAddresses } from './ip-addresses.js';
+import { type TxnAdditions, type Storage, withStatusErrors } from '../../storage/storage.js';
+import { ipAddressTxnAdditions, canonicalAddress, clusterIpsOf } from './ip-addresses.js';
 import { completeFamilies } from './ip-families.js';
 import { type NodePortPolicy, nodePortRangeDefault } from './node-ports.js';
 import { parseServiceRanges, ServiceRange } from './service-range.js';
@@ -104,11 +104,11 @@ export class ServiceAllocator {
    * Allocates the new Service's addresses and ports, and returns the etcd conditions and writes that claim
    * them and release the old ones.
    */
-  async companions(
+  async txnAdditions(
     oldService: KubeObject | undefined,
     newService: KubeObject | undefined,
     scope?: { readonly dryRun: boolean },
-  ): Promise<Companions> {
+  ): Promise<TxnAdditions> {
     const oldKeys = allocationKeys(oldService as Service | undefined);
     // As in Kubernetes, a dry run accepts a taken address, and a NodePort outside of the range.
     const uncheckedKeys = scope?.dryRun
@@ -126,7 +126,7 @@ export class ServiceAllocator {
     const deletes = releasedKeys.map((key): Operation => ({ type: 'deleteRange', key }));
     return mergeCompanions(
       { compare, operations: [...puts, ...deletes] },
-      addressCompanions(this.#world, oldService, newService),
+      ipAddressTxnAdditions(this.#world, oldService, newService),
     );
   }
 
@@ -372,7 +372,7 @@ const addressKey = (address: string) => `${ipPrefix}${canonicalAddress(address)}
 /** The keys of the addresses and ports that are allocated to a Service. */
 function allocationKeys(service: Service | undefined): Set<string> {
   const { ports, healthCheckNodePort = 0 } = service?.spec ?? {};
-  const addresses = clusterAddresses(service);
+  const addresses = clusterIpsOf(service);
   const nodePorts = (ports ?? []).flatMap((port) =>
     port.nodePort === undefined || port.nodePort === 0 ? [] : [`${portPrefix}${port.nodePort}`],
   );

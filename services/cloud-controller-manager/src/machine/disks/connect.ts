@@ -38,5 +38,5 @@ export async function connectDisks(
     channel.close();
     return server.close();
   });
-  return createGrpcClient(controllerCalls, channel.createExchange(callTimeoutMs));
+  return createGrpcClient(controllerCalls, channel.createTransport(callTimeoutMs));
 }

@@ -224,7 +224,7 @@ export const certificateSigner: Controller = {
 };
 
 /** Deletes old requests (csrcleaner). */
-export const certificateCleaner = createCleaner('csrcleaner', certificateRequestKind, csrExpiryMsOf);
+export const certificateCleaner = createCleaner('csrcleaner', certificateRequestKind, csrExpiresAtMs);
 
 /**
  * Deletes PodCertificateRequests after 15 minutes. A kubelet creates a new request if its request is deleted
@@ -269,7 +269,7 @@ function createCleaner<T extends KubeObject>(
  * Returns when a request is deleted: an hour after its decision, or a day after its creation if it is still
  * pending.
  */
-export function csrExpiryMsOf({ metadata, status }: Csr): number {
+export function csrExpiresAtMs({ metadata, status }: Csr): number {
   const createdAtMs = Date.parse(metadata.creationTimestamp ?? '');
   const decisions = (status?.conditions ?? []).filter(({ type }) => /^(Approved|Denied|Failed)$/.test(type));
   const expiryTimesMs = decisions.map(({ type, lastUpdateTime }) => {

@@ -43,9 +43,9 @@ export async function evictFromDevices(
     ? context.informer<DeviceTaintRule>(taintRuleKind).list()
     : [];
   const driverTaints = collectDriverTaints(context.informer<ResourceSlice>(resourceSliceKind).list());
-  const allocatedDevices = listDeviceUses(context);
+  const deviceUses = listDeviceUses(context);
   const evictionTimesMs = new Map<Pod, number>();
-  for (const { pod, device } of allocatedDevices) {
+  for (const { pod, device } of deviceUses) {
     const ruleTaints = rules.filter((rule) => taintsDevice(rule, device)).map(({ spec }) => spec.taint);
     for (const taint of [
       ...ruleTaints,
@@ -64,7 +64,7 @@ export async function evictFromDevices(
         message: 'Marking for deletion',
       });
   }
-  for (const rule of rules) await reportProgress(context, rule, allocatedDevices, callContext);
+  for (const rule of rules) await reportProgress(context, rule, deviceUses, callContext);
   return requeueAfterMs === never ? undefined : { requeueAfterMs };
 }
 
@@ -107,11 +107,11 @@ function toleratedUntilMs({ tolerations = [] }: DeviceRequestAllocationResult, t
 async function reportProgress(
   { client, world }: ControllerContext,
   rule: DeviceTaintRule,
-  allocatedDevices: readonly DeviceUse[],
+  deviceUses: readonly DeviceUse[],
   callContext: CallContext,
 ): Promise<void> {
   const taint = { ...rule.spec.taint, effect: 'NoExecute' };
-  const affectedUses = allocatedDevices.filter(
+  const affectedUses = deviceUses.filter(
     ({ device }) => taintsDevice(rule, device) && toleratedUntilMs(device, taint) < never,
   );
   const affectedPodCount = new Set(affectedUses.map(({ pod }) => pod)).size;

@@ -221,12 +221,12 @@ export function mostRecentScheduleTime(
   cronJob: CronJob,
   schedule: Schedule,
   nowMs: number,
-): { readonly atMs: number | undefined; readonly missedCount: number } {
+): { readonly scheduledAtMs: number | undefined; readonly missedCount: number } {
   const { startingDeadlineSeconds } = cronJob.spec ?? {};
   const lastScheduledAt =
     cronJob.status?.lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? timestamp(nowMs);
   const earliestStartMs = nowMs - (startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
-  let atMs: number | undefined;
+  let scheduledAtMs: number | undefined;
   let missedCount = 0;
   let cursorMs = Math.max(Date.parse(lastScheduledAt), earliestStartMs);
   for (
@@ -234,15 +234,15 @@ export function mostRecentScheduleTime(
     nextRunMs !== undefined && nextRunMs <= nowMs;
     nextRunMs = schedule.next(cursorMs)
   ) {
-    atMs = nextRunMs;
+    scheduledAtMs = nextRunMs;
     missedCount += 1;
     cursorMs = nextRunMs;
     if (missedCount <= missedRunsMax) continue;
     // There are too many missed runs to visit each, so search backwards from the current time.
     const latestRunMs = findLatestRun(schedule, cursorMs, nowMs);
-    return { atMs: latestRunMs, missedCount };
+    return { scheduledAtMs: latestRunMs, missedCount };
   }
-  return { atMs, missedCount };
+  return { scheduledAtMs, missedCount };
 }
 
 /** Finds the last scheduled time up to now, by searching a window that ends now and doubles in length. */
@@ -276,8 +276,8 @@ async function startDueJob(
   const { suspend, startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec ?? {};
   if (suspend === true) return undefined;
   const nowMs = context.world.clock.nowMs();
-  const { atMs, missedCount } = mostRecentScheduleTime(cronJob, schedule, nowMs);
-  if (atMs === undefined && schedule.next(nowMs) === undefined) {
+  const { scheduledAtMs, missedCount } = mostRecentScheduleTime(cronJob, schedule, nowMs);
+  if (scheduledAtMs === undefined && schedule.next(nowMs) === undefined) {
     // Kubernetes has this message for a date that does not exist, because its cron library returns the same
     // time for every run.
     const reason = 'time difference between two schedules is less than 1 second';
@@ -289,19 +289,19 @@ async function startDueJob(
     const hint = 'Set or decrease .spec.startingDeadlineSeconds or check clock skew';
     recordEvent(context, cronJob, 'Warning', 'TooManyMissedTimes', `too many missed start times. ${hint}`);
   }
-  if (atMs === undefined) return undefined;
-  if (startingDeadlineSeconds !== undefined && atMs + startingDeadlineSeconds * 1000 < nowMs) {
+  if (scheduledAtMs === undefined) return undefined;
+  if (startingDeadlineSeconds !== undefined && scheduledAtMs + startingDeadlineSeconds * 1000 < nowMs) {
     recordEvent(
       context,
       cronJob,
       'Warning',
       'MissSchedule',
-      `Missed scheduled time to start a job: ${timestamp(atMs)}`,
+      `Missed scheduled time to start a job: ${timestamp(scheduledAtMs)}`,
     );
     return undefined;
   }
-  if (jobs.some((job) => job.metadata.name === jobNameFor(cronJob, atMs)))
-    return withLastScheduleTime(input, atMs);
+  if (jobs.some((job) => job.metadata.name === jobNameFor(cronJob, scheduledAtMs)))
+    return withLastScheduleTime(input, scheduledAtMs);
   const activeJobs = jobs.filter(({ metadata }) => status.active?.some(({ uid }) => uid === metadata.uid));
   if (concurrencyPolicy === 'Forbid' && activeJobs.length > 0) {
     const message = 'Not starting job because prior execution is running and concurrency policy is Forbid';
@@ -311,30 +311,30 @@ async function startDueJob(
   if (concurrencyPolicy === 'Replace') {
     for (const job of activeJobs) await removeJob(context, cronJob, job, callContext);
   }
-  const createdJob = await createJob(context, cronJob, atMs, callContext);
+  const createdJob = await createJob(context, cronJob, scheduledAtMs, callContext);
   if (createdJob === undefined) return undefined;
   const retainedReferences = concurrencyPolicy === 'Replace' ? [] : (status.active ?? []);
-  return { ...withLastScheduleTime(input, atMs), active: [...retainedReferences, referenceTo(createdJob)] };
+  return { ...withLastScheduleTime(input, scheduledAtMs), active: [...retainedReferences, referenceTo(createdJob)] };
 }
 
-function withLastScheduleTime({ status }: ScheduleInput, atMs: number): CronJobStatus {
-  return { ...status, lastScheduleTime: timestamp(atMs) };
+function withLastScheduleTime({ status }: ScheduleInput, scheduledAtMs: number): CronJobStatus {
+  return { ...status, lastScheduleTime: timestamp(scheduledAtMs) };
 }
 
 /** The name contains the minute of the run, so it is the same whichever controller creates it. */
-function jobNameFor(cronJob: CronJob, atMs: number): string {
-  return `${cronJob.metadata.name}-${Math.floor(atMs / 60_000)}`;
+function jobNameFor(cronJob: CronJob, scheduledAtMs: number): string {
+  return `${cronJob.metadata.name}-${Math.floor(scheduledAtMs / 60_000)}`;
 }
 
 async function createJob(
   context: ControllerContext,
   cronJob: CronJob,
-  atMs: number,
+  scheduledAtMs: number,
   callContext: CallContext,
 ): Promise<Job | undefined> {
   const { namespace } = cronJob.metadata;
   const { jobTemplate, timeZone } = cronJob.spec ?? {};
-  const name = jobNameFor(cronJob, atMs);
+  const name = jobNameFor(cronJob, scheduledAtMs);
   const job: Job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -344,7 +344,7 @@ async function createJob(
       ...(jobTemplate?.metadata?.labels === undefined ? {} : { labels: jobTemplate.metadata.labels }),
       annotations: {
         ...jobTemplate?.metadata?.annotations,
-        [scheduledAnnotation]: formatInZone(atMs, timeZone),
+        [scheduledAnnotation]: formatInZone(scheduledAtMs, timeZone),
       },
       ownerReferences: [controllerReference(cronJobKind, cronJob)],
     },
@@ -367,16 +367,16 @@ async function createJob(
 }
 
 /** Formats the time in RFC 3339 with the time zone's offset, like the annotation in Kubernetes. */
-function formatInZone(atMs: number, timeZone: string | undefined): string {
-  if (timeZone === undefined || timeZone === 'UTC' || timeZone === 'Etc/UTC') return timestamp(atMs);
+function formatInZone(scheduledAtMs: number, timeZone: string | undefined): string {
+  if (timeZone === undefined || timeZone === 'UTC' || timeZone === 'Etc/UTC') return timestamp(scheduledAtMs);
   const parts = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }).formatToParts(
-    atMs,
+    scheduledAtMs,
   );
   const offset = (parts.find((part) => part.type === 'timeZoneName')?.value ?? 'GMT').slice(3);
-  if (offset === '') return timestamp(atMs);
+  if (offset === '') return timestamp(scheduledAtMs);
   const [hours = '0', minutes = '0'] = offset.slice(1).split(':');
   const shiftMs = (Number(hours) * 60 + Number(minutes)) * 60_000 * (offset.startsWith('-') ? -1 : 1);
-  return `${timestamp(atMs + shiftMs).slice(0, -1)}${offset}`;
+  return `${timestamp(scheduledAtMs + shiftMs).slice(0, -1)}${offset}`;
 }
 
 async function removeJob(

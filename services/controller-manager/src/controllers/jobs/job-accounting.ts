@@ -110,7 +110,7 @@ function countIndexes(
   if (limit === undefined) return { status, failedByIndex };
   const failedIndexes = parseIndexes(job.status?.failedIndexes, completions);
   const failedPods = finishedPods.filter((pod) => !isSucceeded(pod));
-  for (const pod of failedPods.sort((a, b) => readFailureCounts(a).all - readFailureCounts(b).all)) {
+  for (const pod of failedPods.sort((a, b) => readFailureCounts(a).total - readFailureCounts(b).total)) {
     const { action } = matchFailurePolicy(job, pod);
     const index = completionIndexOf(pod) ?? 0;
     if (action === 'FailIndex' || (action !== 'Ignore' && readFailureCounts(pod).counted >= limit))

@@ -55,18 +55,18 @@ export class Backoff {
  * Reads from a pod's annotations how often its index has failed before. The annotations exist only with
  * backoffLimitPerIndex.
  */
-export function readFailureCounts({ metadata }: Pod): { counted: number; ignored: number; all: number } {
+export function readFailureCounts({ metadata }: Pod): { counted: number; ignored: number; total: number } {
   const [counted = 0, ignored = 0] = [indexFailureKey, indexIgnoredKey].map((key) =>
     Math.max(0, Number(metadata.annotations?.[key]) || 0),
   );
-  return { counted, ignored, all: counted + ignored };
+  return { counted, ignored, total: counted + ignored };
 }
 
 /** Returns the earliest time at which a failed pod may be replaced, in a Job with backoffLimitPerIndex. */
 export function indexBackoffEndMs(failedPod: Pod | undefined): number {
   return failedPod === undefined
     ? 0
-    : finishTimeMsOf(failedPod) + delayMsAfter(readFailureCounts(failedPod).all + 1);
+    : finishTimeMsOf(failedPod) + delayMsAfter(readFailureCounts(failedPod).total + 1);
 }
 
 /**

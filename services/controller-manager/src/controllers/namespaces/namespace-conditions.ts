@@ -17,11 +17,11 @@ export interface NamespaceContent {
  * Returns what to report while a terminating namespace still has pods. As in Kubernetes 1.34, the pods are
  * not counted, and a failure is reported only after their grace period.
  */
-export function contentWhilePodsRemain(namespace: string, areOverdue: boolean): NamespaceContent {
+export function contentWhilePodsRemain(namespace: string, arePodsPastGracePeriod: boolean): NamespaceContent {
   const failure = new Error(
     `unexpected items still remain in namespace: ${namespace} for gvr: /v1, Resource=pods`,
   );
-  return { countsByKind: new Map(), countsByFinalizer: new Map(), failures: areOverdue ? [failure] : [] };
+  return { countsByKind: new Map(), countsByFinalizer: new Map(), failures: arePodsPastGracePeriod ? [failure] : [] };
 }
 
 /** The reason and message of each condition when there is no problem, as in Kubernetes. */

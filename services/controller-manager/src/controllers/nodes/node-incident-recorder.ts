@@ -53,7 +53,7 @@ export class NodeIncidentRecorder {
       tracer.newSampledContext(),
       reason === 'ended',
     ];
-    const span = tracer.adopt('node lost', 'internal', trace, undefined);
+    const span = tracer.startWithContext('node lost', 'internal', trace, undefined);
     span?.set('k8s.object', node);
     span?.end();
     this.#lossesByNode.set(node, { trace });

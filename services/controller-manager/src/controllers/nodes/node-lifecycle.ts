@@ -30,11 +30,11 @@ export const nodeLifecycleController: Controller = {
   eventSource: 'node-controller',
   workers: 1,
   start: (context, queue) => {
-    const checkEveryMs = timingsOf(context.world).nodeCheckMs;
+    const checkIntervalMs = timingsOf(context.world).nodeCheckMs;
     const limits = resolveNodeTimeouts(context.options);
     const incidents = new NodeIncidentRecorder(context.tracer, limits);
     const onKubeletExit = (node: string) => incidents.recordKubeletExit(node);
-    const heartbeats = new NodeHeartbeats(context, { limits, checkIntervalMs: checkEveryMs, onKubeletExit });
+    const heartbeats = new NodeHeartbeats(context, { limits, checkIntervalMs: checkIntervalMs, onKubeletExit });
     context.stopping.addEventListener('abort', () => heartbeats.stop(), { once: true });
     const rateLimiter = new EvictionRateLimiter(context.world);
     const podsByNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
@@ -91,7 +91,7 @@ export const nodeLifecycleController: Controller = {
         rateLimiter,
         incidents.withLossTrace(name, callContext),
       );
-      return { requeueAfterMs: checkEveryMs };
+      return { requeueAfterMs: checkIntervalMs };
     };
   },
 };

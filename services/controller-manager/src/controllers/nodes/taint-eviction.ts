@@ -142,7 +142,7 @@ async function evict(
 }
 
 /** A suffix for the eviction's entry in the incident timeline, by the kind of the pod's controller. */
-const consequences: Readonly<Record<string, string>> = {
+const consequenceByOwnerKind: Readonly<Record<string, string>> = {
   none: '. It has no controller, so nothing replaces it',
   StatefulSet: '. Its StatefulSet only replaces it once the node has confirmed its end',
 };
@@ -162,7 +162,7 @@ function buildEvictionStep(pod: Pod, taints: readonly Taint[]): Step {
   return {
     kind: 'pod.evicted',
     subject: podSubject(pod),
-    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(consequences, ownerKind ?? 'none') ?? ''}`,
+    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(consequenceByOwnerKind, ownerKind ?? 'none') ?? ''}`,
     causes: isNodeUnreachable ? [{ kind: 'node.tainted', subject: `node/${node}` }] : [],
     wait: toleratedMs === 0 ? undefined : { setting, value: formatSeconds(toleratedMs), kubernetes: '300 s' },
     remedy:

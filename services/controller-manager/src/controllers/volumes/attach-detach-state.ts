@@ -55,10 +55,10 @@ export function attachmentNameOf(uniqueName: string, nodeName: string): string |
 }
 
 /** Whether an attachment that no pod has needed for `unneededForMs` may be removed. Pure. */
-export function mayDetach(attachment: string, node: Node | undefined, unneededForMs: number): boolean {
+export function mayDetach(volumeAttachmentName: string, node: Node | undefined, unneededForMs: number): boolean {
   if (node === undefined) return true;
   const volumesInUse = node.status?.volumesInUse ?? [];
-  if (!volumesInUse.some((name) => attachmentNameOf(name, node.metadata.name) === attachment)) return true;
+  if (!volumesInUse.some((name) => attachmentNameOf(name, node.metadata.name) === volumeAttachmentName)) return true;
   if (node.spec?.taints?.some(({ key }) => key === outOfServiceTaint)) return true;
   return !isTrue(node.status?.conditions, 'Ready') && unneededForMs >= unmountWaitMs;
 }

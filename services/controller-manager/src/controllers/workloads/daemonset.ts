@@ -72,7 +72,7 @@ class DaemonManager {
   readonly #queue: WorkQueue;
   readonly #expectations: Expectations;
   /** When the next terminated pod may be deleted and replaced, by DaemonSet and node. */
-  readonly #backoffs = new Map<string, { generation: number | undefined; count: number; untilMs: number }>();
+  readonly #backoffs = new Map<string, { generation: number | undefined; failureCount: number; untilMs: number }>();
 
   constructor(context: ControllerContext, queue: WorkQueue, expectations: Expectations) {
     this.#context = context;
@@ -102,7 +102,7 @@ class DaemonManager {
       },
       callContext,
     );
-    const { all, update, collisionCount } = await syncRevisions(context, set, daemonSetKind, callContext);
+    const { allRevisions, update, collisionCount } = await syncRevisions(context, set, daemonSetKind, callContext);
     const template = buildTemplatePod(set, hashOf(update));
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
@@ -119,11 +119,11 @@ class DaemonManager {
     if (!sameStatus(daemonSetKind, status, set.status))
       await context.client.for<DaemonSet>(daemonSetKind).updateStatus({ ...set, status }, callContext);
     const usedHashes = new Set(pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]));
-    const unusedRevisions = all.filter(
+    const unusedRevisions = allRevisions.filter(
       (revision) => revision !== update && !usedHashes.has(hashOf(revision)),
     );
     // The current template's revision does not count towards revisionHistoryLimit.
-    await truncateHistory(context, set, { unusedRevisions, counted: all.length - 1 }, callContext);
+    await truncateHistory(context, set, { unusedRevisions, revisionCount: allRevisions.length - 1 }, callContext);
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const availableInMs = pods.flatMap(
       (pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? [],
@@ -157,12 +157,12 @@ class DaemonManager {
     const { set } = state;
     const plan = this.#planPods(key, state, callContext);
     const toDelete = plan.podsToDelete.slice(0, burstMax);
-    const create = plan.nodesNeedingPod.slice(0, burstMax);
-    if (toDelete.length + create.length === 0) return undefined;
+    const nodesNeedingPod = plan.nodesNeedingPod.slice(0, burstMax);
+    if (toDelete.length + nodesNeedingPod.length === 0) return undefined;
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
-    this.#expectations.expect(key, create.length, uids, context.world.clock.monotonicMs());
+    this.#expectations.expect(key, nodesNeedingPod.length, uids, context.world.clock.monotonicMs());
     const failure = await slowStart(
-      create,
+      nodesNeedingPod,
       callContext,
       (node, podCall) => createPod(context, set, pinToNode(template, node), podCall),
       () => this.#expectations.creationObserved(key),
@@ -178,16 +178,16 @@ class DaemonManager {
     const backoffKey = `${key} ${pod.spec?.nodeName}`;
     const nowMs = this.#context.world.clock.monotonicMs();
     if (this.#backoffs.get(backoffKey)?.generation !== generation) this.#backoffs.delete(backoffKey);
-    const backoff = this.#backoffs.get(backoffKey) ?? { count: 0, untilMs: 0 };
+    const backoff = this.#backoffs.get(backoffKey) ?? { failureCount: 0, untilMs: 0 };
     if (backoff.untilMs > nowMs) {
       this.#queue.addAfter(key, backoff.untilMs - nowMs);
       return true;
     }
-    const delayMs = Math.min(failedBackoffMaxMs, failedBackoffMinMs * 2 ** Math.min(backoff.count, 20));
+    const delayMs = Math.min(failedBackoffMaxMs, failedBackoffMinMs * 2 ** Math.min(backoff.failureCount, 20));
     const isBackoffExpired = backoff.untilMs > 0 && nowMs - backoff.untilMs > 2 * failedBackoffMaxMs;
     this.#backoffs.set(backoffKey, {
       generation,
-      count: isBackoffExpired ? 0 : backoff.count + 1,
+      failureCount: isBackoffExpired ? 0 : backoff.failureCount + 1,
       untilMs: nowMs + delayMs,
     });
     return false;

@@ -63,14 +63,14 @@ export async function createReplicaSet(
 export async function syncCurrentSet(
   context: ControllerContext,
   deployment: Deployment,
-  { current, old }: { readonly current: ReplicaSet; readonly old: readonly ReplicaSet[] },
+  { currentSet, old }: { readonly currentSet: ReplicaSet; readonly old: readonly ReplicaSet[] },
   callContext: CallContext,
 ): Promise<ReplicaSet> {
-  const annotations = missingAnnotations(deployment, current, old);
+  const annotations = missingAnnotations(deployment, currentSet, old);
   const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
-  if (Object.keys(annotations).length === 0 && (current.spec?.minReadySeconds ?? 0) === minReadySeconds)
-    return current;
-  const { namespace, name, resourceVersion } = current.metadata;
+  if (Object.keys(annotations).length === 0 && (currentSet.spec?.minReadySeconds ?? 0) === minReadySeconds)
+    return currentSet;
+  const { namespace, name, resourceVersion } = currentSet.metadata;
   const patch = { metadata: { resourceVersion, annotations }, spec: { minReadySeconds } };
   return await context.client
     .for<ReplicaSet>(replicaSetKind)

@@ -92,15 +92,15 @@ export function withProgress(deployment: Deployment, state: ConditionState, nowM
  */
 export function withInitialProgress(
   deployment: Deployment,
-  current: ReplicaSet | undefined,
+  currentSet: ReplicaSet | undefined,
   nowMs: number,
 ): Deployment {
   const existingCondition = findCondition(deployment.status, progressingType);
   if (existingCondition?.reason === timedOutReason) return deployment;
   if (deployment.spec?.paused === true) return withProgress(deployment, pausedState, nowMs);
   if (existingCondition?.reason === pausedState.reason) return withProgress(deployment, resumedState, nowMs);
-  if (existingCondition !== undefined || current === undefined) return deployment;
-  const message = `Found new replica set "${current.metadata.name}"`;
+  if (existingCondition !== undefined || currentSet === undefined) return deployment;
+  const message = `Found new replica set "${currentSet.metadata.name}"`;
   return withProgress(deployment, { status: 'True', reason: 'FoundNewReplicaSet', message }, nowMs);
 }
 
@@ -158,7 +158,7 @@ export function computeRolloutStatus(
 /** After a complete rollout, Progressing stays the same until the next rollout, even if pods come and go. */
 function updateProgressing(
   deployment: Deployment,
-  current: ReplicaSet | undefined,
+  currentSet: ReplicaSet | undefined,
   newStatus: DeploymentStatus,
   nowMs: number,
 ): DeploymentStatus {
@@ -168,7 +168,7 @@ function updateProgressing(
     findCondition(newStatus, progressingType)?.reason === completedReason
   )
     return newStatus;
-  const { kind, metadata } = current ?? deployment;
+  const { kind, metadata } = currentSet ?? deployment;
   const progressCondition = (status: string, reason: string, text: string) => ({
     type: progressingType,
     status,

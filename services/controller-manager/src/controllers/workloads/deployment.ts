@@ -63,7 +63,7 @@ async function reconcile(
 ): Promise<ReconcileResult | undefined> {
   const cachedDeployment = context.informer<Deployment>(deploymentKind).get(key);
   if (cachedDeployment?.spec === undefined) return undefined;
-  const sets = await claimSets(context, cachedDeployment, callContext);
+  const sets = await claimReplicaSets(context, cachedDeployment, callContext);
   const nowMs = context.world.clock.nowMs();
   const deployment = withInitialProgress(cachedDeployment, sets.currentSet, nowMs);
   const mayAdvanceRollout =
@@ -94,7 +94,7 @@ async function reconcile(
   return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
 }
 
-async function claimSets(
+async function claimReplicaSets(
   context: ControllerContext,
   deployment: Deployment,
   callContext: CallContext,
@@ -107,12 +107,12 @@ async function claimSets(
     candidates: context.informer<ReplicaSet>(replicaSetKind).inNamespace(deployment.metadata.namespace),
   };
   const sets = await claimObjects(context, claim, callContext);
-  const current = currentSetOf(deployment, sets);
-  const oldSets = sets.filter((set) => set !== current);
+  const currentSet = currentSetOf(deployment, sets);
+  const oldSets = sets.filter((set) => set !== currentSet);
   return {
     oldSets,
     currentSet:
-      current && (await syncCurrentSet(context, deployment, { current, old: oldSets }, callContext)),
+      currentSet && (await syncCurrentSet(context, deployment, { currentSet, old: oldSets }, callContext)),
   };
 }
 
@@ -126,10 +126,10 @@ async function syncReplicas(
   { currentSet, oldSets }: DeploymentReplicaSets,
   callContext: CallContext,
 ): Promise<boolean> {
-  const all = currentSet === undefined ? oldSets : [...oldSets, currentSet];
+  const allSets = currentSet === undefined ? oldSets : [...oldSets, currentSet];
   const isPaused = deployment.spec?.paused === true;
   const steps =
-    isPaused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
+    isPaused || isScaling(deployment, allSets) ? scaleProportionally(deployment, allSets, currentSet) : [];
   for (const step of steps) await scaleReplicaSet(context, deployment, step, callContext);
   if (isPaused) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
   return !isPaused && steps.length === 0;
@@ -138,13 +138,13 @@ async function syncReplicas(
 /** Performs the next steps of the rollout. Returns the Deployment with its new revision and status. */
 async function advanceRollout(
   context: ControllerContext,
-  before: Deployment,
+  initialDeployment: Deployment,
   sets: DeploymentReplicaSets,
   callContext: CallContext,
 ): Promise<Deployment> {
   const { oldSets } = sets;
   let { currentSet } = sets;
-  let deployment = before;
+  let deployment = initialDeployment;
   const nowMs = context.world.clock.nowMs();
   const waitsForOldPods =
     deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, oldSets);

@@ -101,16 +101,16 @@ async function reconcile(
     await writeStatus(context, set, pods, set.status ?? {}, callContext);
     return undefined;
   }
-  const { all, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, callContext);
-  const current = all.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
-  const revisionNames = { currentRevision: current.metadata.name, updateRevision: update.metadata.name };
+  const { allRevisions, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, callContext);
+  const currentRevision = allRevisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
+  const revisionNames = { currentRevision: currentRevision.metadata.name, updateRevision: update.metadata.name };
   const layout = assignSlots(set, pods);
   const nowMs = context.world.clock.nowMs();
   let failure: unknown;
   try {
     await repair(context, set, layout, nowMs, callContext);
     const steps = planStatefulSet(set, layout, { update: revisionNames.updateRevision }, nowMs);
-    await applySteps(dependencies, { key, set, pods, current, update }, steps, callContext);
+    await applySteps(dependencies, { key, set, pods, currentRevision, update }, steps, callContext);
   } catch (error) {
     expectations.forget(key);
     failure = error;
@@ -120,8 +120,8 @@ async function reconcile(
     ...Object.values(revisionNames),
     ...pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]),
   ]);
-  const unusedRevisions = all.filter(({ metadata }) => !usedRevisions.has(metadata.name));
-  await truncateHistory(context, set, { unusedRevisions, counted: unusedRevisions.length }, callContext);
+  const unusedRevisions = allRevisions.filter(({ metadata }) => !usedRevisions.has(metadata.name));
+  await truncateHistory(context, set, { unusedRevisions, revisionCount: unusedRevisions.length }, callContext);
   const minReadySeconds = set.spec.minReadySeconds ?? 0;
   const availableInMs = pods.flatMap((pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? []);
   // Reconciles again just after the next pod has been ready for minReadySeconds. The 50 ms are a safety
@@ -154,13 +154,13 @@ async function applySteps(
     readonly key: string;
     readonly set: StatefulSet;
     readonly pods: readonly Pod[];
-    readonly current: ControllerRevision;
+    readonly currentRevision: ControllerRevision;
     readonly update: ControllerRevision;
   },
   plannedSteps: readonly Step[],
   callContext: CallContext,
 ): Promise<void> {
-  const { key, set, pods, current, update } = state;
+  const { key, set, pods, currentRevision, update } = state;
   const informer = context.informer<Pod>(podKind);
   // Skip pods that have changed since they were read. If a pod is already deleted, no event would confirm its
   // deletion.
@@ -172,14 +172,14 @@ async function applySteps(
   const deleted = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
   expectations.expect(key, steps.length - deleted.length, deleted, context.world.clock.monotonicMs());
   // Count the pods here: status.currentReplicas may still include a pod that the update has deleted.
-  const currentReplicas = countPodsAtRevision(pods, current.metadata.name);
+  const currentReplicas = countPodsAtRevision(pods, currentRevision.metadata.name);
   for (const step of steps) {
     if (step.do === 'delete') {
       await deleteStatefulPod(context, set, step.pod, callContext);
       continue;
     }
     const { ordinal } = step;
-    const revision = needsCurrentRevision(set, ordinal, currentReplicas) ? current : update;
+    const revision = needsCurrentRevision(set, ordinal, currentReplicas) ? currentRevision : update;
     const template = templateOf(revision) ?? set.spec?.template;
     const pod = buildStatefulPod(set, ordinal, { name: revision.metadata.name, template });
     await createStatefulPod(context, set, { pod, ordinal }, callContext);

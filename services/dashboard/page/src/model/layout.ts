@@ -32,7 +32,7 @@ export interface Layout extends Size, Omit<MachineLayout, 'places'> {
   readonly isWide: boolean;
 }
 
-export interface Contents {
+export interface DiagramContents {
   readonly names: readonly string[];
   /** The diagram parts to draw, such as `pods` or `apiserver`. Undefined means all parts. */
   readonly show?: Scene['show'];
@@ -52,15 +52,15 @@ export const otherNodes = 'other nodes';
 /** The space between the two columns of a narrow layout. */
 export const columnGap = 82;
 
-const balancerName = 'load-balancer-0';
+const loadBalancerName = 'load-balancer-0';
 const cardSpacing = cardHeight + 5;
 const captionHeight = 20;
 /** The space next to a column, in the middle of which its links run. */
 export const linkChannelWidth = 44;
 const memberWidth = { min: 116, max: 140 };
-const apiWidth = 132;
+const apiserverWidth = 132;
 /** The width of apiservers that are arranged in two rows. */
-const apiWidthMin = 116;
+const apiserverWidthMin = 116;
 const cardsPerRowMax = 4;
 const busLaneHeight = 4;
 const busHeightMax = 52;
@@ -104,7 +104,7 @@ interface Parts extends MachineContents {
  * Returns the layout with the largest scale at which it fits into the frame. The layout may overflow
  * vertically, but never horizontally.
  */
-export function fitLayout(contents: Contents, frame: Size): { layout: Layout; scale: number } {
+export function fitLayout(contents: DiagramContents, frame: Size): { layout: Layout; scale: number } {
   const isCompact =
     frame.width < compactLimits.widthMax &&
     contents.show !== undefined &&
@@ -209,7 +209,7 @@ function groupParts({
   hasVisitors: hasExternalClients = false,
   hasOtherNodes,
   foreignNodes = [],
-}: Contents): Omit<Parts, 'isCompact'> {
+}: DiagramContents): Omit<Parts, 'isCompact'> {
   const visibleNames = [clientName, ...names].filter((name) => showsAny(show, partsOfComponent(name)));
   const cardsByMachine = new Map<string, string[]>();
   if (showsNodes(show)) {
@@ -228,11 +228,11 @@ function groupParts({
         );
   }
   if (cardsByMachine.size === 0 && rows?.length) cardsByMachine.set(noMachine, []);
-  const balancer = hasExternalClients && visibleNames.includes(balancerName) ? balancerName : undefined;
+  const balancer = hasExternalClients && visibleNames.includes(loadBalancerName) ? loadBalancerName : undefined;
   const lowerNames = new Set([balancer, ...[...cardsByMachine.values()].flat()]);
   // Without the apiservers, an idle load balancer would be alone in the upper part.
   const upperNames = visibleNames.filter(
-    (name) => !lowerNames.has(name) && (name !== balancerName || showsAny(show, ['apiserver'])),
+    (name) => !lowerNames.has(name) && (name !== loadBalancerName || showsAny(show, ['apiserver'])),
   );
   const zones = upperNames.map((name) =>
     name === clientName ? 'clients' : (parseInstanceName(name)?.description.appearance.zone ?? 'others'),
@@ -241,7 +241,7 @@ function groupParts({
     cardsByMachine,
     rows,
     hasExternalClients,
-    balancer,
+    loadBalancerName: balancer,
     hasLargePods: false,
     namesInZone: (zone) => upperNames.filter((_name, index) => zones[index] === zone),
     sideCardCount: zones.filter((zone) => zone !== 'store' && zone !== 'api').length,
@@ -251,7 +251,7 @@ function groupParts({
 
 /** Only clusters in containers have a load balancer, or a second cloud-controller-manager. */
 export function runsInContainers(names: readonly string[]): boolean {
-  return names.includes(balancerName) || names.includes('cloud-controller-manager-1');
+  return names.includes(loadBalancerName) || names.includes('cloud-controller-manager-1');
 }
 
 /** Returns the name of the box in which a component is drawn, or undefined if it is not in one. */
@@ -278,7 +278,7 @@ function centreWidthMin({ namesInZone }: Parts): number {
   return (
     Math.max(
       etcdWidth,
-      slotCount(apiserverCount) * ((apiserverCount > cardsPerRowMax ? apiWidthMin : apiWidth) + gap),
+      slotCount(apiserverCount) * ((apiserverCount > cardsPerRowMax ? apiserverWidthMin : apiserverWidth) + gap),
     ) - gap
   );
 }
@@ -320,9 +320,9 @@ function placeApiservers(
   position: { middle: number; y: number },
   availableSpace: number,
 ): PlacedCard[] {
-  const step = Math.min(apiWidth + 64, (availableSpace + gap) / Math.max(1, slotCount(names.length)));
-  if (names.length <= cardsPerRowMax) return placeRow(names, 'api', { ...position, width: apiWidth, step });
-  return staggerInTwoRows(placeRow(names, 'api', { ...position, width: apiWidthMin, step: step / 2 }), 8);
+  const step = Math.min(apiserverWidth + 64, (availableSpace + gap) / Math.max(1, slotCount(names.length)));
+  if (names.length <= cardsPerRowMax) return placeRow(names, 'api', { ...position, width: apiserverWidth, step });
+  return staggerInTwoRows(placeRow(names, 'api', { ...position, width: apiserverWidthMin, step: step / 2 }), 8);
 }
 
 function staggerInTwoRows(row: readonly PlacedCard[], distance: number): PlacedCard[] {

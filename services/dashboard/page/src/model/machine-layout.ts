@@ -31,9 +31,9 @@ export type PodVariant = 'containers' | 'full' | 'line' | 'wide' | 'named' | 'sm
 export interface RowSize {
   readonly heads: number;
   /** The number of pods in each machine. */
-  readonly counts: Readonly<Record<string, number>>;
+  readonly podsPerMachine: Readonly<Record<string, number>>;
   /** The most containers in one pod, if they are drawn, or else 0. */
-  readonly containers: number;
+  readonly containersMax: number;
 }
 
 export interface Band extends Box {
@@ -52,7 +52,7 @@ export interface MachineContents {
   /** Whether the card for external clients is drawn. */
   readonly hasExternalClients: boolean;
   /** The load balancer, which stands between the external clients and the machines. */
-  readonly balancer: string | undefined;
+  readonly loadBalancerName: string | undefined;
   readonly hasLargePods: boolean;
   /** True for a diagram with few parts on a narrow screen, which shrinks instead of scrolling. */
   readonly isCompact: boolean;
@@ -110,7 +110,7 @@ const gutterWidthOf = ({ rows }: MachineContents) => (rows?.some(({ heads }) => 
 function machineWidthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: MachineContents): number {
   const needsRoom =
     hasLargePods ||
-    rows.some(({ containers }) => containers > 0) ||
+    rows.some(({ containersMax }) => containersMax > 0) ||
     [...cardsByMachine.values()].some(({ length }) => length > 1);
   return isCompact && !needsRoom ? railWidth + podSizes.wide.width + gap : machineWidthMin;
 }
@@ -123,7 +123,7 @@ export function machinesWidth(contents: MachineContents, machinesMax: number): n
 
 /** Lays out the machines in the space below `top`. */
 export function layOutMachines(contents: MachineContents, top: number, availableSize: Size): MachineLayout {
-  const { cardsByMachine, rows, hasExternalClients, balancer } = contents;
+  const { cardsByMachine, rows, hasExternalClients, loadBalancerName } = contents;
   const { left, width, perTier } = layOutColumns(contents, availableSize.width);
   const allMachines = [...cardsByMachine].map(([name, cards]) => ({ name, cards: placeCards(cards, width) }));
   const tierCount = Math.ceil(allMachines.length / perTier);
@@ -134,10 +134,10 @@ export function layOutMachines(contents: MachineContents, top: number, available
       : (availableSize.height - margin - top) / tierCount - channelHeight;
   const entranceBox = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
   const visitors = hasExternalClients
-    ? { ...entranceBox, y: entranceBox.y + (balancer ? cardHeight + gap : 0) }
+    ? { ...entranceBox, y: entranceBox.y + (loadBalancerName ? cardHeight + gap : 0) }
     : undefined;
-  const places: PlacedCard[] = balancer
-    ? [{ name: balancer, zone: 'machine', railX: left + headerWidth / 2, ...entranceBox }]
+  const places: PlacedCard[] = loadBalancerName
+    ? [{ name: loadBalancerName, zone: 'machine', railX: left + headerWidth / 2, ...entranceBox }]
     : [];
   const [machines, bands]: [Machine[], Band[]] = [[], []];
   for (let tier = 0; tier < tierCount; tier += 1) {
@@ -181,7 +181,7 @@ function layOutColumns(contents: MachineContents, roomWidth: number) {
   const width = widthFrom(left) / perTier - gap;
   if (!contents.cardsByMachine.has(noMachine)) return { left, width, perTier };
   const rowWidths = (contents.rows ?? []).map((row) => {
-    const pods = row.counts[noMachine] ?? 0;
+    const pods = row.podsPerMachine[noMachine] ?? 0;
     const { pod } = choosePodStyle(row, { pods, width, isLarge: contents.hasLargePods });
     return Math.min(pods, podsPerLine(pod, width)) * podSpacingOf(pod).width + 2 * railWidth - 6;
   });
@@ -199,7 +199,7 @@ function layOutBands(
 ) {
   let nextY = y;
   return rows.flatMap((shape, row) => {
-    const pods = Math.max(...names.map((name) => shape.counts[name] ?? 0));
+    const pods = Math.max(...names.map((name) => shape.podsPerMachine[name] ?? 0));
     if (pods === 0 && (tier > 0 || shape.heads === 0)) return [];
     const { look, pod } = choosePodStyle(shape, { pods, width, isLarge: hasLargePods });
     const lineCount = Math.ceil(pods / podsPerLine(pod, width));
@@ -212,10 +212,10 @@ function layOutBands(
 }
 
 function choosePodStyle(
-  { heads, containers }: RowSize,
+  { heads, containersMax }: RowSize,
   cell: { pods: number; width: number; isLarge: boolean },
 ) {
-  const largeVariants: PodVariant[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
+  const largeVariants: PodVariant[] = containersMax > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
   const fits = (candidate: PodVariant) =>
     cell.pods <= linesMax * podsPerLine(podSizes[candidate], cell.width);
   const widthPerPod = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;
@@ -229,7 +229,7 @@ function choosePodStyle(
   const { width, height } = podSizes[look];
   return {
     look,
-    pod: { width, height: height + (look === 'containers' ? containers * containerHeight : 0) },
+    pod: { width, height: height + (look === 'containers' ? containersMax * containerHeight : 0) },
   };
 }
 

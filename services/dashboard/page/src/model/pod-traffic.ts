@@ -22,7 +22,7 @@ export interface PodLink extends DrawnCurve {
   readonly key: string;
   readonly state: 'busy' | 'idle' | 'stalled' | 'cut';
   readonly flows: readonly PodFlow[];
-  readonly cut: PodCut | undefined;
+  readonly blockingFault: PodCut | undefined;
   readonly bytesPerSecond: number;
 }
 
@@ -34,11 +34,11 @@ const podsOf = ({ client, server }: PodFlow) =>
  * Returns the fault that blocks a flow. A flow that still carries traffic is not shown as cut, even if a
  * fault should block it.
  */
-function findBlockingFault(flow: PodFlow, cuts: readonly PodCut[]): PodCut | undefined {
+function findBlockingFault(flow: PodFlow, networkFaults: readonly PodCut[]): PodCut | undefined {
   const [client, server] = podsOf(flow);
   if (client === undefined || server === undefined) return undefined;
   if (flow.stalled === 0 && flow.receivedBytesPerSecond > 0) return undefined;
-  return cuts.find((cut) => cut.blocks({ client, server }));
+  return networkFaults.find((cut) => cut.blocks({ client, server }));
 }
 
 /**
@@ -47,20 +47,20 @@ function findBlockingFault(flow: PodFlow, cuts: readonly PodCut[]): PodCut | und
  */
 export function findPodProblems(
   flows: readonly PodFlow[],
-  cuts: readonly PodCut[],
+  networkFaults: readonly PodCut[],
   unresponsivePods: readonly string[],
 ): Map<string, PodProblem> {
   const workingPods = new Set(
     flows.filter((flow) => flow.stalled < flow.connections && rateOf(flow) > 0).flatMap(podsOf),
   );
   const stalledFlows = flows.filter(
-    (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && findBlockingFault(flow, cuts) === undefined,
+    (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && findBlockingFault(flow, networkFaults) === undefined,
   );
   const problems = new Map<string, PodProblem>();
   for (const key of [...stalledFlows.flatMap(podsOf), ...unresponsivePods]) {
     if (!workingPods.has(key)) problems.set(key, { tone: 'stalled', state: 'connections stalled' });
   }
-  for (const { id, state, targets } of cuts) {
+  for (const { id, state, targets } of networkFaults) {
     for (const key of targets) problems.set(key, { tone: 'cut', state: `${state} (${id})` });
   }
   return problems;
@@ -68,7 +68,7 @@ export function findPodProblems(
 
 export function buildPodLinks(
   allFlows: readonly PodFlow[],
-  cuts: readonly PodCut[],
+  networkFaults: readonly PodCut[],
   chart: Chart,
 ): PodLink[] {
   const boxOf = ({ kind, key }: FlowEndpoint) =>
@@ -89,16 +89,16 @@ export function buildPodLinks(
     pairs.set(key, { from, to, flows: [...(pairs.get(key)?.flows ?? []), flow] });
   }
   const links = [...pairs].map(([key, { from, to, flows }]) => {
-    const cut = flows
-      .map((flow) => findBlockingFault(flow, cuts))
+    const blockingFault = flows
+      .map((flow) => findBlockingFault(flow, networkFaults))
       .find((candidate) => candidate !== undefined);
     const bytesPerSecond = flows.reduce((sum, flow) => sum + rateOf(flow), 0);
     return {
       key,
       flows,
-      cut,
+      blockingFault,
       bytesPerSecond,
-      state: stateOf(flows, cut),
+      state: stateOf(flows, blockingFault),
       from,
       to,
     };

@@ -45,9 +45,9 @@ export class Rates {
       .map(([key, slots]) => {
         const [a = '', b = ''] = key.split('|');
         // Leave out the current second, because it is not complete.
-        const completeSlots = slots.filter((_slot, index) => index !== this.#currentSecond % slots.length);
+        const completeBuckets = slots.filter((_slot, index) => index !== this.#currentSecond % slots.length);
         const averageOf = (pick: (slot: Slot) => number) =>
-          completeSlots.reduce((total, slot) => total + pick(slot), 0) / windowSeconds;
+          completeBuckets.reduce((total, slot) => total + pick(slot), 0) / windowSeconds;
         return {
           key,
           a,

@@ -34,10 +34,10 @@ const zoneOrder: Readonly<Record<PlacedCard['zone'], number>> = { store: 0, api:
 export function plannedLinks(names: readonly string[]): Set<string> {
   const keys = new Set<string>();
   for (const name of [clientName, ...names]) {
-    const calls = parseInstanceName(name)?.description.calledKinds ?? [];
+    const declaredKinds = parseInstanceName(name)?.description.calledKinds ?? [];
     // A component that declares no calls still uses the API, so it gets links to the apiservers.
     const calledKinds =
-      calls.length > 0 ? calls : ['apiserver', ...(name === clientName ? ['endpoint'] : [])];
+      declaredKinds.length > 0 ? declaredKinds : ['apiserver', ...(name === clientName ? ['endpoint'] : [])];
     for (const other of names)
       if (other !== name && calledKinds.includes(parseInstanceName(other)?.description.kind ?? ''))
         keys.add(linkKey(name, other));
@@ -120,8 +120,8 @@ function routeToBus(card: PlacedCard, lane: Lane, layout: Layout): Point[] {
   const { x: railX, y: busY } = lane;
   switch (card.zone) {
     case 'store': {
-      const [api] = cardsInZone(layout, 'api');
-      const corridor = { x: (api?.x ?? card.x) - 7, y: api?.y ?? busY };
+      const [apiserver] = cardsInZone(layout, 'api');
+      const corridor = { x: (apiserver?.x ?? card.x) - 7, y: apiserver?.y ?? busY };
       return [...routeFromMember(card, corridor, layout, card.railX), { x: corridor.x, y: busY }];
     }
     case 'api':
@@ -166,11 +166,11 @@ function anchorX(from: PlacedCard, to: PlacedCard): number {
 }
 
 /** An apiserver in the lower of two rows is reached through the gap above it. */
-function routeToApiserver(member: PlacedCard, api: PlacedCard, layout: Layout): Route {
+function routeToApiserver(member: PlacedCard, apiserver: PlacedCard, layout: Layout): Route {
   const top = Math.min(...cardsInZone(layout, 'api').map(({ y }) => y));
-  const startX = anchorX(member, api);
-  if (api.y === top) return routeFromMember(member, { x: anchorX(api, member), y: top }, layout, startX);
-  return [...routeFromMember(member, { x: api.railX, y: top }, layout, startX), { x: api.railX, y: api.y }];
+  const startX = anchorX(member, apiserver);
+  if (apiserver.y === top) return routeFromMember(member, { x: anchorX(apiserver, member), y: top }, layout, startX);
+  return [...routeFromMember(member, { x: apiserver.railX, y: top }, layout, startX), { x: apiserver.railX, y: apiserver.y }];
 }
 
 /** The link from an etcd member in the upper of two rows first goes down through the gap below it. */

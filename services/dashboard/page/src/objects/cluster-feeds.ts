@@ -20,7 +20,7 @@ import { type SliceState, toSliceState } from '../model/empty-services.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
 import { type NodeCard, toNodeCard } from './model/nodes.js';
-import { type Amounts, type PodCell, toPodCell } from './model/pods.js';
+import { type ResourceAmounts, type PodCell, toPodCell } from './model/pods.js';
 import type { Column, RawRow } from './model/table.js';
 import {
   daemonSetWorkload,
@@ -118,7 +118,7 @@ export function useReplicaSets(namespace: string): Feed<ReplicaSetCard> | undefi
 }
 
 export interface NodeUsage {
-  readonly byNode: ReadonlyMap<string, Amounts>;
+  readonly byNode: ReadonlyMap<string, ResourceAmounts>;
   /** Why there are no metrics, or ''. */
   readonly unavailableReason: string;
 }
@@ -155,7 +155,7 @@ export function useNodeMetrics(): NodeUsage {
   return nodeUsage;
 }
 
-function parseUsage(usage: unknown): Amounts {
+function parseUsage(usage: unknown): ResourceAmounts {
   const { cpu, memory } = isObject(usage) ? usage : {};
   return { cpu: quantityValue(String(cpu)), memoryBytes: quantityValue(String(memory)) };
 }

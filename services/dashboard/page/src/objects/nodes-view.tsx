@@ -138,7 +138,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
       </div>
       <p class="muted o-about">
         {zoneOf(node) === undefined ? null : `zone ${zoneOf(node)}, `}
-        {node.about}, <Age sinceMs={node.createdMs} />
+        {node.systemSummary}, <Age sinceMs={node.createdAtMs} />
       </p>
       <Meter
         title="CPU"

@@ -7,8 +7,8 @@ const rowPixels = 32;
 const overscanRows = 8;
 /** The number of rows that determine the width of the columns. */
 const sampleRows = 300;
-const charactersMin = 5;
-const charactersMax = 44;
+const columnCharactersMin = 5;
+const columnCharactersMax = 44;
 
 export interface VirtualTableProps {
   readonly label: string;
@@ -220,7 +220,7 @@ function useGridTemplate(columns: readonly Column[], rows: readonly Row[], now: 
         column.name.length + 2,
       ),
     );
-    const clampedWidths = widths.map((width) => Math.max(charactersMin, Math.min(charactersMax, width)));
+    const clampedWidths = widths.map((width) => Math.max(columnCharactersMin, Math.min(columnCharactersMax, width)));
     const template = clampedWidths.map((width) => `minmax(${Math.min(width, 24)}ch, ${width}fr)`).join(' ');
     cache.current = { columns, rows: rows.length, template };
   }

@@ -143,7 +143,7 @@ function WorkloadCard(props: {
   const { workload, replicaSets, byOwner, showsAllNamespaces } = props;
   const progress = progressOf(workload);
   const groups = groupByRevision(workload, replicaSets, byOwner);
-  const { kind, namespace, name, createdMs } = workload;
+  const { kind, namespace, name, createdAtMs } = workload;
   const resource = `${kind.toLowerCase()}s`;
   return (
     <li class="card o-workload" data-workload={workload.key}>
@@ -155,7 +155,7 @@ function WorkloadCard(props: {
         </h2>
         <span class="muted">
           {kind}
-          {showsAllNamespaces ? ` in ${namespace}` : ''}, <Age sinceMs={createdMs} />
+          {showsAllNamespaces ? ` in ${namespace}` : ''}, <Age sinceMs={createdAtMs} />
         </span>
         <span class="spacer" />
         <WorkloadActions workload={workload} replicaSets={replicaSets} />

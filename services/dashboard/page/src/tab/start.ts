@@ -57,7 +57,7 @@ export function startTab(buildHash: string): Promise<void> {
   startCluster(initialState);
   reportVisibility();
   replaceTransport(transport);
-  browserCluster.value = createTab(transport, rewind);
+  browserCluster.value = createClusterHandle(transport, rewind);
   document.addEventListener('visibilitychange', reportVisibility);
   if (workersOutliveReloads) keepWorkersAcrossReload(workers);
   addEventListener('hashchange', () => {
@@ -124,7 +124,7 @@ function handleWorkerMessage(transport: WorkerTransport, message: FromWorker): v
   }
 }
 
-function createTab(transport: WorkerTransport, rewind: BrowserCluster['rewind']): BrowserCluster {
+function createClusterHandle(transport: WorkerTransport, rewind: BrowserCluster['rewind']): BrowserCluster {
   const encodeMoment = transport.remoteMethod('moment');
   return {
     phase,

@@ -19,7 +19,7 @@ export class PendingReads {
   readonly #world: World;
   readonly #raft: Raft;
   #queuedReads: Read[] = [];
-  #context: number;
+  #lastRequestId: number;
   /**
    * Requested barriers, by request id. `#confirmedBarriers` has those whose index is known but not yet
    * applied here.
@@ -33,7 +33,7 @@ export class PendingReads {
     this.#raft = raft;
     // The ids of ReadIndex requests start at a random number, so that responses to requests from before a
     // restart do not match.
-    this.#context = world.random.int(2 ** 40);
+    this.#lastRequestId = world.random.int(2 ** 40);
   }
 
   add(): Promise<void> {
@@ -46,11 +46,11 @@ export class PendingReads {
   /** Requests a barrier for the queued reads. */
   requestReadIndex(): void {
     if (this.#queuedReads.length === 0) return;
-    this.#context += 1;
+    this.#lastRequestId += 1;
     const reads = this.#queuedReads;
     this.#queuedReads = [];
-    this.#requestedBarriers.set(this.#context, { reads, requestedAtMs: this.#world.clock.monotonicMs() });
-    this.#raft.readIndex(this.#context);
+    this.#requestedBarriers.set(this.#lastRequestId, { reads, requestedAtMs: this.#world.clock.monotonicMs() });
+    this.#raft.readIndex(this.#lastRequestId);
   }
 
   /** When retry() should be called next; infinity if no barrier is pending. */
@@ -67,19 +67,19 @@ export class PendingReads {
   retry(): void {
     if (this.#requestedBarriers.size === 0) return;
     const nowMs = this.#world.clock.monotonicMs();
-    for (const [context, { reads, requestedAtMs }] of this.#requestedBarriers) {
+    for (const [requestId, { reads, requestedAtMs }] of this.#requestedBarriers) {
       if (nowMs - requestedAtMs < retryMs) continue;
-      this.#requestedBarriers.delete(context);
+      this.#requestedBarriers.delete(requestId);
       if (this.#raft.leader === undefined)
         this.#reject(reads, new RaftUnavailableError('noLeader', 'no leader confirmed the read'));
       else this.#queuedReads.unshift(...reads);
     }
   }
 
-  confirmed(context: number, index: number): void {
-    const barrier = this.#requestedBarriers.get(context);
+  onIndexConfirmed(requestId: number, index: number): void {
+    const barrier = this.#requestedBarriers.get(requestId);
     if (barrier === undefined) return;
-    this.#requestedBarriers.delete(context);
+    this.#requestedBarriers.delete(requestId);
     this.#confirmedBarriers.push({ index, reads: barrier.reads });
   }
 

@@ -75,7 +75,7 @@ export class Proposals {
   }
 
   /** Throws InvalidMembershipChangeError. */
-  addChange(changes: readonly MembershipChange[], context: Uint8Array): Promise<unknown> {
+  addMembershipChange(changes: readonly MembershipChange[], context: Uint8Array): Promise<unknown> {
     // Earlier proposals must come first in the log.
     this.flush();
     const outcome = this.#raft.proposeChange(changes, context);

@@ -191,7 +191,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       options,
       withDisk: (work) => this.#disk.runExclusive(work).finally(() => this.#scheduleRun()),
       catchUpClock: () => this.#clock.catchUp(),
-      changed: () => this.#scheduleRun(),
+      wakeRaftLoop: () => this.#scheduleRun(),
       onDiskFailure: (error) => this.#onDiskFailure(error),
       stopped: () => this.#stopReason !== undefined,
     });
@@ -237,7 +237,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   async changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<unknown> {
     if (this.#stopReason !== undefined) throw this.#stopReason;
     this.#scheduleRun();
-    return this.#proposals.addChange(changes, context);
+    return this.#proposals.addMembershipChange(changes, context);
   }
 
   transferLeadership(to: MemberId): Promise<void> {
@@ -362,7 +362,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     for (const to of ready.snapshotsWanted) this.#snapshots.send(to);
     this.#persist(ready);
     this.#apply(ready.committed);
-    for (const { context, index } of ready.readStates) this.#reads.confirmed(context, index);
+    for (const { context, index } of ready.readStates) this.#reads.onIndexConfirmed(context, index);
     this.#reads.release(this.#raft.log.applied);
     this.#notifyStatus();
     this.#options.observe?.({ status: this.status(), applied: ready.committed, raft: this.#raft });
@@ -403,7 +403,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   #apply(committed: readonly Entry[]): void {
     const last = committed.at(-1);
     if (last === undefined) return;
-    const applied = this.#spans.apply(committed);
+    const applied = this.#spans.startApply(committed);
     for (const entry of committed) this.#proposals.onApplied(entry, this.#applyEntry(entry));
     applied?.();
     this.#raft.appliedTo(last.index);
@@ -425,14 +425,14 @@ class RaftLoop implements RaftNode, RaftReceiver {
    */
   #notifyStatus(): void {
     const { term, leader } = this.#raft;
-    const before = this.#lastStatus;
+    const previousStatus = this.#lastStatus;
     this.#transfer.resolveIfComplete();
     // Compare before calling status(), which allocates: this runs in each pass of the loop.
-    if (this.#role() === before.role && term === before.term && leader === before.leader) return;
+    if (this.#role() === previousStatus.role && term === previousStatus.term && leader === previousStatus.leader) return;
     this.#electionSteps.recordChanges();
     const status = this.status();
     this.#lastStatus = status;
-    if (before.role === 'leader' && (status.role !== 'leader' || status.term !== before.term))
+    if (previousStatus.role === 'leader' && (status.role !== 'leader' || status.term !== previousStatus.term))
       this.#proposals.lost(status.leader);
     this.#options.telemetry.log.info({ role: status.role, term, leader }, 'raft state');
     for (const listener of this.#statusListeners) listener(status);

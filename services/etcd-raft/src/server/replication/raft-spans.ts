@@ -51,7 +51,7 @@ export class RaftSpans {
    * Records the commit spans and starts the apply spans. Call the returned function after applying the
    * entries.
    */
-  apply(committedEntries: readonly Entry[]): (() => void) | undefined {
+  startApply(committedEntries: readonly Entry[]): (() => void) | undefined {
     const sampledEntries = this.#findSampled(committedEntries);
     if (sampledEntries === undefined) {
       if (this.#syncedAtMsByIndex.size >= trackedEntriesMax) this.#syncedAtMsByIndex.clear();

@@ -33,7 +33,7 @@ interface Dependencies {
   /** Delivers the elapsed ticks to Raft. Must be called before Raft handles a leader's message. */
   readonly catchUpClock: () => void;
   /** Wakes the Raft loop, because Raft may have new work. */
-  readonly changed: () => void;
+  readonly wakeRaftLoop: () => void;
   readonly onDiskFailure: (error: unknown) => void;
   readonly stopped: () => boolean;
 }
@@ -153,7 +153,7 @@ export class Snapshots {
 
   /** Sends a snapshot to a follower whose log ends before this member's log starts. */
   send(to: MemberId): void {
-    const { raft, transport, log, store, changed } = this.#dependencies;
+    const { raft, transport, log, store, wakeRaftLoop } = this.#dependencies;
     const { term } = raft;
     void this.#runInBackground(async () => {
       let index: number | undefined;
@@ -169,7 +169,7 @@ export class Snapshots {
         log.warn({ to, error }, 'a snapshot was not received; it is sent again');
       } finally {
         raft.onSnapshotSent(to, index);
-        changed();
+        wakeRaftLoop();
       }
     });
   }
@@ -187,12 +187,12 @@ export class Snapshots {
   /* ------------------------------------------------------------ incoming */
 
   async receive(transfer: SnapshotTransfer): Promise<SnapshotSink> {
-    const { raft, store, changed, catchUpClock } = this.#dependencies;
+    const { raft, store, wakeRaftLoop, catchUpClock } = this.#dependencies;
     const { from, term, index, bytes } = transfer;
     const recordLeaderContact = () => {
       catchUpClock();
       if (!raft.onSnapshotOffer(from, term)) throw new SnapshotRefusedError(`term ${term} is over`);
-      changed();
+      wakeRaftLoop();
     };
     recordLeaderContact();
     // This member already has the snapshot's entries, so it reports all bytes as received.
@@ -253,9 +253,9 @@ export class Snapshots {
   }
 
   #acknowledge(): void {
-    const { raft, changed } = this.#dependencies;
+    const { raft, wakeRaftLoop } = this.#dependencies;
     raft.acknowledgeSnapshot(raft.log.commit);
-    changed();
+    wakeRaftLoop();
   }
 
   /**

@@ -30,18 +30,18 @@ export function statesFrom(observations: readonly StateObservation[]): StateSpan
       mergeSpans(
         observation.spans.map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.max(toMs, fromMs + 1) })),
       ).flatMap((span) => [
-        { claim: observation, atMs: span.fromMs, begins: true },
-        { claim: observation, atMs: span.toMs, begins: false },
+        { observation: observation, atMs: span.fromMs, isStart: true },
+        { observation: observation, atMs: span.toMs, isStart: false },
       ]),
     )
     .sort((a, b) => a.atMs - b.atMs);
   const activeObservations = new Set<StateObservation>();
   const spans: StateSpan[] = [];
   let fromMs = 0;
-  for (const { claim: observation, atMs, begins } of boundaries) {
+  for (const { observation: observation, atMs, isStart } of boundaries) {
     if (atMs > fromMs) spans.push({ fromMs, toMs: atMs, ...verdictOf([...activeObservations]) });
     fromMs = Math.max(fromMs, atMs);
-    if (begins) activeObservations.add(observation);
+    if (isStart) activeObservations.add(observation);
     else activeObservations.delete(observation);
   }
   return mergeAdjacent(fromMs === forever ? spans : [...spans, { fromMs, toMs: forever, ...notObserved }]);

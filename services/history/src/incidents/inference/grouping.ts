@@ -73,7 +73,7 @@ class Grouping {
 
   run(): IncidentGraph[] {
     for (const [event, links] of sortCausally([...this.#recordedLinks.keys()], (event) =>
-      this.#addLaterCause(event),
+      this.#linksWithLaterCause(event),
     )) {
       this.#closeIncidents(event.timeMs);
       if (is(event, 'component.started')) this.#startTimesMs.set(event.instance, event.timeMs);
@@ -117,7 +117,7 @@ class Grouping {
     return is(event, 'pod.unschedulable') && latestTimeOf('pod.bound') > latestTimeOf('pod.created');
   }
 
-  #addLaterCause(event: Event): readonly Link[] {
+  #linksWithLaterCause(event: Event): readonly Link[] {
     const links = this.#recordedLinks.get(event) ?? [];
     if (this.#hasContextCause(links)) return links;
     return [...inferLinks((rule) => rule.findLaterCause?.(event, this.#model, this.#suspects)), ...links];
@@ -144,12 +144,12 @@ class Grouping {
       ),
     );
     this.#ledger.close(event, repairedKeys);
-    for (const graph of incidents) this.#add(graph, event, links);
+    for (const graph of incidents) this.#addToIncident(graph, event, links);
     for (const [graph, condition] of [...waitingIncidents].reverse()) {
       if (incidents.includes(graph)) continue;
       const repairLinks = inferLinks((rule) => rule.causeOfRepair?.(condition));
       if (this.#openIncidentsByEvent.has(event)) graph.addExternal(event, repairLinks);
-      else this.#add(graph, event, [...repairLinks, ...links]);
+      else this.#addToIncident(graph, event, [...repairLinks, ...links]);
     }
   }
 
@@ -233,12 +233,12 @@ class Grouping {
     );
   }
 
-  #assign(event: Event, graph: IncidentGraph): void {
+  #indexEvent(event: Event, graph: IncidentGraph): void {
     this.#openIncidentsByEvent.add(event, graph);
     this.incidentsByEvent.add(event, graph);
   }
 
-  #add(graph: IncidentGraph, event: Event, links: readonly Link[]): void {
+  #addToIncident(graph: IncidentGraph, event: Event, links: readonly Link[]): void {
     const linksInGraph = (candidates: readonly Link[] = []) =>
       candidates.filter(({ cause }) => graph.links.has(cause));
     const existingLinks = linksInGraph(links);
@@ -249,11 +249,11 @@ class Grouping {
         context,
         contextLinks.length === 0 && is(context, 'app.affected') ? existingLinks : contextLinks,
       );
-      this.#assign(context, graph);
+      this.#indexEvent(context, graph);
     }
     const causes = [...new Set([...existingLinks, ...linksInGraph(links)])];
     graph.add(event, causes);
-    this.#assign(event, graph);
+    this.#indexEvent(event, graph);
     if (causes.length === 0) graph.roots.push(event);
     if (event.group !== undefined && !overloadOf(graph)) this.#incidentByGroup.set(event.group, graph);
     const totalFailureKeys = this.#model.totalFailures

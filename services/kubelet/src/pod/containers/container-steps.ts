@@ -73,10 +73,10 @@ export class ContainerSteps {
     const { pod, container, containerState, podState } = context;
     const tracer = this.#tracer;
     const isExpected = run.interrupted === true || (isFinal && run.exitCode === 0);
-    if (tracer === undefined || isExpected || containerState.crashedRun === run.id) return;
-    containerState.crashedRun = run.id;
+    if (tracer === undefined || isExpected || containerState.crashedRunId === run.id) return;
+    containerState.crashedRunId = run.id;
     const [subject, trace] = [podSubject(pod), tracer.newSampledContext()];
-    const span = tracer.adopt('container exited', 'internal', trace, undefined);
+    const span = tracer.startWithContext('container exited', 'internal', trace, undefined);
     span?.set('k8s.object', keyOf(pod));
     span?.end();
     podState.trace = trace;
@@ -110,7 +110,7 @@ export class ContainerSteps {
     containerState.backOffMs = undefined;
     const subject = podSubject(pod);
     const kind = previousRun === undefined ? 'pod.started' : 'container.restarted';
-    containerState.hasCrashLoop = previousRun !== undefined && containerState.crashedRun === previousRun.id;
+    containerState.hasCrashLoop = previousRun !== undefined && containerState.crashedRunId === previousRun.id;
     const nodeSubject = `component/${pod.spec?.nodeName}` as const;
     const restartCause: StepCause = containerState.hasCrashLoop
       ? { kind: 'container.crashed', subject }
@@ -176,7 +176,7 @@ function probeLastPassedAtMs(
   { tracer, clock }: { readonly tracer: Tracer; readonly clock: Clock },
 ): number | undefined {
   const passTimesMs = [...containers.values()].flatMap(({ probeRun }) => {
-    const { counter, passedMs = [] } = probeRun?.counters.get('readiness') ?? {};
+    const { counter, passedMs = [] } = probeRun?.probeStates.get('readiness') ?? {};
     return counter?.verdict === false ? passedMs : [];
   });
   return passTimesMs.length === 0

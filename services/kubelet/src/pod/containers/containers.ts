@@ -168,10 +168,10 @@ export class ContainerManager {
     const { runtime, reporter, stopper } = this.#dependencies;
     const { pod, container, containerState, podState, sandbox } = context;
     containerState.actuated ??= actuatedFromStatus(pod, container);
-    containerState.actuatedOfPod ??= pod.status?.resources ?? pod.spec?.resources ?? {};
+    containerState.actuatedPodResources ??= pod.status?.resources ?? pod.spec?.resources ?? {};
     const step = chooseResizeStepInPod(pod, container, {
       container: containerState.actuated,
-      pod: containerState.actuatedOfPod,
+      pod: containerState.actuatedPodResources,
     });
     containerState.resizeError = undefined;
     if (step === 'none') return true;
@@ -185,7 +185,7 @@ export class ContainerManager {
       const { resources, podResources } = toLinuxContainerConfig(pod, container);
       await runtime.UpdateContainerResources?.(run.id, resources, podResources);
       containerState.actuated = container.resources ?? {};
-      containerState.actuatedOfPod = pod.spec?.resources ?? {};
+      containerState.actuatedPodResources = pod.spec?.resources ?? {};
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       containerState.resizeError = error.message;
@@ -233,7 +233,7 @@ export class ContainerManager {
       containerState.startMs = this.#dependencies.tracer?.nowMs();
       await pendingOperations.run(() => runtime.StartContainer(id));
       containerState.actuated = container.resources ?? {};
-      containerState.actuatedOfPod = pod.spec?.resources ?? {};
+      containerState.actuatedPodResources = pod.spec?.resources ?? {};
       span?.end();
       this.#steps.recordStart(context, previousRun, 'starts');
       recordEvent('Normal', 'Started', `Started container ${container.name}`);
@@ -357,7 +357,7 @@ export class ContainerManager {
   async #evaluateProbes(context: ContainerContext, run: ContainerStatus): Promise<number> {
     const { queue, stopper } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
-    if (containerState.probeRun?.id !== run.id) containerState.probeRun = { id: run.id, counters: new Map() };
+    if (containerState.probeRun?.id !== run.id) containerState.probeRun = { id: run.id, probeStates: new Map() };
     containerState.probeTicksMs ??= new Map();
     const dependencies = {
       ...this.#dependencies,

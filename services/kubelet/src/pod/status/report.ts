@@ -181,7 +181,7 @@ function buildContainerView(
   const probePasses = (kind: ProbeKind, probe: object | undefined) =>
     probe === undefined ||
     (containerState?.probeRun?.id === runs[0]?.id &&
-      containerState?.probeRun?.counters.get(kind)?.counter.verdict === true);
+      containerState?.probeRun?.probeStates.get(kind)?.counter.verdict === true);
   const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
   const started = isRunning && probePasses('startup', container.startupProbe);
   const needsResize =

@@ -1,7 +1,7 @@
 import {
   bool,
   bytes,
-  choice,
+  enumField,
   int,
   int64,
   intList,
@@ -32,20 +32,20 @@ export const fromPairs = (list: Pairs): Record<string, string> =>
 const intValue = message({ value: int(1) });
 const namespaceModes = ['POD', 'CONTAINER', 'NODE', 'TARGET'] as const;
 const namespaceOption = message({
-  network: choice(1, namespaceModes),
-  pid: choice(2, namespaceModes),
-  ipc: choice(3, namespaceModes),
+  network: enumField(1, namespaceModes),
+  pid: enumField(2, namespaceModes),
+  ipc: enumField(3, namespaceModes),
   targetId: text(4),
 });
 const securityProfile = message({
-  profileType: choice(1, ['RuntimeDefault', 'Unconfined', 'Localhost']),
+  profileType: enumField(1, ['RuntimeDefault', 'Unconfined', 'Localhost']),
   localhostRef: text(2),
 });
 const supplementalGroupsPolicies = ['Merge', 'Strict'] as const;
 
 const sandboxMetadata = message({ name: text(1), uid: text(2), namespace: text(3), attempt: int(4) });
 const portMapping = message({
-  protocol: choice(1, ['TCP', 'UDP', 'SCTP']),
+  protocol: enumField(1, ['TCP', 'UDP', 'SCTP']),
   containerPort: int(2),
   hostPort: int(3),
   hostIp: text(4),
@@ -75,7 +75,7 @@ const sandboxStates = ['SANDBOX_READY', 'SANDBOX_NOTREADY'] as const;
 const sandbox = message({
   id: text(1),
   metadata: packedReader(2, () => sandboxMetadata),
-  state: choice(3, sandboxStates),
+  state: enumField(3, sandboxStates),
   createdAt: int64(4),
   labels: mapField(5),
   annotations: mapField(6),
@@ -84,7 +84,7 @@ export type Sandbox = Message<typeof sandbox>;
 const podIp = message({ ip: text(1) });
 const sandboxStatus = message({
   id: text(1),
-  state: choice(3, sandboxStates),
+  state: enumField(3, sandboxStates),
   network: packedReader(5, () => podIp),
 });
 
@@ -127,7 +127,7 @@ const containerSecurity = message({
   readonlyPaths: textList(14),
   seccomp: packedReader(15, () => securityProfile),
   apparmor: packedReader(16, () => securityProfile),
-  supplementalGroupsPolicy: choice(17, supplementalGroupsPolicies),
+  supplementalGroupsPolicy: enumField(17, supplementalGroupsPolicies),
 });
 const linuxContainer = message({
   resources: packedReader(1, () => resources),
@@ -139,7 +139,7 @@ const mount = message({
   containerPath: text(1),
   hostPath: text(2),
   readonly: bool(3),
-  propagation: choice(5, [
+  propagation: enumField(5, [
     'PROPAGATION_PRIVATE',
     'PROPAGATION_HOST_TO_CONTAINER',
     'PROPAGATION_BIDIRECTIONAL',
@@ -178,7 +178,7 @@ const container = message({
   metadata: packedReader(3, () => containerMetadata),
   image: packedReader(4, () => imageSpec),
   imageRef: text(5),
-  state: choice(6, containerStates),
+  state: enumField(6, containerStates),
   createdAt: int64(7),
   labels: mapField(8),
   annotations: mapField(9),
@@ -187,7 +187,7 @@ export type Container = Message<typeof container>;
 const containerStatus = message({
   id: text(1),
   metadata: packedReader(2, () => containerMetadata),
-  state: choice(3, containerStates),
+  state: enumField(3, containerStates),
   createdAt: int64(4),
   startedAt: int64(5),
   finishedAt: int64(6),
@@ -273,7 +273,7 @@ export const criMethods = {
     'RuntimeService',
     'RuntimeConfig',
     emptyMessage,
-    message({ linux: packedReader(1, () => message({ cgroupDriver: choice(1, ['SYSTEMD', 'CGROUPFS']) })) }),
+    message({ linux: packedReader(1, () => message({ cgroupDriver: enumField(1, ['SYSTEMD', 'CGROUPFS']) })) }),
   ),
   runPodSandbox: defineMethod(
     'RuntimeService',

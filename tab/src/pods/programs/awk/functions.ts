@@ -1,6 +1,6 @@
 // The binary operators and built-in functions of awk that need no interpreter state. The empty operator is
 // concatenation.
-import { checkLength, UnsupportedError } from '../../system/errors.js';
+import { enforceLengthLimit, UnsupportedError } from '../../system/errors.js';
 import { asciiCharacter } from '../../system/escapes.js';
 import { applyFormat } from '../../system/format.js';
 import { type Regex, replaceMatches } from '../../system/regex.js';
@@ -9,7 +9,7 @@ import { compare, requireFinite, toNumber, toText, type Value } from './values.j
 
 const binaryOperators = new Map(
   Object.entries<(left: Value, right: Value) => string | number | boolean>({
-    '': (left, right) => checkLength(toText(left) + toText(right)),
+    '': (left, right) => enforceLengthLimit(toText(left) + toText(right)),
     '+': (left, right) => toNumber(left) + toNumber(right),
     '-': (left, right) => toNumber(left) - toNumber(right),
     '*': (left, right) => toNumber(left) * toNumber(right),
@@ -122,7 +122,7 @@ export function substitute(
   const result = replaceMatches(regex, text, ([match = ''], position) => {
     if (position > 0 && !isGlobal) return match;
     count += 1;
-    return partsAfterAmpersand.reduce((output, part) => checkLength(output + match + part), leadingPart);
+    return partsAfterAmpersand.reduce((output, part) => enforceLengthLimit(output + match + part), leadingPart);
   });
   return { text: result, count };
 }

@@ -1,4 +1,4 @@
-import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
+import { enforceLengthLimit, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { applyFunction, applyOperator, substitute } from './functions.js';
 import { AwkMemory, type Reference } from './memory.js';
 import { type Expression, isTarget, type Statement, type Target, wholeRecord } from './syntax.js';
@@ -203,7 +203,7 @@ export class AwkInterpreter {
   #evaluateAndJoin(expressions: readonly Expression[], separatorName: 'OFS' | 'SUBSEP'): string {
     const texts = expressions.map((expression) => this.#evaluateText(expression));
     const separator = this.memory.variableText(separatorName);
-    return texts.reduce((joinedText, text) => checkLength(joinedText + separator + text));
+    return texts.reduce((joinedText, text) => enforceLengthLimit(joinedText + separator + text));
   }
 
   #evaluateText(expression: Expression): string {

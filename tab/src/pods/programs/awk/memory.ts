@@ -1,4 +1,4 @@
-import { checkLength, ProgramError, textLengthMax, UnsupportedError } from '../../system/errors.js';
+import { enforceLengthLimit, ProgramError, textLengthMax, UnsupportedError } from '../../system/errors.js';
 import { parseInputValue, splitText, toNumber, toText, type Value } from './values.js';
 
 const fieldsMax = 10_000;
@@ -97,7 +97,7 @@ export class AwkMemory {
     const [first = '', ...otherFields] = this.#fields.map(toText);
     this.#record = parseInputValue(
       this.trackSize(
-        otherFields.reduce((joinedText, text) => checkLength(joinedText + separator + text), first),
+        otherFields.reduce((joinedText, text) => enforceLengthLimit(joinedText + separator + text), first),
       ),
     );
   }

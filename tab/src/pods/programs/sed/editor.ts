@@ -1,4 +1,4 @@
-import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
+import { enforceLengthLimit, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { replaceMatches } from '../../system/regex.js';
 import type { Address, Command, EndAddress, Pattern, Substitution } from './syntax.js';
 
@@ -117,7 +117,7 @@ export class Editor {
     if (kind === 'n') this.#autoprint();
     this.#flushAppended();
     this.#patternSpace =
-      kind === 'n' ? line : { ...line, text: checkLength(`${this.#patternSpace.text}\n${line.text}`) };
+      kind === 'n' ? line : { ...line, text: enforceLengthLimit(`${this.#patternSpace.text}\n${line.text}`) };
     return 'proceed';
   }
 
@@ -134,7 +134,7 @@ export class Editor {
         if (!shouldReplace) return groups[0] ?? '';
         hasReplaced = true;
         return replacement.reduce<string>(
-          (output, part) => checkLength(output + (typeof part === 'string' ? part : groups[part])),
+          (output, part) => enforceLengthLimit(output + (typeof part === 'string' ? part : groups[part])),
           '',
         );
       },

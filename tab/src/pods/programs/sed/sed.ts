@@ -1,5 +1,5 @@
 import type { Task } from '../../system/contract.js';
-import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
+import { enforceLengthLimit, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { readInputs, resolvePath } from '../../system/task.js';
 import { Editor, type Line } from './editor.js';
@@ -40,7 +40,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
       const path = resolvePath(task, name);
       let text = '';
       const hasQuit = await runScript([name], (piece) => {
-        text = checkLength(text + piece);
+        text = enforceLengthLimit(text + piece);
       });
       if (backupSuffix !== undefined) files.write(path + backupSuffix, files.read(path) ?? '');
       files.write(path, text);
@@ -56,7 +56,7 @@ async function* readLines(task: Task, fileNames: readonly string[]): AsyncGenera
   for (const name of fileNames) {
     let partialLine = '';
     for await (const piece of readInputs(task, [name])) {
-      const texts = checkLength(partialLine + piece).split('\n');
+      const texts = enforceLengthLimit(partialLine + piece).split('\n');
       partialLine = texts.pop() ?? '';
       for (const text of texts) yield { text, hasNewline: true };
     }

@@ -1,5 +1,5 @@
 import type { Task } from '../../system/contract.js';
-import { checkLength, ProgramError } from '../../system/errors.js';
+import { enforceLengthLimit, ProgramError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { rejectIfKilled } from '../../system/task.js';
 import { defaultSeparators, joinPieces, type Piece, splitFields } from '../fields.js';
@@ -39,7 +39,7 @@ async function readLine(task: Task, isRaw: boolean): Promise<{ pieces: Piece[]; 
   let line = '';
   let isComplete = false;
   for await (const text of task.stdin) {
-    line = checkLength(line + text);
+    line = enforceLengthLimit(line + text);
     isComplete = line.endsWith('\n') && (isRaw || !/(?<!\\)(\\\\)*\\\n$/.test(line));
     if (isComplete) break;
   }

@@ -3,7 +3,7 @@
  * `row` is the failed test case.
  */
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { addReplica, hostnameKey, specChange, spreadReplicas } from '../remedies.js';
+import { suggestSecondReplica, hostnameKey, specChange, spreadReplicas } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
 import {
   eventsOf,
@@ -40,7 +40,7 @@ export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[
   return budgets
     .filter((budget) => budget.disruptionsAllowed === 0 && allowedDisruptions(budget, workload) <= 0)
     .map((budget) => {
-      const replicaRemedy = workload.replicas === 1 ? addReplica(row, workload) : undefined;
+      const replicaRemedy = workload.replicas === 1 ? suggestSecondReplica(row, workload) : undefined;
       return {
         ...baseFinding,
         evidence: `${notEvictedText} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,

@@ -6,7 +6,7 @@
 import type { Container } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
-import { addReadinessProbe, containerChange, replaceHandler } from '../remedies.js';
+import { suggestReadinessProbe, containerChange, replaceHandler } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
 import {
   canServe,
@@ -245,7 +245,7 @@ export function detectStuckContainer(row: Row, workload: WorkloadRecord): Findin
       return [];
     const isPortClosed = usesPort && pod.sockets.at(-1)?.listening.includes(port ?? 0) === false;
     if (!isPortClosed && lastChange?.isReady) return [];
-    const probeRemedy = container.readinessProbe ? undefined : addReadinessProbe(row, workload);
+    const probeRemedy = container.readinessProbe ? undefined : suggestReadinessProbe(row, workload);
     return [
       {
         id: 'stuck-after-restart',

@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod, Period } from '../../contract.js';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
-  addReplica,
+  suggestSecondReplica,
   findKnownRequest,
   hostnameKey,
   setReadinessProbe,
@@ -162,7 +162,7 @@ function findOutageReasons(row: Row, outage: Outage): OutageReason[] {
     return rolloutReasons(row, outage);
   if (workload.replicas === 1) {
     const evidence = `${summary} The fault hit its only replica, ${nameOf(pod)}.`;
-    return [{ id: 'single-replica', evidence, ...addReplica(row, workload) }];
+    return [{ id: 'single-replica', evidence, ...suggestSecondReplica(row, workload) }];
   }
   const hasNodeFailed = row.nodes.some(({ node, isReady }) => node === pod.node && !isReady);
   if (pods.length < workload.replicas || (fault.node === undefined && !hasNodeFailed)) return [];

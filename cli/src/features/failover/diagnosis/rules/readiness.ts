@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import { socketSampleMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
-  addReadinessProbe,
+  suggestReadinessProbe,
   containerChange,
   findKnownRequest,
   fixEarlyReadiness,
@@ -104,7 +104,7 @@ function findProbeDefect(
   const probe = container.readinessProbe;
   if (probe === undefined) {
     const evidence = `Container ${container.name} has no readiness probe.`;
-    return { id: 'no-readiness-probe', evidence, ...addReadinessProbe(row, workload) };
+    return { id: 'no-readiness-probe', evidence, ...suggestReadinessProbe(row, workload) };
   }
   const { periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 } = probe;
   const detectionSeconds = Math.max(periodSeconds, timeoutSeconds) * failureThreshold;
@@ -166,7 +166,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
       const baseFinding = { certainty, workload, explainedSymptoms: errorBurst } as const;
       if (probe === undefined) {
         const evidence = `${observation} Container ${container.name} has no readiness probe.`;
-        return [{ ...baseFinding, id: 'no-readiness-probe', evidence, ...addReadinessProbe(row, workload) }];
+        return [{ ...baseFinding, id: 'no-readiness-probe', evidence, ...suggestReadinessProbe(row, workload) }];
       }
       return [
         {

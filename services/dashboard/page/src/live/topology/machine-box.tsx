@@ -117,7 +117,7 @@ function NodeFacts({
   return (
     <p
       class="machine-facts"
-      title={[facts, node.about, ...taints.map((taint) => `taint ${taint}`)].join('\n')}
+      title={[facts, node.systemSummary, ...taints.map((taint) => `taint ${taint}`)].join('\n')}
     >
       {facts}
       {taints.map((taint) => (

@@ -91,14 +91,14 @@ export function usePlacement(
     // The empty name collects the unscheduled pods.
     const boxNames = new Set(['', ...componentNames, ...foreignNodes]);
     const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodes);
-    const contentsForNode = (node: string) => {
+    const getOrCreateContents = (node: string) => {
       const box = boxOf(node);
       const contents = contentsByBox.get(box) ?? { nodes: [], pods: [] };
       contentsByBox.set(box, contents);
       return contents;
     };
-    for (const node of nodes) contentsForNode(node.name).nodes.push(node);
-    for (const pod of pods) contentsForNode(pod.node).pods.push(pod);
+    for (const node of nodes) getOrCreateContents(node.name).nodes.push(node);
+    for (const pod of pods) getOrCreateContents(pod.node).pods.push(pod);
     return {
       contentsOf: (box) => contentsByBox.get(box) ?? emptyBox,
       hasOtherNodes: contentsByBox.has(otherNodes),

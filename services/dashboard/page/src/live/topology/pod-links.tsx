@@ -89,9 +89,9 @@ function isMutual(flows: PodLink['flows']): boolean {
   return new Set(flows.map(({ client }) => client.key)).size > 1;
 }
 
-function formatTooltip({ flows, cut }: PodLink): string {
+function formatTooltip({ flows, blockingFault }: PodLink): string {
   const lines = flows.map((flow) => `${flow.id}: ${flowText(flow, bytesText)}`);
-  return lines.concat(cut === undefined ? [] : `fault ${cut.id}: ${cut.text}`).join('\n');
+  return lines.concat(blockingFault === undefined ? [] : `fault ${blockingFault.id}: ${blockingFault.text}`).join('\n');
 }
 
 function unresponsivePodOf(connection: Connection): string[] {

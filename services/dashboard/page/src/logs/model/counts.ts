@@ -27,9 +27,9 @@ export function addToHistogram(histogram: LogHistogram, timesMs: readonly number
       );
       bucketMs *= 2;
     }
-    const at = Math.floor((timeMs - fromMs) / bucketMs);
-    while (counts.length <= at) counts.push(0);
-    if (at >= 0) counts[at] = (counts[at] ?? 0) + 1;
+    const index = Math.floor((timeMs - fromMs) / bucketMs);
+    while (counts.length <= index) counts.push(0);
+    if (index >= 0) counts[index] = (counts[index] ?? 0) + 1;
   }
   return { fromMs, bucketMs, counts };
 }

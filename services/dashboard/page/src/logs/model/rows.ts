@@ -50,7 +50,7 @@ export class LogRows {
 
   addOlder({ lines, gaps, older }: LogResponse): void {
     const fromMs = older === undefined ? 0 : (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY);
-    const pendingGaps = [...this.#seenGaps.add(gaps), ...this.#earlierGaps].sort(
+    const pendingGaps = [...this.#seenGaps.takeUnseen(gaps), ...this.#earlierGaps].sort(
       (a, b) => a.timeMs - b.timeMs,
     );
     const newRows = mergeLinesAndGaps(
@@ -65,7 +65,7 @@ export class LogRows {
 
   /** Returns whether there are new rows. */
   addNewer({ lines, gaps }: LogResponse): boolean {
-    const newRows = mergeLinesAndGaps(lines, this.#seenGaps.add(gaps));
+    const newRows = mergeLinesAndGaps(lines, this.#seenGaps.takeUnseen(gaps));
     if (newRows.length === 0) return false;
     const droppedCount = Math.max(0, this.#rows.length + newRows.length - this.#rowsMax);
     this.#rows = [...this.#rows, ...newRows].slice(droppedCount);

@@ -116,7 +116,7 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   if (page === undefined) return <Spinner subject="the changes" />;
   const changes = searchChanges(page.changes, query.get('q') ?? '');
   const isOpenEnded = scope.untilMs === undefined;
-  const coverage = (
+  const coverageNotices = (
     <>
       <HistoryCoverage page={page} />
       {error === undefined ? null : <FeedBanner state={{ kind: 'broken', error }} />}
@@ -127,7 +127,7 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   if (change === undefined)
     return (
       <>
-        {coverage}
+        {coverageNotices}
         <Notice title={page.changes.length === 0 ? 'No changes recorded' : 'No loaded change matches'}>
           {isOpenEnded ? 'New changes appear here within two seconds.' : 'Choose a later time.'}
         </Notice>
@@ -139,7 +139,7 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   };
   return (
     <>
-      {coverage}
+      {coverageNotices}
       {requestedRevision !== 0 && requestedRevision < change.revision ? (
         <p class="o-banner" role="status">
           Revision {requestedRevision} is older than the listed changes. The oldest listed change is shown.

@@ -1,6 +1,6 @@
 import type { Node, NodeCondition, Taint } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
-import { type Amounts, addAmounts, bytesText, cpuText, type PodCell, zeroAmounts } from './pods.js';
+import { type ResourceAmounts, addAmounts, bytesText, cpuText, type PodCell, zeroAmounts } from './pods.js';
 
 /** The data that the Nodes view stores per node. */
 export interface NodeCard {
@@ -11,15 +11,15 @@ export interface NodeCard {
   readonly status: string;
   readonly ready: boolean;
   readonly unschedulable: boolean;
-  readonly capacity: Amounts;
-  readonly allocatable: Amounts;
+  readonly capacity: ResourceAmounts;
+  readonly allocatable: ResourceAmounts;
   readonly podsMax: number;
   readonly taints: readonly Taint[];
   readonly conditions: readonly NodeCondition[];
-  readonly createdMs: number;
+  readonly createdAtMs: number;
   readonly labels: Readonly<Record<string, string>>;
   /** `v1.34.0, linux/amd64, 127.32.0.1` */
-  readonly about: string;
+  readonly systemSummary: string;
 }
 
 export function toNodeCard(node: Node, status: string): NodeCard {
@@ -42,9 +42,9 @@ export function toNodeCard(node: Node, status: string): NodeCard {
     podsMax: quantityValue(node.status?.allocatable?.pods),
     taints: spec?.taints ?? [],
     conditions,
-    createdMs: Date.parse(metadata.creationTimestamp ?? ''),
+    createdAtMs: Date.parse(metadata.creationTimestamp ?? ''),
     labels: metadata.labels ?? {},
-    about: [info?.kubeletVersion, platform, address]
+    systemSummary: [info?.kubeletVersion, platform, address]
       .filter((part) => part !== undefined && part !== '')
       .join(', '),
   };
@@ -57,9 +57,9 @@ export function toNodeCard(node: Node, status: string): NodeCard {
 const foreignNodesMax = 8;
 
 /** Returns the real nodes whose kubelet is not run by kubelab, such as a node that joined with kubeadm. */
-export function foreignNodesOf(nodes: readonly NodeCard[], components: readonly string[]): string[] {
+export function foreignNodesOf(nodes: readonly NodeCard[], componentNames: readonly string[]): string[] {
   const externalNodes = nodes.filter(
-    ({ name, labels }) => labels.type !== 'hollow' && !components.includes(name),
+    ({ name, labels }) => labels.type !== 'hollow' && !componentNames.includes(name),
   );
   return externalNodes.length > foreignNodesMax ? [] : externalNodes.map(({ name }) => name).sort();
 }
@@ -79,7 +79,7 @@ export function describeNode(node: NodeCard): string {
   ].join(' · ');
 }
 
-function parseAmounts(resources: Readonly<Record<string, string>> | undefined): Amounts {
+function parseAmounts(resources: Readonly<Record<string, string>> | undefined): ResourceAmounts {
   return { cpu: quantityValue(resources?.cpu), memoryBytes: quantityValue(resources?.memory) };
 }
 
@@ -87,16 +87,16 @@ function parseAmounts(resources: Readonly<Record<string, string>> | undefined): 
 export interface NodeLoad {
   readonly node: NodeCard;
   readonly pods: readonly PodCell[];
-  readonly requests: Amounts;
-  readonly limits: Amounts;
+  readonly requests: ResourceAmounts;
+  readonly limits: ResourceAmounts;
   /** Undefined without measurements. */
-  readonly used: Amounts | undefined;
+  readonly used: ResourceAmounts | undefined;
 }
 
 export function computeNodeLoads(
   nodes: readonly NodeCard[],
   pods: readonly PodCell[],
-  usageByNode: ReadonlyMap<string, Amounts>,
+  usageByNode: ReadonlyMap<string, ResourceAmounts>,
 ): NodeLoad[] {
   const podsByNode = new Map<string, PodCell[]>();
   for (const pod of pods) {

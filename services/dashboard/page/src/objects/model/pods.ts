@@ -27,17 +27,17 @@ export interface PodCell {
   readonly restarts: number;
   /** The value of `controller-revision-hash` or `pod-template-hash`. */
   readonly revision: string;
-  readonly requests: Amounts;
-  readonly limits: Amounts;
+  readonly requests: ResourceAmounts;
+  readonly limits: ResourceAmounts;
 }
 
-export interface Amounts {
+export interface ResourceAmounts {
   /** In cores. */
   readonly cpu: number;
   readonly memoryBytes: number;
 }
 
-export const zeroAmounts: Amounts = { cpu: 0, memoryBytes: 0 };
+export const zeroAmounts: ResourceAmounts = { cpu: 0, memoryBytes: 0 };
 
 export function toPodCell(pod: Pod, status: string): PodCell {
   const { metadata, spec } = pod;
@@ -101,8 +101,8 @@ export const podTones: readonly PodTone[] = ['ready', 'starting', 'pending', 'fa
  * sidecars (init containers that always restart), or the largest init container plus the sidecars before
  * it if that is more, plus the overhead.
  */
-export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): Amounts {
-  const parseAmounts = (resources: { requests?: StringMap; limits?: StringMap } | undefined): Amounts => ({
+export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): ResourceAmounts {
+  const parseAmounts = (resources: { requests?: StringMap; limits?: StringMap } | undefined): ResourceAmounts => ({
     cpu: quantityValue(resources?.[field]?.cpu),
     memoryBytes: quantityValue(resources?.[field]?.memory),
   });
@@ -129,11 +129,11 @@ export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): Amounts
 
 type StringMap = Readonly<Record<string, string>>;
 
-export function addAmounts(a: Amounts, b: Amounts): Amounts {
+export function addAmounts(a: ResourceAmounts, b: ResourceAmounts): ResourceAmounts {
   return { cpu: a.cpu + b.cpu, memoryBytes: a.memoryBytes + b.memoryBytes };
 }
 
-function maxAmounts(a: Amounts, b: Amounts): Amounts {
+function maxAmounts(a: ResourceAmounts, b: ResourceAmounts): ResourceAmounts {
   return { cpu: Math.max(a.cpu, b.cpu), memoryBytes: Math.max(a.memoryBytes, b.memoryBytes) };
 }
 

@@ -19,7 +19,7 @@ export interface Row {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
-  readonly createdMs: number;
+  readonly createdAtMs: number;
   readonly deleting: boolean;
   readonly cells: readonly Cell[];
 }
@@ -71,7 +71,7 @@ export function parseRow({ cells, object }: RawRow): Row {
     namespace,
     name,
     uid: stringOrEmpty(metadata.uid),
-    createdMs: Date.parse(stringOrEmpty(metadata.creationTimestamp)),
+    createdAtMs: Date.parse(stringOrEmpty(metadata.creationTimestamp)),
     deleting: typeof metadata.deletionTimestamp === 'string',
     cells: cells.map(parseCell),
   };
@@ -91,7 +91,7 @@ function parseCell(value: unknown): Cell {
  * goes stale.
  */
 export function cellText(row: Row, column: Column, columnIndex: number, nowMs: number): string {
-  if (column.name === 'Age' && !Number.isNaN(row.createdMs)) return formatAge(nowMs - row.createdMs);
+  if (column.name === 'Age' && !Number.isNaN(row.createdAtMs)) return formatAge(nowMs - row.createdAtMs);
   const cell = row.cells[columnIndex];
   return cell === null || cell === undefined ? '' : String(cell);
 }
@@ -130,7 +130,7 @@ export function compareRows(columns: readonly Column[], order: SortOrder): (a: R
   const isAge = columns[order.column]?.name === 'Age';
   return (a, b) => {
     const comparison = isAge
-      ? (b.createdMs || 0) - (a.createdMs || 0)
+      ? (b.createdAtMs || 0) - (a.createdAtMs || 0)
       : compareCells(a.cells[order.column] ?? null, b.cells[order.column] ?? null);
     if (comparison !== 0) return sign * comparison;
     return a.key < b.key ? -1 : a.key > b.key ? 1 : 0;

@@ -15,7 +15,7 @@ export interface Workload {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
-  readonly createdMs: number;
+  readonly createdAtMs: number;
   readonly desired: number;
   readonly updated: number;
   readonly ready: number;
@@ -66,7 +66,7 @@ function baseWorkload(
     namespace,
     name: metadata.name,
     uid: metadata.uid ?? '',
-    createdMs: Date.parse(metadata.creationTimestamp ?? ''),
+    createdAtMs: Date.parse(metadata.creationTimestamp ?? ''),
     desired: counts.desired,
     updated: counts.updated ?? 0,
     ready: counts.ready ?? 0,
@@ -241,7 +241,7 @@ export interface ReplicaSetCard {
   readonly desired: number;
   readonly ready: number;
   readonly images: readonly string[];
-  readonly createdMs: number;
+  readonly createdAtMs: number;
 }
 
 export function replicaSetCard({ metadata, spec, status }: ReplicaSet): ReplicaSetCard {
@@ -256,7 +256,7 @@ export function replicaSetCard({ metadata, spec, status }: ReplicaSet): ReplicaS
     desired: spec?.replicas ?? 1,
     ready: status?.readyReplicas ?? 0,
     images: imagesOf(spec?.template),
-    createdMs: Date.parse(metadata.creationTimestamp ?? ''),
+    createdAtMs: Date.parse(metadata.creationTimestamp ?? ''),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Pod } from '@kubelab/api';
-import { type ClaimChain, claimChainsOf, claimState } from '@kubelab/api/pod-claims';
+import { type ClaimChain, claimChainsOf, describeClaimAttachment } from '@kubelab/api/pod-claims';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, requestJson } from '../../api.js';
 import { poll } from '../clock.js';
@@ -60,7 +60,7 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
 function Claim(props: { readonly chain: ClaimChain; readonly namespace: string; readonly node: string }) {
   const { name, volume, attachments } = props.chain;
   // A claim is shown as a warning while the pod has to wait for it.
-  const { text, isAwaited } = claimState(props.chain, props.node);
+  const { text, isAwaited } = describeClaimAttachment(props.chain, props.node);
   return (
     <li class={isAwaited ? 'pod-finding-warn' : 'pod-finding-good'}>
       <strong>{name}</strong> {text}

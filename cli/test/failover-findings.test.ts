@@ -14,7 +14,7 @@ import {
   findFaultDefect,
   findStepFaultDefect,
   healingNotes,
-  holdDurationsMs,
+  activeDurationsMs,
   unnoticedMisses,
   withoutPatchValues,
 } from '../src/features/failover/run/findings.js';
@@ -77,11 +77,11 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
   t.equal(findStepFaultDefect(makeFaultRecord({ kind: 'kill' }), [], 0), undefined);
   const untimedFault = '{ fault: { kind: pause, target: pod/a }, as: a }';
   const timedFault = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
-  // Given the end time of each step, `holdDurationsMs` returns how long each fault was active.
-  t.strictSame(holdDurationsMs(await parseSteps(`${timedFault}, { heal: all }`), [2_000, 5_000]), [0]);
-  t.strictSame(holdDurationsMs(await parseSteps(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
+  // Given the end time of each step, `activeDurationsMs` returns how long each fault was active.
+  t.strictSame(activeDurationsMs(await parseSteps(`${timedFault}, { heal: all }`), [2_000, 5_000]), [0]);
+  t.strictSame(activeDurationsMs(await parseSteps(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
   t.strictSame(
-    holdDurationsMs(
+    activeDurationsMs(
       await parseSteps(`${untimedFault}, { sleep: 2s }, ${timedFault}, { heal: a }`),
       [0, 2_000, 3_000, 3_100],
     ),

@@ -68,12 +68,12 @@ t.test('continuing errors yield no recovery time, whichever operation is last', 
   for (const parity of [0, 1]) {
     // The client logs one line per 100 ms tick. After 4.5 s, every second operation fails.
     const lineAt = (tick: number) => (tick > 45 && tick % 2 === parity ? 'fail' : 'ok');
-    const { figures, failures } = await runCase({
+    const { figures: metrics, failures } = await runCase({
       objects: makeShopObjects(),
       testYaml: `${killStepYaml}\nclient: { image: app }`,
       lineAt,
     });
-    t.equal(figures?.recoveryMs, null);
+    t.equal(metrics?.recoveryMs, null);
     t.match(failures.join(), /^not recovered/);
   }
 });

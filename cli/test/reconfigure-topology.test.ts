@@ -156,8 +156,8 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
     await writeAndRead(cluster),
   ]);
   await simulation.run({ untilMs: 10_000 });
-  const [first, changedResult] = await results;
-  t.strictSame([first?.format, changedResult?.format], [1, 2]);
+  const [unchangedResult, changedResult] = await results;
+  t.strictSame([unchangedResult?.format, changedResult?.format], [1, 2]);
   t.strictSame([changedResult?.read?.numbers, changedResult?.read?.own], [cluster.numbers, cluster.own]);
 });
 

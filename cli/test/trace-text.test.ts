@@ -171,11 +171,11 @@ t.test('a filter without matches suggests values that would match', async (t) =>
 
 t.test('for an object, the latest revision with a known trace is explained', async (t) => {
   // The trace flags '01' mean sampled, and '00' not sampled. No span has the id 'ff'.
-  const makeState = (revision: number, formatSpanId: string, flags: string): StoredState => ({
+  const makeState = (revision: number, spanId: string, traceFlags: string): StoredState => ({
     revision,
     version: revision,
     object: {},
-    trace: `00-${traceId}-${formatSpanId.padStart(16, '0')}-${flags}`,
+    trace: `00-${traceId}-${spanId.padStart(16, '0')}-${traceFlags}`,
   });
   const explainRevisions = (...states: readonly StoredState[]) =>
     explainLatestRevision(terminal, states, spans).join('\n');

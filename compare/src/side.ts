@@ -12,7 +12,7 @@ import { failureLabel, type Transcript } from './transcript/differences.js';
 const sharedNodeName = 'node-0';
 const largeCapacity = { cpu: '1000', memory: '4000Gi', pods: '5000' };
 /** Limits concurrent deletions, because each needs its own connection. */
-const deletionsMax = 8;
+const concurrentDeletionsMax = 8;
 const waitOptions = { timeoutMs: 120_000 };
 const namespaceDefaults = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'];
 
@@ -133,9 +133,9 @@ export class Side {
   async #purge(matches: (object: KubeObject) => boolean): Promise<void> {
     const removeAll = async () => {
       const remainingObjects = this.#mirror.objects().filter(matches);
-      for (let offset = 0; offset < remainingObjects.length; offset += deletionsMax)
+      for (let offset = 0; offset < remainingObjects.length; offset += concurrentDeletionsMax)
         await Promise.all(
-          remainingObjects.slice(offset, offset + deletionsMax).map((object) => this.#remove(object)),
+          remainingObjects.slice(offset, offset + concurrentDeletionsMax).map((object) => this.#remove(object)),
         );
       if (remainingObjects.length > 0)
         throw new Error(`${remainingObjects.map(kindAndNameOf).join(', ')} remain`);

@@ -17,7 +17,7 @@ export interface AdmissionRequest {
 /** A webhook's decision: it denies with a message, or allows with an optional JSON patch. */
 export type Verdict = { readonly refuse: string } | { readonly patch?: readonly object[] };
 
-export interface Hook {
+export interface TestWebhook {
   readonly name?: string;
   readonly respond: (request: AdmissionRequest) => Verdict | Promise<Verdict>;
   /** `GROUP/VERSION/PLURAL[/SUBRESOURCE]`; default `/v1/configmaps`. */
@@ -27,14 +27,14 @@ export interface Hook {
   readonly extraFields?: object;
 }
 
-export type HookKind = 'mutating' | 'validating';
+export type WebhookKind = 'mutating' | 'validating';
 
 export const refuse = (message = 'the lab refuses this'): Verdict => ({ refuse: message });
 export const patchAdding = (path: string, value: unknown): Verdict => ({
   patch: [{ op: 'add', path, value }],
 });
 
-function serveHook(lab: Lab, name: string, respond: Hook['respond']): ClientConfig {
+function serveHook(lab: Lab, name: string, respond: TestWebhook['respond']): ClientConfig {
   return lab.webhooks.serve(lab, name, async (review) => {
     const request = fieldAt(review, 'request') as AdmissionRequest;
     const verdict = await respond(request);
@@ -49,7 +49,7 @@ function serveHook(lab: Lab, name: string, respond: Hook['respond']): ClientConf
 }
 
 /** Starts serving the hook, and returns a webhook entry that matches only the check's namespace. */
-export function startWebhook(lab: Lab, hook: Hook): object {
+export function startWebhook(lab: Lab, hook: TestWebhook): object {
   const { name = 'hook', resources = ['/v1/configmaps'], operations = ['CREATE'], extraFields = {} } = hook;
   return {
     name: `${name}.example.com`,
@@ -68,14 +68,14 @@ export function startWebhook(lab: Lab, hook: Hook): object {
 /** Creates a configuration, and waits until the apiserver calls its webhooks. */
 export async function installWebhooks(
   lab: Lab,
-  kind: HookKind,
-  hooks: readonly Hook[],
+  kind: WebhookKind,
+  hooks: readonly TestWebhook[],
   { name = lab.id, labels = {} }: { readonly name?: string; readonly labels?: object } = {},
 ): Promise<ApiObject> {
   let wasCalled = false;
   // This extra webhook matches only the marker ConfigMap. A call to it proves that the apiserver has loaded
   // the configuration.
-  const readinessHook: Hook = {
+  const readinessHook: TestWebhook = {
     name: `${name}-ready`,
     respond: () => {
       wasCalled = true;

@@ -17,7 +17,7 @@ export interface CrdVersion {
 export const anySchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 
 /** The API group of a check's custom resources. */
-export function groupOf({ id }: Lab): string {
+export function crdGroupOf({ id }: Lab): string {
   return `${id}.example.com`;
 }
 
@@ -32,7 +32,7 @@ export function crdManifest(
   plural = 'labs',
 ): Manifest {
   const kind = plural[0]?.toUpperCase() + plural.slice(1, -1);
-  const group = groupOf(lab);
+  const group = crdGroupOf(lab);
   return {
     metadata: { name: `${plural}.${group}`, labels: { lab: lab.id } },
     spec: {
@@ -73,7 +73,7 @@ export async function installCrd(
 /** Makes later requests of `lab` use this API version of the custom resource. */
 export function useVersion(lab: Lab, version: string, plural = 'labs'): void {
   const kind = plural[0]?.toUpperCase() + plural.slice(1, -1);
-  lab.registerResource({ plural, apiVersion: `${groupOf(lab)}/${version}`, kind, namespaced: true });
+  lab.registerResource({ plural, apiVersion: `${crdGroupOf(lab)}/${version}`, kind, namespaced: true });
 }
 
 export async function untilEstablished(lab: Lab, name: string): Promise<void> {

@@ -9,7 +9,7 @@ import { startLoad } from './docker-faults.js';
 import { untilEchoPodsReady, untilVerdictIsClean } from './recovery-checks.js';
 
 /** Runs `./kubelab`, and checks that it succeeds and prints `expectedLine`. */
-async function expectChange(
+async function expectKubelabOutput(
   t: Test,
   cluster: ComposeCluster,
   command: string,
@@ -36,9 +36,9 @@ const resizeTest: ClusterTest = {
     const { writes, requests } = startLoad(cluster, 'reshape');
     t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
     const initialStartTimes = await readStartTimes(cluster);
-    await expectChange(t, cluster, 'add member', 'etcd-raft-3 added');
-    if (!isBrief) await expectChange(t, cluster, 'add member', 'etcd-raft-4 added');
-    await expectChange(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
+    await expectKubelabOutput(t, cluster, 'add member', 'etcd-raft-3 added');
+    if (!isBrief) await expectKubelabOutput(t, cluster, 'add member', 'etcd-raft-4 added');
+    await expectKubelabOutput(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
     t.match(
       await kubelab('add', 'node'),
       'node-4 added',
@@ -64,10 +64,10 @@ const resizeTest: ClusterTest = {
       '`docker compose up` restarts no container',
     );
 
-    await expectChange(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
-    await expectChange(t, cluster, 'remove node-1', 'node-1 removed');
-    if (!isBrief) await expectChange(t, cluster, 'remove etcd-raft-4', 'etcd-raft-4 removed');
-    await expectChange(t, cluster, 'remove node-4 --no-wait', 'node-4 will be removed');
+    await expectKubelabOutput(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
+    await expectKubelabOutput(t, cluster, 'remove node-1', 'node-1 removed');
+    if (!isBrief) await expectKubelabOutput(t, cluster, 'remove etcd-raft-4', 'etcd-raft-4 removed');
+    await expectKubelabOutput(t, cluster, 'remove node-4 --no-wait', 'node-4 will be removed');
     // Killing the supervisor interrupts the removal, which `kubelab finish` must then complete.
     await compose('kill', 'supervisor');
     const suggestsFinish = async () => {
@@ -76,7 +76,7 @@ const resizeTest: ClusterTest = {
       throw new Error(`${stderr}${stdout}`);
     };
     await until('status names the remedy', suggestsFinish, { timeoutMs: waitTimeoutMs });
-    await expectChange(t, cluster, 'finish', 'all changes are complete');
+    await expectKubelabOutput(t, cluster, 'finish', 'all changes are complete');
 
     const status = await cluster.untilReady();
     t.strictSame(parseRunningMembers(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);

@@ -59,7 +59,7 @@ async function findLayoutProblems(name: string): Promise<string[]> {
     for (const [screen, size] of Object.entries(screens)) {
       await page.setViewportSize(size);
       problems.push(
-        ...(await findTextLayoutProblems(page)).map((fault) => `${screen}, ${colorScheme}: ${fault}`),
+        ...(await findTextLayoutProblems(page)).map((problem) => `${screen}, ${colorScheme}: ${problem}`),
       );
       if (screenshotFolder)
         await page.screenshot({ path: join(screenshotFolder, `${name}-${screen}-${colorScheme}.png`) });
@@ -180,8 +180,8 @@ t.test('the layout check finds each kind of problem', waitOptions, async (t) => 
     'too small': 'font-size: 6px',
   };
   const memberLabel = page.locator('.elector-facts strong').first();
-  for (const [fault, style] of Object.entries(brokenStyles)) {
+  for (const [problem, style] of Object.entries(brokenStyles)) {
     await memberLabel.evaluate((element, text) => (element.style.cssText = text), style);
-    t.match((await findTextLayoutProblems(page)).join('\n'), `${fault}: "etcd-raft-0"`);
+    t.match((await findTextLayoutProblems(page)).join('\n'), `${problem}: "etcd-raft-0"`);
   }
 });

@@ -25,7 +25,7 @@ async function listComponentNames(kind: string): Promise<string[]> {
 }
 
 /** Waits for the result of the consistency checker (`kubelab verdict`), and stops the checker. */
-async function finishVerdict(): Promise<string> {
+async function finishConsistencyCheck(): Promise<string> {
   const { state } = await until(
     'the consistency checker has a result',
     async () => {
@@ -77,7 +77,7 @@ t.test(
     t.strictSame([members.length, members.filter((name) => removedMembers.includes(name))], [3, []]);
     t.strictSame([...(await listNames(kubectl, 'nodes'))], ['node-3', 'node-4']);
     await untilPodsReady(kubectl, 3);
-    t.equal(await finishVerdict(), 'clean');
+    t.equal(await finishConsistencyCheck(), 'clean');
 
     // For a successful write, `what` is the ConfigMap's name.
     acknowledgedWrites = writes.attempts.filter(({ ok }) => ok).map(({ what }) => what);
@@ -104,7 +104,7 @@ t.test(
       [],
     );
     await cluster.kubelab('verdict', 'start');
-    t.equal(await finishVerdict(), 'clean');
+    t.equal(await finishConsistencyCheck(), 'clean');
   },
 );
 

@@ -13,7 +13,7 @@ const waitTimeoutMs = 90_000;
 
 await cluster.up();
 const kubectl = cluster.kubectl();
-const { page, open, errors, close } = await openDashboard(cluster);
+const { page, open, errors: browserErrors, close } = await openDashboard(cluster);
 await page.locator('[data-component=history-0]').waitFor();
 
 t.teardown(async () => {
@@ -204,7 +204,7 @@ t.test('the details of a failing pod show the reason', async (t) => {
   t.match(await page.locator('.pod-findings li').first().textContent(), /^Error .*exit code 3/);
   await page.locator('.pod-last-lines', { hasText: 'no database' }).waitFor();
   t.strictSame((await page.getByRole('tab').allTextContents()).slice(0, 2), ['Status', 'YAML']);
-  t.strictSame(errors, []);
+  t.strictSame(browserErrors, []);
 });
 
 t.test('a click on a pod shows the faults that can be injected into it', async (t) => {
@@ -237,5 +237,5 @@ t.test('without a quorum or apiservers, the dashboard shows the last known state
     await page.locator('.banner', { hasText: 'No apiserver' }).textContent(),
     /last known state, from \d.* ago/,
   );
-  t.strictSame(errors, []);
+  t.strictSame(browserErrors, []);
 });

@@ -31,7 +31,7 @@ export interface Guest {
   stop(): Promise<void>;
 }
 
-async function fetchGuestRoot(): Promise<string> {
+async function ensureGuestRootFilesystem(): Promise<string> {
   const buildScript = join(scriptsFolder, 'build-guest.sh');
   const hash = createHash('sha256').update(readFileSync(buildScript)).digest('hex').slice(0, 12);
   const cacheDirectory = await ensureCached(`vm-guest-${hash}`, async (directory) => {
@@ -74,7 +74,7 @@ export async function bootGuest({
   workDirectory: string;
   image: string;
 }): Promise<Guest> {
-  const [debianRoot] = await Promise.all([fetchGuestRoot(), writeFiles(join(workDirectory, 'files'), image)]);
+  const [debianRoot] = await Promise.all([ensureGuestRootFilesystem(), writeFiles(join(workDirectory, 'files'), image)]);
   mkdirSync(join(workDirectory, 'shared'));
   const consoleLog = join(workDirectory, 'console.log');
   const bootScript = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';

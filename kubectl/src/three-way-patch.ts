@@ -96,7 +96,7 @@ function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>)
  */
 function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
   const { name, mergeKey } = field;
-  const [earlier, wanted, live] = [
+  const [originalByKey, wanted, live] = [
     indexByMergeKey(field, versions.original),
     indexByMergeKey(field, versions.desired),
     indexByMergeKey(field, versions.live),
@@ -106,16 +106,16 @@ function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
   const changedItems = [...wanted].flatMap(([key, item]) => {
     if (!live.has(key)) return [item];
     const patch = diffNestedMap(field, {
-      original: asMap(earlier.get(key)),
+      original: asMap(originalByKey.get(key)),
       desired: asMap(item),
       live: asMap(live.get(key)),
     });
     return isEmpty(patch) ? [] : [{ ...pickMergeKey(item), ...patch }];
   });
-  const removedItems = [...earlier.keys()]
+  const removedItems = [...originalByKey.keys()]
     .filter((key) => !wanted.has(key))
     .sort()
-    .map((key) => earlier.get(key));
+    .map((key) => originalByKey.get(key));
   if (changedItems.length + removedItems.length === 0 && deepEqual([...wanted.keys()], [...live.keys()]))
     return {};
   const entries =

@@ -46,7 +46,7 @@ export interface ApiserverOverrides {
  * The environment of a cluster: its own World (clock, timers, disk and network) and the resources of this
  * process that it may use.
  */
-export interface Host {
+export interface ClusterEnvironment {
   readonly world: World;
   /** An absolute path of an existing, empty directory. stop() deletes it. */
   readonly directory: string;
@@ -73,7 +73,7 @@ export function checkStartOptions(options: StartOptions): CheckedOptions {
  * They communicate over an in-memory network; only HTTPS uses a socket. If one part fails to start, the
  * others are stopped.
  */
-export async function runCluster(environment: Host, options: CheckedOptions): Promise<Cluster> {
+export async function runCluster(environment: ClusterEnvironment, options: CheckedOptions): Promise<Cluster> {
   const { world, directory } = environment;
   const runningComponents: RunningComponent[] = [];
   const subnet = await reserveSubnet(world, environment.claimSubnet);
@@ -147,7 +147,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
   }
 }
 
-interface StartupState extends Host {
+interface StartupState extends ClusterEnvironment {
   readonly options: CheckedOptions;
   readonly credentials: Credentials;
   /** The keys that sign the tokens of service accounts. */

@@ -19,11 +19,11 @@ export async function reserveSubnet(
   { random }: Pick<World, 'random'>,
   claimSubnet: ClaimSubnet,
 ): Promise<Subnet> {
-  const firstSubnet = random.int(subnetCount);
+  const firstSubnetIndex = random.int(subnetCount);
   for (let offset = 0; offset < subnetCount; offset += 1) {
-    const subnet = (firstSubnet + offset) % subnetCount;
+    const subnet = (firstSubnetIndex + offset) % subnetCount;
     const release = await claimSubnet(subnetClaimAddress(subnet));
     if (release !== undefined) return { ...addressesInSubnet(subnet), release };
   }
-  return { ...addressesInSubnet(firstSubnet), release: () => undefined };
+  return { ...addressesInSubnet(firstSubnetIndex), release: () => undefined };
 }

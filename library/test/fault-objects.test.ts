@@ -3,7 +3,7 @@
 import { fileURLToPath } from 'node:url';
 import { type CustomResourceDefinition, configMapKind, crdKind } from '@kubelab/api';
 import { createInProcessTransport } from '@kubelab/apiserver';
-import { type FaultObjectStatus, faultDefinition } from '@kubelab/chaos';
+import { type FaultObjectStatus, faultCrd } from '@kubelab/chaos';
 import { EmbeddedEngine, FaultController, type FaultObject, faultKind } from '@kubelab/chaos-engine/embedded';
 import { Client } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -79,7 +79,7 @@ t.test(
     const { client, createFault } = await setUp(t, {});
     const crdClient = client.for<CustomResourceDefinition>(crdKind);
     t.strictSame((await crdClient.list()).items, []);
-    const olderCrd = JSON.parse(JSON.stringify(faultDefinition));
+    const olderCrd = JSON.parse(JSON.stringify(faultCrd));
     olderCrd.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];
     await crdClient.create(olderCrd);
     const engine = new EmbeddedEngine(world, async () => ({

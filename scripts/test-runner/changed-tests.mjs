@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { bundlesPseudoPath, workspaceOf } from './file-graph.mjs';
 
 /** A change to one of these files can break any test. */
-const globalFiles = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
+const globalFilePattern = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
 
 /**
  * The entry files of the CI steps in .ci/run. The test steps, and steps that run on every change, are not
@@ -87,7 +87,7 @@ export function testsForChange(graph, changedPaths) {
  * @type {(graph: import('./file-graph.mjs').FileGraph, path: string) => string[]}
  */
 function affectedPaths(graph, path) {
-  if (globalFiles.test(path)) return [...graph.files];
+  if (globalFilePattern.test(path)) return [...graph.files];
   if (/\.(tsx?|md|mjs)$/.test(path)) return [path];
   const isReferenced = [...graph.usersOf([path])].some((dependent) => dependent.endsWith('.ts'));
   if (isReferenced && !/\/(package|tsconfig)\.json$/.test(path)) return [path];

@@ -89,7 +89,7 @@ class SimulationRun {
   readonly #simulation: Simulation;
   readonly #settings: Settings;
   readonly #etcdCluster: SimulatedEtcdCluster;
-  readonly #history = new Recorder();
+  readonly #operationHistory = new Recorder();
   readonly #traceRecorder: SimulationRecorder | undefined;
   readonly #faultRunner: FaultRunner;
   readonly #admin: EtcdAdmin;
@@ -133,7 +133,7 @@ class SimulationRun {
     this.#watchAbort.abort();
     await this.#runUntil(this.#simulation.nowMs + 1_000, Promise.all(watchers));
     const disturbedAtMs = [...this.#faultRunner.injector.disturbedAtMs, ...this.#etcdCluster.electedAtMs];
-    const { finding, undecided } = checkHistory(this.#history, { ...leaseBounds, disturbedAtMs });
+    const { finding, undecided } = checkHistory(this.#operationHistory, { ...leaseBounds, disturbedAtMs });
     const violation = this.#etcdCluster.violation ?? recoveryViolation;
     const finalFinding: Finding | undefined =
       violation === undefined
@@ -145,8 +145,8 @@ class SimulationRun {
     return {
       seed,
       hash: this.#simulation.hash(),
-      events: this.#simulation.events,
-      operations: this.#history.completedCount + this.#history.unknownCount,
+      events: this.#simulation.eventCount,
+      operations: this.#operationHistory.completedCount + this.#operationHistory.unknownCount,
       virtualMs: this.#simulation.nowMs,
       violation:
         finalFinding === undefined
@@ -160,7 +160,7 @@ class SimulationRun {
   }
 
   #hasViolation(): boolean {
-    return this.#etcdCluster.violation !== undefined || this.#history.violation !== undefined;
+    return this.#etcdCluster.violation !== undefined || this.#operationHistory.violation !== undefined;
   }
 
   async #runUntil(untilMs: number, work?: Promise<unknown>): Promise<void> {
@@ -181,7 +181,7 @@ class SimulationRun {
   /** Clients by name. Each can be omitted without changing the random numbers of the others. */
   #createClientRunners(): ReadonlyMap<string, RunClient> {
     const shouldStop = () => this.#shouldStopClients;
-    const recorder = this.#history;
+    const recorder = this.#operationHistory;
     const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
     const anyMemberClient: RunClient = (name) =>
       runClient({ name, ...this.#etcdCluster.client(name), recorder, workload, shouldStop });
@@ -252,7 +252,7 @@ class SimulationRun {
       runWatcher({
         name,
         ...this.#etcdCluster.client(name),
-        recorder: this.#history,
+        recorder: this.#operationHistory,
         prefix,
         watchedPrefix: prefix,
         startRevision: 1,
@@ -292,7 +292,7 @@ class SimulationRun {
     // Watches that a compaction cancelled are ignored, because the watcher has replaced each with a new
     // watch.
     const laggingWatches = () =>
-      this.#history.watches.filter(
+      this.#operationHistory.watches.filter(
         (watch) => watch.compactRevision === undefined && watch.completeRevision < revision,
       );
     let checkedAtMs = 0;

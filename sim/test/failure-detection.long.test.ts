@@ -164,8 +164,8 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
   const firstLeader = sharedFixture.activeManager;
   sharedFixture.cluster.crash(firstLeader);
   const hasNewLeader = () => sharedFixture.activeManager !== '' && sharedFixture.activeManager !== firstLeader;
-  const failoverSeconds = await sharedFixture.secondsUntil('another instance leads', hasNewLeader);
-  t.ok(failoverSeconds < 1, `killed: after ${failoverSeconds} s`);
+  const crashFailoverSeconds = await sharedFixture.secondsUntil('another instance leads', hasNewLeader);
+  t.ok(crashFailoverSeconds < 1, `killed: after ${crashFailoverSeconds} s`);
   sharedFixture.cluster.restart(firstLeader);
   await sharedFixture.advanceSeconds(20);
   const secondLeader = sharedFixture.activeManager;

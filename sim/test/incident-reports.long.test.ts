@@ -81,7 +81,7 @@ function assertReportsMatchEvents(
 
 const mainStepKinds = ({ steps }: Incident) => steps.filter(({ isMain }) => isMain).map(({ kind }) => kind);
 const findStep = ({ steps }: Incident, kind: string) => steps.find((step) => step.kind === kind);
-const electionSteps = [
+const electionStepKinds = [
   'raft.preCampaign',
   'raft.preVote',
   'raft.campaign',
@@ -89,7 +89,7 @@ const electionSteps = [
   'raft.elected',
   'raft.committed',
 ];
-const evictionSteps = [
+const evictionStepKinds = [
   'node.lost',
   'node.notReady',
   'node.tainted',
@@ -148,7 +148,7 @@ for (const seed of seeds)
         state: 'recovered',
         open: [`${leader} is down`],
       });
-      t.strictSame(mainStepKinds(incident), ['component.ended', 'raft.leaderLost', ...electionSteps]);
+      t.strictSame(mainStepKinds(incident), ['component.ended', 'raft.leaderLost', ...electionStepKinds]);
       t.equal(findStep(incident, 'raft.elected')?.instance, cluster.etcd.leader());
       t.strictSame(
         incident.steps.filter(({ causes }) => causes.some(({ inferred }) => inferred)),
@@ -201,7 +201,7 @@ for (const seed of seeds)
         }),
       );
       t.equal(incident.state, 'recovered');
-      t.strictSame(mainStepKinds(incident), ['component.ended', 'node.missed', ...evictionSteps]);
+      t.strictSame(mainStepKinds(incident), ['component.ended', 'node.missed', ...evictionStepKinds]);
       t.match(findStep(incident, 'node.lost')?.wait, {
         setting: '--node-restart-grace-period-ms',
         value: '5 s',
@@ -209,7 +209,7 @@ for (const seed of seeds)
       // `wait` describes the timer that delayed a step: `value` is its duration here, and `kubernetes` is the
       // upstream default.
       t.match(findStep(incident, 'pod.evicted')?.wait, { value: '30 s', kubernetes: '300 s' });
-      const traceIds = new Set(evictionSteps.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
+      const traceIds = new Set(evictionStepKinds.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
       t.match([...traceIds], [/^[0-9a-f]{32}$/], 'the failover is traced');
       t.equal(traceIds.size, 1, 'the trace continues across timers');
       await runFault(t, fixture, async () => {
@@ -258,7 +258,7 @@ for (const seed of seeds)
       );
       const [nodeIncident, , managerIncident] = incidents;
       if (nodeIncident === undefined || managerIncident === undefined) return;
-      t.strictSame(mainStepKinds(nodeIncident), ['component.silent', ...evictionSteps]);
+      t.strictSame(mainStepKinds(nodeIncident), ['component.silent', ...evictionStepKinds]);
       t.match(findStep(nodeIncident, 'node.lost')?.wait, {
         setting: '--node-monitor-grace-period-ms',
         value: '40 s',

@@ -4,9 +4,9 @@ import { topologyOf } from '../src/cluster/cluster-options.js';
 import { composeLayoutOf } from '../src/cluster/container-deployment.js';
 
 t.test('in docker compose, only the history service has the supervisor in its list of peer addresses', async (t) => {
-  const deployment = composeLayoutOf(topologyOf({ nodes: 1 }));
-  const instancesWithSupervisorAddress = instancesOf(deployment.topology).filter((instance) =>
-    JSON.stringify(peerFlagsOf(deployment, instance)).includes('supervisor=supervisor:'),
+  const layout = composeLayoutOf(topologyOf({ nodes: 1 }));
+  const instancesWithSupervisorAddress = instancesOf(layout.topology).filter((instance) =>
+    JSON.stringify(peerFlagsOf(layout, instance)).includes('supervisor=supervisor:'),
   );
   t.strictSame(
     instancesWithSupervisorAddress.map(({ name }) => name),

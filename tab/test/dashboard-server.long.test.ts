@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
-import { decodeMoment, encodeMoment } from '../src/run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint } from '../src/run/moment.js';
 import { eventually, FakeDashboard } from './fake-dashboard.js';
 import { createTestWebsite } from './support.js';
 
@@ -150,14 +150,14 @@ t.test('a lab that waits for the user continues after a reload', async (t) => {
 t.test('a link from another version shows a notice, and its replay can be stopped', async (t) => {
   const dashboard = openDashboard(
     t,
-    encodeMoment({ version: '0.1.2', build: 'older', seed: 1, atUs: 3_600e6, hash: '', inputs: [] }),
+    encodeReplayPoint({ version: '0.1.2', build: 'older', seed: 1, atUs: 3_600e6, hash: '', inputs: [] }),
   );
   await dashboard.call('stopReplay');
   t.match(dashboard.phases.at(-1), {
     type: 'ready',
     notice: /another version \(kubelab 0.1.2, build older\)/,
   });
-  t.ok(decodeMoment(await dashboard.call('moment')).atUs < 60e6);
+  t.ok(decodeReplayPoint(await dashboard.call('moment')).atUs < 60e6);
 });
 
 t.test('invalid inputs are refused by the cluster, and a wrong hash is reported', async (t) => {
@@ -175,7 +175,7 @@ t.test('invalid inputs are refused by the cluster, and a wrong hash is reported'
   const timedInputs = inputs.map((input) => ({ atUs: 0, input }));
   const dashboard = openDashboard(
     t,
-    encodeMoment({ ...website, seed: 1, atUs: 3e6, hash: '00000000', inputs: timedInputs }),
+    encodeReplayPoint({ ...website, seed: 1, atUs: 3e6, hash: '00000000', inputs: timedInputs }),
   );
   await dashboard.call('pause');
   t.match(dashboard.phases.at(-1), { type: 'ready', notice: /produced different messages/ });

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
-import { decodeMoment, encodeMoment, type Moment, momentLengthMax } from '../src/run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint, type Moment, momentLengthMax } from '../src/run/moment.js';
 
 const moment: Moment = {
   version: '1.2.3',
@@ -27,8 +27,8 @@ const makeLink = (json: string) =>
   `1~1.2.3~abcd1234~7~9000001~~${deflateRawSync(json).toString('base64url')}`;
 
 t.test('an encoded replay point needs no escapes in a URL, and survives a round trip', async (t) => {
-  t.match(encodeMoment(moment), /^[\w.~-]+$/);
-  t.strictSame(decodeMoment(encodeMoment(moment)), moment);
+  t.match(encodeReplayPoint(moment), /^[\w.~-]+$/);
+  t.strictSame(decodeReplayPoint(encodeReplayPoint(moment)), moment);
   const text = randomBytes(runLimits.inputBytesMax)
     .toString('base64')
     .slice(0, runLimits.inputBytesMax - 50);
@@ -36,13 +36,13 @@ t.test('an encoded replay point needs no escapes in a URL, and survives a round 
     ...moment,
     inputs: [{ atUs: 0, input: { type: 'file', name: 'a', text } }],
   };
-  t.equal(encodeMoment(decodeMoment(encodeMoment(largestMoment))).length, encodeMoment(largestMoment).length);
+  t.equal(encodeReplayPoint(decodeReplayPoint(encodeReplayPoint(largestMoment))).length, encodeReplayPoint(largestMoment).length);
 });
 
 t.test('a link that was truncated anywhere is refused', async (t) => {
-  const text = encodeMoment(moment);
+  const text = encodeReplayPoint(moment);
   for (let length = 0; length < text.length; length += 7)
-    t.throws(() => decodeMoment(text.slice(0, length)), /damaged/);
+    t.throws(() => decodeReplayPoint(text.slice(0, length)), /damaged/);
 });
 
 t.test('invalid inputs are refused', async (t) => {
@@ -56,14 +56,14 @@ t.test('invalid inputs are refused', async (t) => {
     '[[0,{"type":"request","method":"POST","url":"/dashboard/token","headers":{}}]]',
     '[[0,{"type":"call","component":"a","method":"b","head":null}]]',
   ];
-  for (const json of invalidInputs) t.throws(() => decodeMoment(makeLink(json)), /damaged/, json);
+  for (const json of invalidInputs) t.throws(() => decodeReplayPoint(makeLink(json)), /damaged/, json);
 });
 
 t.test('a link that exceeds a limit gets an error that names the limit', async (t) => {
   const tooManyInputs = Array(runLimits.inputsMax + 1).fill([0, { type: 'cancel', of: 0 }]);
-  t.throws(() => decodeMoment(makeLink(JSON.stringify(tooManyInputs))), /5000 inputs/);
-  t.throws(() => decodeMoment(makeLink(' '.repeat(5e6))), /512 KiB/);
-  t.throws(() => decodeMoment('1'.repeat(momentLengthMax + 1)), /1000000 characters/);
-  t.throws(() => decodeMoment(encodeMoment({ ...moment, atUs: runLimits.runUsMax + 1 })), /4 hours/);
-  t.throws(() => decodeMoment('2~anything'), /newer version/);
+  t.throws(() => decodeReplayPoint(makeLink(JSON.stringify(tooManyInputs))), /5000 inputs/);
+  t.throws(() => decodeReplayPoint(makeLink(' '.repeat(5e6))), /512 KiB/);
+  t.throws(() => decodeReplayPoint('1'.repeat(momentLengthMax + 1)), /1000000 characters/);
+  t.throws(() => decodeReplayPoint(encodeReplayPoint({ ...moment, atUs: runLimits.runUsMax + 1 })), /4 hours/);
+  t.throws(() => decodeReplayPoint('2~anything'), /newer version/);
 });

@@ -1,6 +1,6 @@
 /**
  * A change that may break an application, for outages.long.test.ts. Each case runs in a namespace named after
- * the case, which `deployApplication` sets up. In commands, `K` stands for `kubectl -n NAMESPACE`.
+ * the case, which `deployApplicationScript` sets up. In commands, `K` stands for `kubectl -n NAMESPACE`.
  */
 export interface OutageCase {
   /** The shell commands that make the change. */
@@ -38,7 +38,7 @@ const webContainer = {
   volumeMounts: [{ name: 'settings', mountPath: '/settings' }],
 };
 
-export const deployApplication = [
+export const deployApplicationScript = [
   'K create configmap settings --from-literal=color=red',
   'K create secret generic keys --from-literal=word=swordfish',
   applyCommand('apps/v1', 'Deployment', 'web', {

@@ -2,7 +2,7 @@
 // reports. Each case runs in a namespace with the case's name, such as `image` or `good`.
 
 import t from 'tap';
-import { breakOtherKindsScript, deployApplication, outageCases } from './outage-cases.js';
+import { breakOtherKindsScript, deployApplicationScript, outageCases } from './outage-cases.js';
 import { advanceTime, runShell, startSimulation } from './support.js';
 
 const simulation = await startSimulation();
@@ -32,7 +32,7 @@ t.test(
   '`kubelab why` and the incident report name the same change, and routine changes open no incident',
   async (t) => {
     for (const [name, { needsClient }] of cases) {
-      await sh(`kubectl create namespace ${name}; sleep 0.1; ${deployApplication}`, name);
+      await sh(`kubectl create namespace ${name}; sleep 0.1; ${deployApplicationScript}`, name);
       if (needsClient)
         await sh(
           `K run client --image=busybox -- sh -c 'sleep 1; while true; do wget -qO /dev/null web; sleep 1; done'`,

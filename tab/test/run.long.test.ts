@@ -4,7 +4,7 @@
 import type { PendingMessage } from '@kubelab/dashboard/tab';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
-import { decodeMoment, encodeMoment } from '../src/run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint } from '../src/run/moment.js';
 import { advanceTime, runShell, startSimulation } from './support.js';
 
 const simulation = await startSimulation(3);
@@ -40,7 +40,7 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   await advanceTime(simulation, 3_000);
 
   const rewoundRun = await startSimulation(3);
-  await rewoundRun.replay(decodeMoment(encodeMoment(simulation.momentAt(momentBefore.atUs))));
+  await rewoundRun.replay(decodeReplayPoint(encodeReplayPoint(simulation.momentAt(momentBefore.atUs))));
   t.strictSame(rewoundRun.moment(), momentBefore, 'a rewind reaches the state before the drop');
   t.ok(rewoundRun.isPrefixOf(simulation.moment()));
   t.notOk(rewoundRun.isPrefixOf({ ...simulation.moment(), seed: momentBefore.seed + 1 }));

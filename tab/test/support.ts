@@ -5,7 +5,7 @@ import { readSiteFiles } from '@kubelab/cli/site';
 import type { ShellEvent, WebsiteAssets } from '@kubelab/dashboard/tab';
 import { createRealWorld } from '@kubelab/world';
 import type { Input } from '../src/run/inputs.js';
-import { encodeMoment } from '../src/run/moment.js';
+import { encodeReplayPoint } from '../src/run/moment.js';
 import { SimulationRun } from '../src/run/run.js';
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -28,7 +28,7 @@ export async function startSimulation(seed = 1, website?: WebsiteAssets): Promis
 }
 
 export function linkOf(run: SimulationRun): string {
-  return encodeMoment(run.moment());
+  return encodeReplayPoint(run.moment());
 }
 
 export async function advanceTime(run: SimulationRun, durationMs: number): Promise<void> {

@@ -30,7 +30,7 @@ const warmPodsPath = '/api/v1/namespaces/warm/pods';
 const configMapsPath = `${namespacePath}/configmaps`;
 const podsMax = 10_000;
 const watchersMax = 1_000;
-const fanOutWrites = 20;
+const coldFanOutWrites = 20;
 /**
  * The number of writes in the warmed-up fan-out run. The cold run lasts about a second, during which V8 is
  * still compiling and collecting garbage from the TLS handshakes.
@@ -226,7 +226,7 @@ export const apiRows: readonly ApiRow[] = [
   },
   {
     name: `write to event, ${watchersMax.toLocaleString('en-US')} watchers`,
-    measure: (cluster) => measureWatchFanOut(cluster, 'many', watchersMax, fanOutWrites),
+    measure: (cluster) => measureWatchFanOut(cluster, 'many', watchersMax, coldFanOutWrites),
   },
   {
     name: `write to event after warm-up, ${watchersMax.toLocaleString('en-US')} watchers`,

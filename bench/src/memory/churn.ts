@@ -3,19 +3,19 @@ import type { CustomResourceDefinition } from '@kubelab/api';
 import type { ApiCluster } from '../api/api-cluster.js';
 import { generateLargeCrds } from './large-crds.js';
 
-const definitionCount = 60;
+const crdCount = 60;
 const totalCrdBytes = 5_800_000;
 const rounds = 8;
 const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
-export const churnTitle = `${definitionCount} CustomResourceDefinitions, ${totalCrdBytes / 1e6} MB, created and deleted ${rounds} times`;
+export const churnTitle = `${crdCount} CustomResourceDefinitions, ${totalCrdBytes / 1e6} MB, created and deleted ${rounds} times`;
 
 type Api = Pick<ApiCluster, 'call'>;
 
 /** Creates and deletes large CRDs repeatedly, and calls `measure` after each round. */
 export async function churnCrds(cluster: Api, measure: (label: string) => void): Promise<void> {
   for (let round = 1; round <= rounds; round += 1) {
-    await createAndDelete(cluster, generateLargeCrds(definitionCount, totalCrdBytes));
+    await createAndDelete(cluster, generateLargeCrds(crdCount, totalCrdBytes));
     measure(`round ${round}`);
   }
 }

@@ -69,17 +69,17 @@ export function sumBytesByRetainer(snapshot: HeapSnapshot): Census {
 class HeapGraph {
   readonly #data: HeapSnapshot;
   readonly #nodeFields: readonly string[];
-  readonly #edgeWidth: number;
+  readonly #fieldsPerEdge: number;
   /** The position of each node's first edge, followed by the end of the table. */
   readonly #edgeOffsets: number[] = [0];
 
   constructor(data: HeapSnapshot) {
     this.#data = data;
     this.#nodeFields = data.snapshot.meta.node_fields;
-    this.#edgeWidth = data.snapshot.meta.edge_fields.length;
+    this.#fieldsPerEdge = data.snapshot.meta.edge_fields.length;
     let position = 0;
     for (let node = 0; node < data.nodes.length / this.#nodeFields.length; node += 1) {
-      position += this.#readNodeField(node, 'edge_count') * this.#edgeWidth;
+      position += this.#readNodeField(node, 'edge_count') * this.#fieldsPerEdge;
       this.#edgeOffsets.push(position);
     }
   }
@@ -103,7 +103,7 @@ class HeapGraph {
   forEachEdge(node: number, visit: (type: string, name: string, target: number) => void): void {
     const { edges, strings, snapshot } = this.#data;
     const end = this.#edgeOffsets[node + 1] ?? 0;
-    for (let edgeOffset = this.#edgeOffsets[node] ?? end; edgeOffset < end; edgeOffset += this.#edgeWidth) {
+    for (let edgeOffset = this.#edgeOffsets[node] ?? end; edgeOffset < end; edgeOffset += this.#fieldsPerEdge) {
       const type = snapshot.meta.edge_types[0][edges[edgeOffset] ?? 0] ?? '';
       visit(
         type,

@@ -48,7 +48,7 @@ export async function startServers(root: string, directory: string): Promise<Ser
     ]),
     spawnServer(
       process.execPath,
-      await endpointArgs({ root, directory, debugPort, listenPort: kubeProxyPort, targetPort: nginxPort }),
+      await buildForwarderArgs({ root, directory, debugPort, listenPort: kubeProxyPort, targetPort: nginxPort }),
     ),
   ] as const;
   const stop = () => {
@@ -126,7 +126,7 @@ listen service
 `;
 }
 
-interface EndpointOptions {
+interface ForwarderOptions {
   readonly root: string;
   readonly directory: string;
   /** The port of the TCP forwarder's debug server (`--listen`). */
@@ -144,13 +144,13 @@ const nodeFlags = [
  * Returns the command line of endpoint.mjs, a TCP forwarder. It stands in for kube-proxy here, because it has
  * the same data plane and needs no cluster.
  */
-async function endpointArgs({
+async function buildForwarderArgs({
   root,
   directory,
   debugPort,
   listenPort,
   targetPort,
-}: EndpointOptions): Promise<string[]> {
+}: ForwarderOptions): Promise<string[]> {
   const pkiDirectory = join(directory, 'pki');
   const name = 'endpoint-0';
   await ensurePki(createRealWorld({ host: 'bench' }), pkiDirectory, [

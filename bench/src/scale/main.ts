@@ -6,10 +6,10 @@ import { BenchCluster } from '../workloads/bench-cluster.js';
 import { Application } from './application.js';
 import { type Cost, measureCost, type Usage } from './cost.js';
 import { measureDashboardCosts } from './dashboard.js';
-import { earlyPod, type Recording, writeSyntheticHistory } from './synthetic-history.js';
+import { earlyPodName, type Recording, writeSyntheticHistory } from './synthetic-history.js';
 
 /** Hollow nodes are simulated nodes that run no containers, as in Kubemark. */
-const hollowNodes = 20;
+const hollowNodeCount = 20;
 const hoursOfHistory = [1, 8];
 /**
  * The kubelab commands to time. Each runs twice (cold and warm), because a freshly started history service
@@ -21,7 +21,7 @@ const queries = [
   'why deployment/app-0',
   'why service/lost -n kube-public',
   'logs --tail 100',
-  `logs pod/${earlyPod}`,
+  `logs pod/${earlyPodName}`,
   'logs deployment/app-1',
   'logs --grep status=503',
 ];
@@ -59,7 +59,7 @@ async function* measureAtSize(root: string, pods: number): AsyncGenerator<{ hour
   const { dataDirectory, kubelab } = processes;
   const commandRunner = (commandLine: string) => () => measureCommand(root, processes, commandLine);
   try {
-    await cluster.up(2, hollowNodes);
+    await cluster.up(2, hollowNodeCount);
     const application = new Application(processes, pods);
     const recording = await recordEpisode(processes, application);
     for (const hours of hoursOfHistory) {

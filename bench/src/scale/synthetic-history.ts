@@ -19,7 +19,7 @@ const world = createRealWorld({ host: 'bench' });
 const noLimits = { bytesMax: Number.POSITIVE_INFINITY, ageMaxMs: Number.POSITIVE_INFINITY };
 
 /** The name of a pod that has logged only once, at the beginning. */
-export const earlyPod = 'migration-0';
+export const earlyPodName = 'migration-0';
 
 /**
  * A copy of the data directory of the history service (history-0). It records an application's deployment,
@@ -114,7 +114,7 @@ function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, his
 
 function buildLogBlock(order: number, timeMs: number, pods: number): Uint8Array[] {
   const app = `app-${Math.floor((order % pods) / podsPerService)}`;
-  const pod = order === 0 ? earlyPod : `${app}-${order % podsPerService}`;
+  const pod = order === 0 ? earlyPodName : `${app}-${order % podsPerService}`;
   const uid = pod.padEnd(36, '0');
   const containerRef = { node: 'hollow-1', namespace: 'default', pod, uid, container: 'main' };
   const origin = { owners: [`deployment/${app}`], labels: { app }, restarts: 0, ...containerRef };

@@ -36,7 +36,7 @@ export abstract class StoreCluster {
   /** The command line of the driver, which is the process that generates the load. */
   protected abstract driverCommand(): readonly string[];
   /** The address at which the load driver connects to the member. */
-  abstract endpoint(member: number): string;
+  abstract driverEndpoint(member: number): string;
   /** Address of the member's etcd gRPC API. */
   abstract etcdEndpoint(member: number): string;
 
@@ -71,7 +71,7 @@ export abstract class StoreCluster {
   /** Runs the load driver with one task, and returns its report. */
   async runDriver(taskOptions: Omit<DriverTask, 'endpoints' | keyof TlsFiles>): Promise<DriverReport> {
     const [program = '', ...args] = this.driverCommand();
-    const endpoints = members.map((member) => this.endpoint(member));
+    const endpoints = members.map((member) => this.driverEndpoint(member));
     const task: DriverTask = { ...taskOptions, endpoints, ...this.tlsOf('driver') };
     const { stdout } = await execFileAsync(program, [...args, JSON.stringify(task)], {
       timeout: jobTimeoutMs,
@@ -140,7 +140,7 @@ export class KubelabCluster extends StoreCluster {
     this.#backend = backend;
   }
 
-  endpoint(member: number): string {
+  driverEndpoint(member: number): string {
     return `127.0.0.1:${memberPort(19_470, member)}`;
   }
 
@@ -151,7 +151,7 @@ export class KubelabCluster extends StoreCluster {
   protected memberCommand(member: number): readonly string[] {
     const name = `etcd-raft-${member}`;
     const tls = this.tlsOf(name);
-    const initialCluster = members.map((other) => `etcd-raft-${other}=${this.endpoint(other)}`).join(',');
+    const initialCluster = members.map((other) => `etcd-raft-${other}=${this.driverEndpoint(other)}`).join(',');
     return [
       process.execPath,
       '--max-semi-space-size=8', // `kubelab up` uses 4, to save memory.
@@ -159,7 +159,7 @@ export class KubelabCluster extends StoreCluster {
       join(this.#root, 'dist/etcd-raft.mjs'),
       ...flagArgs({
         '--name': name,
-        '--listen': this.endpoint(member),
+        '--listen': this.driverEndpoint(member),
         '--data-dir': join(this.directory, name),
         '--ca-file': tls.caFile,
         '--cert-file': tls.certFile,
@@ -206,18 +206,18 @@ export class EtcdCluster extends StoreCluster {
     if (this.version === '') throw new Error('there is no etcd to compare with: apt-get install etcd-server');
   }
 
-  endpoint(member: number): string {
+  driverEndpoint(member: number): string {
     return `127.0.0.1:${memberPort(19_480, member)}`;
   }
 
   etcdEndpoint(member: number): string {
-    return this.endpoint(member);
+    return this.driverEndpoint(member);
   }
 
   protected memberCommand(member: number): readonly string[] {
     const name = `m${member}`;
     const { caFile, certFile, keyFile } = this.tlsOf(`etcd-raft-${member}`);
-    const clientUrl = `https://${this.endpoint(member)}`;
+    const clientUrl = `https://${this.driverEndpoint(member)}`;
     const peerUrl = (other: number) => `https://127.0.0.1:${memberPort(19_490, other)}`;
     const initialCluster = members.map((other) => `m${other}=${peerUrl(other)}`).join(',');
     return [

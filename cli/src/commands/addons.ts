@@ -7,12 +7,12 @@ import {
 } from '../features/addons/contract.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
-import { duration } from '../host/option-values.js';
+import { parseDurationMs } from '../host/option-values.js';
 
 const nameArgument = () => new Argument('<name>', 'the add-on').choices(addonNames);
 const timeoutOption = () =>
   new Option('--timeout <time>', 'how long to wait, for example 90s or 10m')
-    .argParser(duration)
+    .argParser(parseDurationMs)
     .default(300_000, '5m');
 
 export const addAddonsCommand: AddCommand = (program, host, getDataDirectory) => {

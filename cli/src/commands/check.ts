@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { type FaultKind, faultKinds } from '../features/check/plan.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
-import { choiceParser, duration, parseWholeNumber } from '../host/option-values.js';
+import { choiceParser, parseDurationMs, parseWholeNumber } from '../host/option-values.js';
 
 interface CheckCommandOptions {
   readonly duration: number;
@@ -27,7 +27,7 @@ export const addCheckCommand: AddCommand = (program, host, getDataDirectory, wit
     )
     .addOption(
       new Option('--duration <time>', 'how long to test, for example 60s or 5m')
-        .argParser(duration)
+        .argParser(parseDurationMs)
         .default(60_000, '60s'),
     )
     .addOption(

@@ -3,7 +3,7 @@ import type { ActionHost } from '../actions/action-host.js';
 import type { OutputOptions } from '../actions/exercise/exercise.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
-import { duration } from '../host/option-values.js';
+import { parseDurationMs } from '../host/option-values.js';
 
 const startNote = `
 Any exercise in progress is ended first. An exercise may stop components and change nodes, and its objects
@@ -42,7 +42,7 @@ export function defineExerciseCommand(backup?: ExerciseCaller['backup']): AddCom
     exercise
       .command('check')
       .description('check your fix; exits with 1 if a goal is not met')
-      .option('--wait <time>', 'keep checking for up to this long, until the check passes', duration)
+      .option('--wait <time>', 'keep checking for up to this long, until the check passes', parseDurationMs)
       .addOption(outputOption('text'))
       .addHelpText('after', examples('kubelab exercise check', 'kubelab exercise check --wait 30s'))
       .action(async (options: OutputOptions & { wait?: number }) => {

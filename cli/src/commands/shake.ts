@@ -5,7 +5,7 @@ import { parsePlan } from '../features/shake/plan-text.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { addClusterFlags } from '../flags/cluster-options.js';
 import { examples, outputOption } from '../flags/help.js';
-import { collectValues, duration, numberWithin, parseWholeNumber } from '../host/option-values.js';
+import { collectValues, parseDurationMs, numberWithin, parseWholeNumber } from '../host/option-values.js';
 
 const jobsMax = 32;
 /**
@@ -32,7 +32,7 @@ export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, wi
     .option(
       '--budget <time>',
       'time after which no new fault plan (a test run with one fault) starts (default: 10m)',
-      duration,
+      parseDurationMs,
     )
     .option(
       '--jobs <n>',
@@ -125,7 +125,7 @@ function collectPlan(text: string, earlierPlans: readonly Plan[] = []): Plan[] {
 }
 
 function parsePositiveDuration(text: string): number {
-  const ms = duration(text);
+  const ms = parseDurationMs(text);
   if (ms === 0) throw new InvalidArgumentError('expected a positive duration, such as 500ms.');
   return ms;
 }

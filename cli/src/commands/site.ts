@@ -13,11 +13,11 @@ export const addSiteCommand: AddCommand = (program, host) => {
     .option('--no-play', 'skip testing your labs and exercises in a simulated cluster')
     .addHelpText('after', examples('kubelab site public', 'kubelab site public --exercises my-exercises'))
     .action(async (folder: string, options: CustomFolders & { play: boolean }) => {
-      const { ensureWorker, writeSite } = await import('../actions/site/write-site.js');
+      const { ensureWebWorkerBundle, writeSite } = await import('../actions/site/write-site.js');
       const [exercises, labs] = [options.exercises, options.labs].map(
         (path) => path && host.resolvePath(path),
       );
-      await ensureWorker(host);
+      await ensureWebWorkerBundle(host);
       await writeSite(host, host.resolvePath(folder), { ...options, exercises, labs });
     });
 };

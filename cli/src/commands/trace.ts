@@ -4,7 +4,7 @@ import type { ActionHost } from '../actions/action-host.js';
 import { resolveNamespace, resolveObjectNamespace } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
-import { duration, parseWholeNumber } from '../host/option-values.js';
+import { parseDurationMs, parseWholeNumber } from '../host/option-values.js';
 
 interface TraceOptions {
   readonly follow: boolean;
@@ -137,7 +137,7 @@ const addRecordingCommands: AddCommand = (command, host, getDataDirectory, withE
       'record component messages, Raft states, spans and faults to a file (compressed if named *.gz)',
     )
     .argument('<file>', 'file to write; holds up to 100 MiB of text')
-    .option('--duration <time>', 'how long to record, such as 60s or 5m (default: until Ctrl-C)', duration)
+    .option('--duration <time>', 'how long to record, such as 60s or 5m (default: until Ctrl-C)', parseDurationMs)
     .addHelpText('after', examples('kubelab trace record /tmp/failover.ndjson.gz --duration 60s'))
     .action(async (file: string, { duration: durationMs }: { duration?: number }) => {
       requireRealCluster(host);

@@ -21,7 +21,7 @@ export function parseBoolean(text: string): boolean {
 }
 
 /** Parses a duration such as `60s` or `5m` to milliseconds. */
-export function duration(text: string): number {
+export function parseDurationMs(text: string): number {
   const ms = parsePeriodMs(text);
   if (ms === undefined) throw new InvalidArgumentError('expected a duration such as 60s or 5m.');
   return Math.ceil(ms);

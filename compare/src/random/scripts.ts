@@ -18,7 +18,7 @@ import {
   specPointer,
   webhookConversion,
 } from '../scenarios/registry/script-fragments.js';
-import { header } from '../scenarios/usage/script-fragments.js';
+import { manifestHeader } from '../scenarios/usage/script-fragments.js';
 import { webhookScenario } from '../scenarios/usage/webhooks.js';
 import type { RandomChoice } from './pick.js';
 
@@ -127,7 +127,7 @@ export function webhookScript(pick: RandomChoice): ScriptGenerator {
     const hooks = (type === 'Mutating' ? pick(['a'], ['a', 'b']) : ['c']).map((hookName) =>
       makeWebhook(type, hookName),
     );
-    const object = `{${header('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, name)}, webhooks: [${hooks}]}`;
+    const object = `{${manifestHeader('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, name)}, webhooks: [${hooks}]}`;
     return pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a quiet ${object}` : `DELETE ${path}`;
   };
   const pickWriteStep = () => {
@@ -205,7 +205,7 @@ export function managerScript(pick: RandomChoice): ScriptGenerator {
   const nextStep = () => {
     const spec = `${maybeInclude(`hostPID: ${pick(true, false)}`)}${maybeInclude(`nodeSelector: {${pick('', 'a: a', 'b: b')}}`)}`;
     const containers = pick(['a'], ['a'], ['b', 'a']).map(makeContainer);
-    const body = `{${header('v1', 'PodTemplate', 'a')}, template: {spec: {${spec}containers: [${containers}]}}}`;
+    const body = `{${manifestHeader('v1', 'PodTemplate', 'a')}, template: {spec: {${spec}containers: [${containers}]}}}`;
     const [verb, force] = pick(
       ['APPLY', ''],
       ['APPLY', ''],

@@ -57,8 +57,8 @@ function subtract(items: readonly unknown[], itemsToRemove: readonly unknown[]):
  * nothing, even if kubelab does the same.
  */
 export function findFailure(transcript: Transcript): string | undefined {
-  const defect = Object.entries(transcript).find(
+  const failedEntry = Object.entries(transcript).find(
     ([label, value]) => label === failureLabel || value === timeoutMarker,
   );
-  return defect?.join(': ');
+  return failedEntry?.join(': ');
 }

@@ -8,7 +8,7 @@ import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
 import {
   anySchema,
   crdManifest,
-  groupOf,
+  crdGroupOf,
   installCrd,
   objectSchema,
   untilEstablished,
@@ -24,7 +24,7 @@ const crds = 'customresourcedefinitions';
 function setSchema(lab: Lab, openAPIV3Schema: object): Promise<ApiObject> {
   const path = '/spec/versions/0/schema/openAPIV3Schema';
   const patch = [{ op: 'replace', path, value: openAPIV3Schema }];
-  return lab.patch(crds, `labs.${groupOf(lab)}`, patch, { type: 'json' });
+  return lab.patch(crds, `labs.${crdGroupOf(lab)}`, patch, { type: 'json' });
 }
 
 export const customResourceChecks: readonly ConformanceCheck[] = [
@@ -75,7 +75,7 @@ export const customResourceChecks: readonly ConformanceCheck[] = [
     const labelSelector = `lab=${lab.id},group=goes`;
     expect((await lab.list(crds, { labelSelector })).items, [{}, {}]);
     await lab.removeAll(crds, labelSelector);
-    await lab.untilList(crds, `lab=${lab.id}`, [{ metadata: { name: `cups.${groupOf(lab)}` } }]);
+    await lab.untilList(crds, `lab=${lab.id}`, [{ metadata: { name: `cups.${crdGroupOf(lab)}` } }]);
   }),
   check('defaults of a schema show in old objects and are stored in new ones', async (lab) => {
     const makeSchema = (fields: object) => objectSchema({ ...fields, b: { type: 'string' } });
@@ -106,7 +106,7 @@ export const customResourceChecks: readonly ConformanceCheck[] = [
 const strictApplyQuery = { fieldValidation: 'Strict', fieldManager: 'lab', force: 'true' };
 
 function applyStrictly(lab: Lab, name: string, body: object | string): Promise<ApiObject> {
-  const header = { apiVersion: `${groupOf(lab)}/v1`, kind: 'Lab' };
+  const header = { apiVersion: `${crdGroupOf(lab)}/v1`, kind: 'Lab' };
   const manifest = typeof body === 'string' ? body : { ...header, metadata: { name }, ...body };
   return lab.patch('labs', name, manifest, { type: 'apply', query: strictApplyQuery });
 }
@@ -144,7 +144,7 @@ export const fieldValidationChecks: readonly ConformanceCheck[] = [
   }),
   check('strict apply refuses a key that is there twice', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
-    const header = `apiVersion: ${groupOf(lab)}/v1\nkind: Lab\nmetadata:\n  name: one\n`;
+    const header = `apiVersion: ${crdGroupOf(lab)}/v1\nkind: Lab\nmetadata:\n  name: one\n`;
     const request = applyStrictly(lab, 'one', `${header}spec:\n  foo: a\n  foo: b\n`);
     await lab.expectRejected(400, /line \d+: key "foo" already set in map/, request);
   }),
@@ -162,15 +162,15 @@ export const fieldValidationChecks: readonly ConformanceCheck[] = [
     await installCrd(lab, [{ name: 'v1', schema: objectSchema({ template: embeddedSchema }) }]);
     const template = (metadata: object) => ({ template: { apiVersion: 'v1', kind: 'Any', metadata } });
     await applyStrictly(lab, 'one', template({ name: 'inner' }));
-    const expectRejected = async (body: object) => {
+    const expectUnknownMetaError = async (body: object) => {
       const response = await applyStrictly(lab, 'one', body).then(
         () => 'accepted',
         (error: Error) => error.message,
       );
       expect(response, /unknownMeta/);
     };
-    await expectRejected({ metadata: { name: 'one', unknownMeta: 'a' } });
-    await expectRejected(template({ name: 'inner', unknownMeta: 'a' }));
+    await expectUnknownMetaError({ metadata: { name: 'one', unknownMeta: 'a' } });
+    await expectUnknownMetaError(template({ name: 'inner', unknownMeta: 'a' }));
   }),
   check('strict creation names unknown metadata', async (lab) => {
     const body = buildDeploymentJson({ unknownMeta: 'a' }, '');

@@ -3,7 +3,7 @@
 
 import type { ApiObjectList } from '../api-object.js';
 import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
-import { groupOf, installCrd } from '../custom-resources.js';
+import { crdGroupOf, installCrd } from '../custom-resources.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, fieldAt, including } from '../match.js';
 import { resourceOf } from '../resources.js';
@@ -39,7 +39,7 @@ async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
   await installCrd(lab, [{ name: 'v1' }]);
   await lab.wait(async () => {
     const list = await discover(lab, '/apis', accept);
-    return hasResource(groupOf(lab), 'v1', 'labs')(list) ? undefined : 'labs are not listed';
+    return hasResource(crdGroupOf(lab), 'v1', 'labs')(list) ? undefined : 'labs are not listed';
   }, 'aggregated discovery');
 }
 

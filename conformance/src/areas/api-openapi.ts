@@ -2,7 +2,7 @@
 // plural of the test custom resource, whose kind is Lab.
 
 import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
-import { anySchema, groupOf, installCrd, objectSchema } from '../custom-resources.js';
+import { anySchema, crdGroupOf, installCrd, objectSchema } from '../custom-resources.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { expect, formatValue } from '../match.js';
@@ -30,7 +30,7 @@ async function untilPublished(
 }
 
 function makeLabManifest(lab: Lab, fields: object, name = 'one'): object {
-  return { apiVersion: `${groupOf(lab)}/v1`, kind: 'Lab', metadata: { name }, ...fields };
+  return { apiVersion: `${crdGroupOf(lab)}/v1`, kind: 'Lab', metadata: { name }, ...fields };
 }
 
 /** Checks that kubectl creates, applies and deletes an object with these fields. */
@@ -83,7 +83,7 @@ export const openApiChecks: readonly ConformanceCheck[] = [
         { name: 'v1', schema: { ...anySchema, properties: { spec: { type: 'object' } } } },
       ]);
       await expectAccepted(lab, { any: { thing: 1 } });
-      await untilExplained(lab, `labs.${groupOf(lab)}`, [/KIND:\s+Lab/]);
+      await untilExplained(lab, `labs.${crdGroupOf(lab)}`, [/KIND:\s+Lab/]);
     },
     withKubectl,
   ),
@@ -93,7 +93,7 @@ export const openApiChecks: readonly ConformanceCheck[] = [
       const schema = objectSchema({ spec: { ...anySchema, description: 'Holds a recipe' } });
       await installCrd(lab, [{ name: 'v1', schema }]);
       await expectAccepted(lab, { spec: { any: { thing: 1 } } });
-      await untilExplained(lab, `labs.${groupOf(lab)}.spec`, [/Holds a recipe/]);
+      await untilExplained(lab, `labs.${crdGroupOf(lab)}.spec`, [/Holds a recipe/]);
     },
     withKubectl,
   ),
@@ -111,7 +111,7 @@ export const openApiChecks: readonly ConformanceCheck[] = [
       await expectRefused(lab, { spec: { unknown: 1 } }, /unknown field "spec\.unknown"/);
       await expectRefused(lab, { spec: { bars: [{ age: '1' }] } }, /[Rr]equired|missing/);
       await expectRefused(lab, { spec: { level: 'none' } }, /Unsupported value: "none"/);
-      const name = `labs.${groupOf(lab)}`;
+      const name = `labs.${crdGroupOf(lab)}`;
       await untilExplained(lab, name, [/APIVersion defines/, /Standard object's metadata/]);
       await untilExplained(lab, `${name}.metadata`, [/CreationTimestamp is a timestamp/]);
       await untilExplained(lab, `${name}.spec.bars`, [/Bars of the lab/, /age\s+<string>/]);
@@ -123,7 +123,7 @@ export const openApiChecks: readonly ConformanceCheck[] = [
     async (lab) => {
       await installCrd(lab, [{ name: 'v1' }]);
       await expectAccepted(lab, { any: 'thing' });
-      await untilExplained(lab, `labs.${groupOf(lab)}`, [/DESCRIPTION:\s+<empty>/]);
+      await untilExplained(lab, `labs.${crdGroupOf(lab)}`, [/DESCRIPTION:\s+<empty>/]);
     },
     withKubectl,
   ),
@@ -150,6 +150,6 @@ export const openApiChecks: readonly ConformanceCheck[] = [
   check('OpenAPI has two versions of one kind', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
-    expect((await lab.rawRequest('GET', `/apis/${groupOf(lab)}`)).code, 200);
+    expect((await lab.rawRequest('GET', `/apis/${crdGroupOf(lab)}`)).code, 200);
   }),
 ];

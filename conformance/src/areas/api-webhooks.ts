@@ -5,7 +5,7 @@ import { listOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import {
   type AdmissionRequest,
   createConfigMap,
-  type HookKind,
+  type WebhookKind,
   installWebhooks,
   patchAdding,
   refuse,
@@ -13,7 +13,7 @@ import {
   type Verdict,
 } from '../admission.js';
 import { type ConformanceCheck, checkFactoryFor } from '../contract.js';
-import { crdManifest, groupOf, installCrd, objectSchema, useVersion } from '../custom-resources.js';
+import { crdManifest, crdGroupOf, installCrd, objectSchema, useVersion } from '../custom-resources.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
@@ -30,7 +30,7 @@ const responseByKind = {
 } as const;
 
 /** Waits until the webhook starts or stops (`shouldApply`) mutating or denying new ConfigMaps. */
-async function untilWebhookApplies(lab: Lab, kind: HookKind, shouldApply: boolean): Promise<void> {
+async function untilWebhookApplies(lab: Lab, kind: WebhookKind, shouldApply: boolean): Promise<void> {
   if (kind === 'mutating') return untilAdmittedWith(lab, { hooked: shouldApply ? 'yes' : absent });
   let attemptCount = 0;
   await lab.wait(async () => {
@@ -118,7 +118,7 @@ const denialChecks: readonly ConformanceCheck[] = [
     };
     const operations = ['CREATE', 'UPDATE', 'DELETE'];
     await installWebhooks(lab, 'validating', [
-      { respond, operations, resources: [`${groupOf(lab)}/v1/labs`] },
+      { respond, operations, resources: [`${crdGroupOf(lab)}/v1/labs`] },
     ]);
     const create = (name: string, value: string) => lab.create('labs', { metadata: { name }, refuse: value });
     await create('two', 'DELETE');
@@ -256,14 +256,14 @@ const mutationChecks: readonly ConformanceCheck[] = [
   }),
   check('webhooks change custom resources', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
-    const resources = [`${groupOf(lab)}/v1/labs`];
+    const resources = [`${crdGroupOf(lab)}/v1/labs`];
     await installWebhooks(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources }]);
     expect(await lab.create('labs', {}), { hooked: 'yes' });
   }),
   check('webhooks change custom resources of an older storage version', async (lab) => {
     const crd = await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await lab.create('labs', { metadata: { name: 'old' } });
-    const resources = [`${groupOf(lab)}/v1/labs`, `${groupOf(lab)}/v2/labs`];
+    const resources = [`${crdGroupOf(lab)}/v1/labs`, `${crdGroupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
     await installWebhooks(lab, 'mutating', [
       { respond: () => patchAdding('/hooked', 'yes'), resources, operations },
@@ -277,11 +277,11 @@ const mutationChecks: readonly ConformanceCheck[] = [
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     expect(await lab.patch('labs', 'old', { size: 1 }), { size: 1, hooked: 'yes' });
     useVersion(lab, 'v2');
-    expect(await lab.read('labs', 'old'), { apiVersion: `${groupOf(lab)}/v2`, size: 1, hooked: 'yes' });
+    expect(await lab.read('labs', 'old'), { apiVersion: `${crdGroupOf(lab)}/v2`, size: 1, hooked: 'yes' });
   }),
   check('fields that webhooks add are pruned by the schema', async (lab) => {
     await installCrd(lab, [{ name: 'v1', schema: objectSchema({ known: stringSchema }) }]);
-    const resources = [`${groupOf(lab)}/v1/labs`];
+    const resources = [`${crdGroupOf(lab)}/v1/labs`];
     await installWebhooks(lab, 'mutating', [
       { name: 'first', respond: () => patchAdding('/known', 'yes'), resources },
       { name: 'second', respond: () => patchAdding('/unknown', 'yes'), resources },
@@ -330,7 +330,7 @@ function startConversionWebhook(lab: Lab): object {
     return { apiVersion: 'apiextensions.k8s.io/v1', kind: 'ConversionReview', response };
   });
   // Keep the webhook up until the CRD is gone, because deleting its objects may convert them.
-  lab.onTeardown(() => lab.untilGone('customresourcedefinitions', `labs.${groupOf(lab)}`));
+  lab.onTeardown(() => lab.untilGone('customresourcedefinitions', `labs.${crdGroupOf(lab)}`));
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }
 
@@ -347,7 +347,7 @@ const conversionChecks: readonly ConformanceCheck[] = [
     await installCrd(lab, makeTwoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { size: 'big' });
     useVersion(lab, 'v2');
-    expect(await lab.read('labs'), { apiVersion: `${groupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
+    expect(await lab.read('labs'), { apiVersion: `${crdGroupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
   }),
   check('a list of both stored versions is converted by a webhook', async (lab) => {
     const crd = await installCrd(lab, makeTwoVersions(), { conversion: startConversionWebhook(lab) });

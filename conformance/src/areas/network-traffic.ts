@@ -109,12 +109,12 @@ async function checkSharedHostPort(lab: Lab): Promise<void> {
     startUdpServer(lab, 'datagrams', spec, portAt(address)),
   ]);
   const hostClientSpec = { ...spec, ...hostNetwork };
-  const [, , datagram] = await Promise.all([
+  const [, , udpResponse] = await Promise.all([
     untilResponds(lab, `http://127.0.0.1:${hostPort}/`, /^local /, 'first-client', hostClientSpec),
     untilResponds(lab, `http://${address}:${hostPort}/`, /^outer /, 'second-client', hostClientSpec),
     queryUdp(lab, 'third-client', `${address}:${hostPort}`, hostClientSpec),
   ]);
-  expect(datagram, 'datagrams');
+  expect(udpResponse, 'datagrams');
 }
 
 /** Checks a Service that serves both TCP and UDP on port 80. */
@@ -142,11 +142,11 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
   });
   await untilRunning(lab, 'both');
   const destination = `${fieldAt(webService, 'spec.clusterIP')}:80`;
-  const [datagram] = await Promise.all([
+  const [udpResponse] = await Promise.all([
     queryUdp(lab, 'first-client', destination),
     untilResponds(lab, `http://${destination}/`, /^both/, 'second-client'),
   ]);
-  expect(datagram, 'both');
+  expect(udpResponse, 'both');
   await lab.patch('services', 'web', { spec: { ports: [makeServicePort('TCP')] } });
   await lab.sleep(1_000);
   expect(await queryUdp(lab, 'third-client', destination), 'nothing', 'without the port for datagrams');

@@ -228,11 +228,11 @@ const terminationChecks: readonly ConformanceCheck[] = [
       startWithPolicy('onfailure', 'OnFailure'),
       startWithPolicy('never', 'Never'),
     ]);
-    const finishedStatus = (phase: string, restartCount: number) => ({
+    const podStatusPattern = (phase: string, restartCount: number) => ({
       status: { phase, containerStatuses: [{ restartCount }] },
     });
-    await lab.until('pods', 'never', finishedStatus('Failed', 0));
-    await lab.until('pods', 'onfailure', finishedStatus('Succeeded', 1));
+    await lab.until('pods', 'never', podStatusPattern('Failed', 0));
+    await lab.until('pods', 'onfailure', podStatusPattern('Succeeded', 1));
     const running = {
       status: { phase: 'Running', containerStatuses: [{ restartCount: 2, state: { running: {} } }] },
     };

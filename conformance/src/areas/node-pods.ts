@@ -212,7 +212,7 @@ function startUntilRestarted(lab: Lab, container: object, count = 1): Promise<Ap
     lab.until(
       'pods',
       'pod',
-      restartCountMatching((found) => found >= count),
+      restartCountMatching((restartCount) => restartCount >= count),
       55_000,
     ),
   );

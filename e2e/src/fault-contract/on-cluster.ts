@@ -125,7 +125,7 @@ export async function checkFaultEffects(
     clientCommand: [
       kubectl.path,
       `--kubeconfig=${kubeconfig}`,
-      ...peerExecArgs('client', 'client', ...serverIps.slice(0, row.hitsProxy ? 1 : 2)),
+      ...peerExecArgs('client', 'client', ...serverIps.slice(0, row.affectsKubeProxy ? 1 : 2)),
     ],
     inject: async () => {
       ({ id, injectedAtMs } = await inject(cluster, commandOf(row, { node, pod })));

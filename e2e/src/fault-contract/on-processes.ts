@@ -34,8 +34,8 @@ export async function startCluster(
  */
 export async function checkContract(t: Test, options: ClusterOptions): Promise<void> {
   const batches = [
-    selectedRows.filter(({ hitsProxy }) => !hitsProxy),
-    selectedRows.filter(({ hitsProxy }) => hitsProxy),
+    selectedRows.filter(({ affectsKubeProxy }) => !affectsKubeProxy),
+    selectedRows.filter(({ affectsKubeProxy }) => affectsKubeProxy),
   ];
   // For a pod fault, indexOf returns -1, which selects node-1.
   const nodeOf = (batch: readonly ContractRow[], row: ContractRow) =>

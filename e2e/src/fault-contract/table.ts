@@ -56,11 +56,11 @@ export interface ContractRow {
   /** The types of readiness probes that detect the fault. */
   readonly probes?: readonly ('httpGet' | 'grpc' | 'tcpSocket' | 'exec')[];
   /** The fault also affects the node's kube-proxy, which may serve other nodes too. */
-  readonly hitsProxy?: boolean;
+  readonly affectsKubeProxy?: boolean;
 }
 
-const disconnectedView: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
-const frozenView: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
+const disconnectedOutcomes: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
+const frozenOutcomes: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
 const workingView: PeerView = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
 
 export const faultContract: readonly ContractRow[] = [
@@ -68,37 +68,37 @@ export const faultContract: readonly ContractRow[] = [
     name: 'power-off',
     command: 'power-off NODE',
     onHosts: { router: 'dropsAll', server: 'SIGKILL', reboots: true },
-    peer: { ...disconnectedView, healed: 'reset' },
+    peer: { ...disconnectedOutcomes, healed: 'reset' },
     api: 'nodeLost',
   },
   {
     name: 'isolate-node',
     command: 'isolate NODE',
     onHosts: { router: 'dropsAll' },
-    peer: disconnectedView,
+    peer: disconnectedOutcomes,
     api: 'nodeLost',
   },
   {
     name: 'partition',
     command: 'partition NODE / node-1,apiserver --whole-node',
     onHosts: { router: 'dropsAll' },
-    peer: disconnectedView,
+    peer: disconnectedOutcomes,
     api: 'nodeLost',
   },
   {
     name: 'one-way',
     command: 'partition NODE / node-1 --whole-node --one-way',
     onHosts: { router: 'dropsReplies' },
-    peer: disconnectedView,
+    peer: disconnectedOutcomes,
     api: 'unchanged',
   },
   {
     name: 'pause-node',
     command: 'pause NODE --whole-node',
     onHosts: { server: 'SIGSTOP' },
-    peer: frozenView,
+    peer: frozenOutcomes,
     api: 'nodeLost',
-    hitsProxy: true,
+    affectsKubeProxy: true,
   },
   {
     name: 'kill-node',
@@ -106,13 +106,13 @@ export const faultContract: readonly ContractRow[] = [
     onHosts: { server: 'SIGKILL', router: 'hasNoRoute' },
     peer: { fresh: 'unreachable', busy: 'closed', idle: 'closed' },
     api: 'nodeDown',
-    hitsProxy: true,
+    affectsKubeProxy: true,
   },
   {
     name: 'pause-pod',
     command: 'pause pod/POD',
     onHosts: { server: 'SIGSTOP' },
-    peer: frozenView,
+    peer: frozenOutcomes,
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'exec'],
   },
@@ -127,7 +127,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'isolate-pod',
     command: 'isolate pod/POD',
     onHosts: { router: 'dropsAll' },
-    peer: disconnectedView,
+    peer: disconnectedOutcomes,
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'tcpSocket'],
   },
@@ -142,7 +142,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'pod-partition',
     command: 'pod-partition POD CLIENT',
     onHosts: { router: 'dropsAll' },
-    peer: disconnectedView,
+    peer: disconnectedOutcomes,
     api: 'unchanged',
   },
   {

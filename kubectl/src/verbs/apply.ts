@@ -136,12 +136,12 @@ async function applyOnClient(
     ];
   const liveTarget = { kind, object: live };
   if (session.dryRun === 'client') return [liveTarget, 'configured'];
-  const earlier = lastAppliedOf(liveTarget);
-  if (earlier === undefined)
+  const lastApplied = lastAppliedOf(liveTarget);
+  if (lastApplied === undefined)
     session.warn(
       `Warning: resource ${kind.resource}/${name} is missing the ${lastAppliedAnnotation} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.`,
     );
-  const { type, patch } = threeWayPatch(kind, { original: earlier ?? {}, desired, live }) ?? {};
+  const { type, patch } = threeWayPatch(kind, { original: lastApplied ?? {}, desired, live }) ?? {};
   if (type === undefined) return [liveTarget, 'unchanged'];
   const action = `applying patch:\n${goJson(patch)}\nto:\n${resourceDescription}\nfor: "${file}": error when patching`;
   return [

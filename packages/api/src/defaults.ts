@@ -32,7 +32,7 @@ export function applyDefaults(kind: KindInfo, object: KubeObject, options?: Defa
   }
   dropZeroValues(kind, object);
   const key = `${kind.group}/${kind.kind}`;
-  const defaulter = defaulters[key];
+  const defaulter = handWrittenDefaulters[key];
   if (defaulter !== undefined) {
     defaulter(object);
     return;
@@ -163,7 +163,7 @@ function defaultJobSpec(spec: JsonObject): void {
 /** The casts in these functions are safe, because decodeObject has checked the types. */
 type Defaulter = (object: KubeObject) => void;
 
-const defaulters: Readonly<Record<string, Defaulter>> = {
+const handWrittenDefaulters: Readonly<Record<string, Defaulter>> = {
   '/Pod': (object) => {
     const spec: PodSpec = Object.assign({ containers: [] }, object.spec);
     object.spec = spec;

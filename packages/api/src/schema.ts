@@ -30,10 +30,10 @@ export type FieldType =
  * The type of values without a schema: objects are merged by field, and lists are atomic (like
  * structured-merge-diff's deduced type).
  */
-export const deducedType: FieldType = {
+export const schemalessType: FieldType = {
   is: 'map',
   get of() {
-    return deducedType;
+    return schemalessType;
   },
 };
 

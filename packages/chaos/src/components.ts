@@ -7,7 +7,7 @@ export type TargetKind = ComponentKind;
 
 export const targetKinds: readonly TargetKind[] = componentKinds;
 /** Kinds of which only one instance is active at a time. */
-export const electedKinds: readonly TargetKind[] = descriptions.flatMap(({ kind, usesLeaderElection }) =>
+export const leaderElectedKinds: readonly TargetKind[] = descriptions.flatMap(({ kind, usesLeaderElection }) =>
   usesLeaderElection ? [kind] : [],
 );
 
@@ -31,7 +31,7 @@ export function roleOf(
   target: string,
 ): { readonly kind: TargetKind; readonly role: 'leader' | 'active' } | undefined {
   if (target === 'leader') return { kind: 'etcd-raft', role: 'leader' };
-  const kind = electedKinds.find((elected) => target === `active ${elected}`);
+  const kind = leaderElectedKinds.find((elected) => target === `active ${elected}`);
   return kind && { kind, role: 'active' };
 }
 
@@ -43,4 +43,4 @@ export function isTarget(text: string): boolean {
 }
 
 /** Describes the valid targets, for error messages. */
-export const targetSyntaxHelp = `an instance (etcd-raft-1, node-2), a kind (${targetKinds.join(', ')}), leader, or active ${electedKinds.join(' or active ')}`;
+export const targetSyntaxHelp = `an instance (etcd-raft-1, node-2), a kind (${targetKinds.join(', ')}), leader, or active ${leaderElectedKinds.join(' or active ')}`;

@@ -91,7 +91,7 @@ const statusSchema = {
 const printerColumn = (name: string, jsonPath: string, type = 'string') => ({ name, jsonPath, type });
 
 /** The CustomResourceDefinition of Fault objects. The chaos engine (chaos-0) creates it at startup. */
-export const faultDefinition = {
+export const faultCrd = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: `faults.${faultGroup}` },

@@ -45,5 +45,5 @@ export interface FaultType<F extends { readonly kind: string }> {
   readonly rules?: readonly { readonly rule: string; readonly message: string }[];
   /** The arguments and options of `kubelab chaos inject` for this kind. */
   readonly command: FaultArguments;
-  readonly form: FaultForm;
+  readonly dashboardForm: FaultForm;
 }

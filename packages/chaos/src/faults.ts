@@ -7,7 +7,7 @@
 
 import { isRecord } from '@kubelab/world/helpers';
 import type { FaultType } from './fault-type.js';
-import { FaultError, FieldReader, formatValue } from './fields.js';
+import { FaultError, FieldReader, formatForError } from './fields.js';
 import { apiFaultType } from './kinds/api.js';
 import { certificateFaultType } from './kinds/certificate.js';
 import { clockFaultType } from './kinds/clock.js';
@@ -56,7 +56,7 @@ export function faultTypeOf(kind: unknown, fieldPath = 'fault'): FaultType<Fault
   if (type !== undefined) return type;
   throw new FaultError(
     `${fieldPath}.kind`,
-    `must be one of ${faultKinds.join(', ')}, not ${formatValue(kind)}`,
+    `must be one of ${faultKinds.join(', ')}, not ${formatForError(kind)}`,
   );
 }
 

@@ -67,7 +67,7 @@ export class FieldReader {
     const value = this.readRaw(field);
     if (value === undefined || value === '') return undefined;
     if (typeof value === 'string') return value;
-    throw new FaultError(this.pathOf(field), `must be a string, not ${formatValue(value)}`);
+    throw new FaultError(this.pathOf(field), `must be a string, not ${formatForError(value)}`);
   }
 
   /**
@@ -84,7 +84,7 @@ export class FieldReader {
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
       throw new FaultError(this.pathOf(field), `must have at most ${faultLimits.textLengthMax} characters`);
     if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !pattern.test(value))
-      throw new FaultError(this.pathOf(field), `must be ${expectedDescription}, not ${formatValue(value)}`);
+      throw new FaultError(this.pathOf(field), `must be ${expectedDescription}, not ${formatForError(value)}`);
     const result: { [name in F]?: string } = {};
     result[field] = value;
     return result;
@@ -100,7 +100,7 @@ export class FieldReader {
     if (!isInteger(value) || value < min || value > max)
       throw new FaultError(
         this.pathOf(field),
-        `must be a whole number from ${min} to ${max}, not ${formatValue(value)}`,
+        `must be a whole number from ${min} to ${max}, not ${formatForError(value)}`,
       );
     const result: { [name in F]?: number } = {};
     result[field] = value;
@@ -114,14 +114,14 @@ export class FieldReader {
     if (chosen !== undefined) return chosen;
     throw new FaultError(
       this.pathOf(field),
-      `must be one of ${choices.join(', ')}, not ${formatValue(value)}`,
+      `must be one of ${choices.join(', ')}, not ${formatForError(value)}`,
     );
   }
 
   readFlag(field: string): boolean {
     const value = this.readRaw(field);
     if (value === undefined || typeof value === 'boolean') return value === true;
-    throw new FaultError(this.pathOf(field), `must be true or false, not ${formatValue(value)}`);
+    throw new FaultError(this.pathOf(field), `must be true or false, not ${formatForError(value)}`);
   }
 
   readTarget(field: string): string {
@@ -169,7 +169,7 @@ export class FieldReader {
     if (ms === undefined || !Number.isFinite(ms) || (numericValue !== undefined && text !== undefined))
       throw new FaultError(
         this.pathOf(givenField),
-        `must be ${expectedDescription}, not ${formatValue(numericValue ?? text)}`,
+        `must be ${expectedDescription}, not ${formatForError(numericValue ?? text)}`,
       );
     if (ms < min || ms > max)
       throw new FaultError(this.pathOf(givenField), `must be at least ${min} ms and at most ${max} ms`);
@@ -185,7 +185,7 @@ export class FieldReader {
     if (typeof rate !== 'number' || !(rate >= 0 && rate <= 1))
       throw new FaultError(
         this.pathOf(field),
-        `must be a rate from 0 to 1, or from 0% to 100%, not ${formatValue(value)}`,
+        `must be a rate from 0 to 1, or from 0% to 100%, not ${formatForError(value)}`,
       );
     const result: { [name in F]?: number } = {};
     result[field] = rate;
@@ -206,14 +206,14 @@ export class FieldReader {
 
 function requireTarget(value: unknown, path: string, alternativeText = ''): string {
   if (typeof value === 'string' && isTarget(value)) return value;
-  throw new FaultError(path, `must be ${targetSyntaxHelp}${alternativeText}, not ${formatValue(value)}`);
+  throw new FaultError(path, `must be ${targetSyntaxHelp}${alternativeText}, not ${formatForError(value)}`);
 }
 
 function isInteger(value: unknown): value is number {
   return typeof value === 'number' && Number.isInteger(value);
 }
 
-export function formatValue(value: unknown): string {
+export function formatForError(value: unknown): string {
   return value === undefined ? 'nothing' : JSON.stringify(value);
 }
 

@@ -6,7 +6,7 @@ export * from './contract.js';
 export * from './course-link.js';
 export * from './effect.js';
 export * from './exercise.js';
-export { faultDefinition } from './fault-definition.js';
+export { faultCrd } from './fault-definition.js';
 export * from './fault-object.js';
 export * from './faults.js';
 export { FaultError, faultLimits } from './fields.js';

@@ -1,7 +1,7 @@
 // Fault targets that depend on placement, instead of naming a component: pods, the nodes that run them, and
 // zones.
 import { isTarget, kindOf, targetSyntaxHelp } from './components.js';
-import { FaultError, faultLimits, formatValue } from './fields.js';
+import { FaultError, faultLimits, formatForError } from './fields.js';
 import type { PodSet } from './pod-fault.js';
 import { expandPodSet, parsePodSet } from './pod-set.js';
 
@@ -46,7 +46,7 @@ export function requireValidTarget(
   if (!acceptedCategories.some((category) => predicates[category](target))) {
     const helpByCategory = { components: targetSyntaxHelp, nodes: nodeSyntaxHelp, pods: podSyntaxHelp };
     const expectedText = acceptedCategories.map((category) => helpByCategory[category]).join('; or ');
-    throw new FaultError(path, `must be ${expectedText}, not ${formatValue(value)}`);
+    throw new FaultError(path, `must be ${expectedText}, not ${formatForError(value)}`);
   }
   const placement = parsePlacementTarget(target);
   // The pod set is parsed only to throw if it is invalid.

@@ -1,5 +1,5 @@
 import { isRecord } from '@kubelab/world/helpers';
-import { FaultError, FieldReader, formatValue, namespacePattern, podNamePattern } from './fields.js';
+import { FaultError, FieldReader, formatForError, namespacePattern, podNamePattern } from './fields.js';
 import type { PodSet } from './pod-fault.js';
 
 /** Reads a PodSet, or its short form: `db-0`, `app=db`, `shop/db-0`, `shop/app=db`, `shop/*`. */
@@ -8,7 +8,7 @@ export function parsePodSet(input: unknown, path: string): PodSet {
   if (!isRecord(value))
     throw new FaultError(
       path,
-      `must be a pod (db-0), a selector (shop/app=db) or all pods of a namespace (shop/*), not ${formatValue(input)}`,
+      `must be a pod (db-0), a selector (shop/app=db) or all pods of a namespace (shop/*), not ${formatForError(input)}`,
     );
   const unknownField = Object.keys(value).find((field) => !['namespace', 'selector', 'name'].includes(field));
   if (unknownField !== undefined)

@@ -1,4 +1,4 @@
-import { dialWire, FailoverSteps, noBytes, type WireContext, WireError } from '@kubelab/wire';
+import { dialWire, FailoverRecorder, noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 
 /** A call of `whenFresh` starts new health checks if the previous checks are older than this. */
@@ -31,7 +31,7 @@ export type OpenProbe = (target: HealthTarget) => Probe;
 export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
   return ({ name, address }) => {
     // This records lost and restored connections for incident reports.
-    const failoverSteps = new FailoverSteps(context.telemetry, name, { failsOverImmediately: false });
+    const failoverSteps = new FailoverRecorder(context.telemetry, name, { failsOverImmediately: false });
     const client = dialWire(context, {
       addresses: [address],
       tls,

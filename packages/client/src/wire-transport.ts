@@ -3,7 +3,7 @@ import { apiRequestContent, parseRequestHead } from '@kubelab/telemetry/contents
 import {
   type DialOptions,
   dialWire,
-  FailoverSteps,
+  FailoverRecorder,
   type Message,
   noBytes,
   type StreamMessage,
@@ -31,7 +31,7 @@ export function connectApiserver(
   options: Pick<DialOptions, 'addresses' | 'tls' | 'overlapsAttempts'>,
 ): ApiTransport {
   // This records lost and restored connections for incident reports.
-  const failoverSteps = new FailoverSteps(context.telemetry, 'apiserver', { failsOverImmediately: true });
+  const failoverSteps = new FailoverRecorder(context.telemetry, 'apiserver', { failsOverImmediately: true });
   // For message traces, `describe` labels each message and `reveal` decodes a request's content.
   const client: WireClient = dialWire(context, {
     ...options,

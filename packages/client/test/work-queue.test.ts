@@ -203,7 +203,7 @@ t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
   queue.addAfter('c', 100);
   await simulation.run({ untilMs: 1_000 });
   t.equal(queue.length, 0);
-  t.equal(simulation.events, 0);
+  t.equal(simulation.eventCount, 0);
 });
 
 t.test('takeCause returns the latest sampled trace that added a key, and up to 16 earlier traces', async (t) => {

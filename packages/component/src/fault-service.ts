@@ -31,7 +31,7 @@ export interface FaultList<F> {
  * Creates the fault service of an apiserver or a kube-proxy. It parses faults with `parseFault`, and rejects
  * the kinds that the component does not apply.
  */
-export function faultService<F extends Fault>(
+export function trafficFaultService<F extends Fault>(
   methods: { readonly set: string; readonly list: string },
   isSupportedFault: (fault: Fault) => fault is F,
   faultList: FaultList<F>,

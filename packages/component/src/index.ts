@@ -2,7 +2,7 @@ export { clientFlags, programConfigOf } from './client-flags.js';
 export * from './contract.js';
 export { dataDirectoryError, withDataDirectory } from './data-directory.js';
 export { type DebugOptions, debugService } from './debug-service.js';
-export { type FaultList, faultService } from './fault-service.js';
+export { type FaultList, trafficFaultService } from './fault-service.js';
 export {
   type DiskFault,
   type DnsFault,
@@ -18,5 +18,5 @@ export { NftablesWatch } from './nftables-watch.js';
 export * from './node-fault-service.js';
 export { PackedBytes } from './packed-bytes.js';
 export { type ComponentDefinition, commonFlags, runComponent } from './run.adapter.js';
-export { expiredFile, holdPortOffset } from './self-control.adapter.js';
+export { expiredFilePath, holdPortOffset } from './self-control.adapter.js';
 export { sampleUsage } from './usage-samples.js';

@@ -192,7 +192,7 @@ function exitSoon({ context }: SelfControlOptions): void {
 /**
  * Maps the path of a certificate or key to that of its expired counterpart: `a.crt` becomes `a.expired.crt`.
  */
-export function expiredFile(path: string): string {
+export function expiredFilePath(path: string): string {
   return path.replace(/\.(crt|key)$/, '.expired.$1');
 }
 
@@ -201,7 +201,7 @@ async function runWithExpiredCertificate(
   afterResponse: (work: () => void) => void,
 ): Promise<void> {
   const { tlsFiles, name } = options;
-  const expiredPaths = new Map([tlsFiles.cert, tlsFiles.key].map((path) => [path, expiredFile(path)]));
+  const expiredPaths = new Map([tlsFiles.cert, tlsFiles.key].map((path) => [path, expiredFilePath(path)]));
   if (![...expiredPaths.values()].every((path) => existsSync(path)))
     throw new WireError(
       'failedPrecondition',
@@ -213,7 +213,7 @@ async function runWithExpiredCertificate(
     child?.kill('SIGTERM');
     exitSoon(options);
   };
-  const notAfter = new Date(expiryOf(readFileSync(expiredFile(tlsFiles.cert), 'utf8'))).toISOString();
+  const notAfter = new Date(expiryOf(readFileSync(expiredFilePath(tlsFiles.cert), 'utf8'))).toISOString();
   await serveOnHoldPort(options, holdService('expired', 'renew', renew, notAfter));
   const args = process.argv.slice(1).map((argument) => {
     const [validPath = '', expiredPath = ''] =

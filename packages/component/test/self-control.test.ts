@@ -15,7 +15,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes, WireError } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { expiredFile, holdPortOffset } from '../src/index.js';
+import { expiredFilePath, holdPortOffset } from '../src/index.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-self-'));
 const world = createRealWorld({ host: 'test' });
@@ -220,7 +220,7 @@ t.test(
 t.test("after the action \"expire\", clients reject the component's certificate until it is renewed", async (t) => {
   await startComponent();
   await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
-  const name = expiredFile('tiny-0.crt').replace(/\.crt$/, '');
+  const name = expiredFilePath('tiny-0.crt').replace(/\.crt$/, '');
   const subject = { name, commonName: 'tiny-0', organizations: [], hosts: ['localhost', '127.0.0.1'] };
   await reissueCertificate(world, join(directory, 'pki'), subject, { expired: true });
   await sendRequest(port, 'debug.process', { action: 'expire' });

@@ -140,7 +140,7 @@ export interface ServiceEffect {
 }
 
 /** The impact of one incident on the API and on Services. An outage belongs to one incident only. */
-export interface Effect extends ApiAvailability {
+export interface IncidentImpact extends ApiAvailability {
   /** The failure, as a sentence: `The etcd leader, etcd-raft-2, was killed.` */
   readonly failure: string;
   /**

@@ -1,6 +1,6 @@
 import { redactText } from '@kubelab/telemetry/redaction';
 import { element, htmlOf, type Markup } from './incident-markup.js';
-import { fileStyles, incidentStyles } from './incident-styles.js';
+import { standaloneFileStyles, incidentStyles } from './incident-styles.js';
 import { headingMarkup, incidentMarkup } from './incident-view.js';
 import type { Incident } from './incidents.js';
 import { timelineRows } from './timeline.js';
@@ -53,7 +53,7 @@ export function renderHtmlDocument({
     `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`,
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
     htmlOf(element('title', {}, title)),
-    `<style>${fileStyles}${incidentStyles}${styles}</style>`,
+    `<style>${standaloneFileStyles}${incidentStyles}${styles}</style>`,
     htmlOf(body),
     '</html>\n',
   ].join('\n');

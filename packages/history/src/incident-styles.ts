@@ -2,7 +2,7 @@
  * Base CSS for an incident report that is saved as a standalone HTML file. It defines the variables that the
  * dashboard gets from tokens.css.
  */
-export const fileStyles = `
+export const standaloneFileStyles = `
 :root {
   color-scheme: light dark;
   --mono: ui-monospace, "SF Mono", "Cascadia Code", "DejaVu Sans Mono", Menlo, Consolas, monospace;

@@ -134,7 +134,7 @@ export function settingText({ value, kubernetes }: StepWait): string {
 }
 
 /** Describes the similar steps that are collapsed into one timeline row. */
-export function foldedText(foldedSteps: readonly IncidentStep[], startMs: number): string {
+export function collapsedStepsText(foldedSteps: readonly IncidentStep[], startMs: number): string {
   const offsetsMs = foldedSteps.map(({ timeMs }) => timeMs - startMs);
   const [first, last] = [offsetText(Math.min(...offsetsMs)), offsetText(Math.max(...offsetsMs))];
   const timeText = first === last ? `at ${first}` : `from ${first} to ${last}`;

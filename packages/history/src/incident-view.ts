@@ -34,7 +34,7 @@ export function incidentMarkup(
     'div',
     { class: 'story-body' },
     summaryMarkup(incident, links),
-    factsMarkup(incident, rows),
+    keyFiguresMarkup(incident, rows),
     axisMarkup(incident, rows, links),
     sequenceMarkup(incident, rows, links),
   );
@@ -68,7 +68,7 @@ function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
   );
 }
 
-function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
+function keyFiguresMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
   const { recoveredMs, steps, open, state } = incident;
   const renderFact = (name: string, value: string, tone = 'plain') =>
     element('div', { class: `is-${tone}` }, element('dt', {}, name), element('dd', {}, value));

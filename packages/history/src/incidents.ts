@@ -2,7 +2,7 @@
 // timeline of steps, which show how the components reacted.
 
 import type { StepKind, StepWait } from '@kubelab/telemetry';
-import type { Effect, Interval } from './availability.js';
+import type { IncidentImpact, Interval } from './availability.js';
 import type { Gap } from './status.js';
 
 /**
@@ -36,7 +36,7 @@ export interface IncidentSummary {
    * The impact on the API and on Services. This field and the following fields are absent in incidents that
    * an earlier kubelab version stored.
    */
-  readonly effect?: Effect | undefined;
+  readonly effect?: IncidentImpact | undefined;
   /** The manual actions that are needed, each as a sentence with its command. */
   readonly remedies?: readonly string[] | undefined;
   /**

@@ -1,4 +1,4 @@
-import type { Effect, Interval, StateInterval } from './availability.js';
+import type { IncidentImpact, Interval, StateInterval } from './availability.js';
 import { classNames, element, type Markup } from './incident-markup.js';
 import { offsetText, pluralize, recoveryLabel, settingText, formatTimeSpan, waitText } from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
@@ -48,9 +48,9 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
       tabindex: -1,
     });
   const componentKinds = [...new Set(incident.steps.map(({ instance }) => componentKindOf(instance)))];
-  const componentTracks = componentKinds.map((family) => {
-    const steps = incident.steps.filter(({ instance }) => componentKindOf(instance) === family);
-    return renderTrack(element('span', {}, family), steps.map(renderStepMark), family);
+  const componentTracks = componentKinds.map((componentKind) => {
+    const steps = incident.steps.filter(({ instance }) => componentKindOf(instance) === componentKind);
+    return renderTrack(element('span', {}, componentKind), steps.map(renderStepMark), componentKind);
   });
   const chart = element(
     'div',
@@ -121,7 +121,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
   const unmeasuredSegments = toSegments(effect.unmeasured, 'unknown', 'unknown');
   const isVisible = ({ fromMs, toMs }: Interval) =>
     scale.positionOf(fromMs) < 1 && (toMs === undefined || scale.positionOf(toMs) > 0);
-  const otherOutages = (outagesOf: (other: Effect) => readonly Interval[]) =>
+  const otherOutages = (outagesOf: (other: IncidentImpact) => readonly Interval[]) =>
     overlapping.flatMap(({ id, effect: other }) =>
       toSegments(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
     );
@@ -216,10 +216,10 @@ function renderBand(
   );
 }
 
-function renderTrack(label: Markup, shapes: readonly Markup[], family?: string): Markup {
+function renderTrack(label: Markup, shapes: readonly Markup[], componentKind?: string): Markup {
   return element(
     'div',
-    { class: 'story-track', 'data-family': family },
+    { class: 'story-track', 'data-family': componentKind },
     label,
     element('div', {}, ...shapes),
   );

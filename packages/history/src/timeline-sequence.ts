@@ -1,6 +1,6 @@
 import { classNames, element, type Markup } from './incident-markup.js';
 import {
-  foldedText,
+  collapsedStepsText,
   inferenceText,
   offsetText,
   recoveryLabel,
@@ -136,7 +136,7 @@ function stepItem({ startMs }: Incident, row: TimelineRow, laneRow: LaneRow, lin
           element('code', {}, wait.setting),
           ` ${settingText(wait)}`,
         ),
-      folded.length === 0 ? undefined : foldedList(folded, startMs),
+      folded.length === 0 ? undefined : renderCollapsedSteps(folded, startMs),
     ),
   );
 }
@@ -146,7 +146,7 @@ function renderSentence({ instance, text, inferred }: IncidentStep): (Markup | u
   return [element('b', { class: 'story-who' }, instance), ` ${text} `, inferred ? inferredBadge : undefined];
 }
 
-function foldedList(folded: readonly IncidentStep[], startMs: number): Markup {
+function renderCollapsedSteps(folded: readonly IncidentStep[], startMs: number): Markup {
   const lines = folded.map((step) =>
     element(
       'p',
@@ -155,7 +155,7 @@ function foldedList(folded: readonly IncidentStep[], startMs: number): Markup {
       ...renderSentence(step),
     ),
   );
-  return element('details', {}, element('summary', {}, foldedText(folded, startMs)), ...lines);
+  return element('details', {}, element('summary', {}, collapsedStepsText(folded, startMs)), ...lines);
 }
 
 function renderDivider(className: string, text: string, strokes: readonly Stroke[]): Markup {

@@ -182,8 +182,8 @@ export function componentOf(subject: string): string | undefined {
 
 /** Returns `scheduler` for `scheduler-1`, and `kubelet` for `node-1`. */
 export function componentKindOf(instance: string): string {
-  const family = instance === 'the store' ? 'etcd-raft' : instance.replace(/-\d+$/, '');
-  return family === 'node' ? 'kubelet' : family;
+  const namePrefix = instance === 'the store' ? 'etcd-raft' : instance.replace(/-\d+$/, '');
+  return namePrefix === 'node' ? 'kubelet' : namePrefix;
 }
 
 /** Widens a period by `marginMs` and to whole seconds, for showing its logs and metric charts. */

@@ -64,7 +64,7 @@ export const PR = {
 export const errno = { PERM: 1, NOENT: 2, AGAIN: 11, EXIST: 17, NOTDIR: 20 };
 
 /** The errors that the start of a container can cause, with the messages that Go and runc use. */
-export const errorTexts: readonly (readonly [errno: number, text: string])[] = [
+export const errnoMessages: readonly (readonly [errno: number, text: string])[] = [
   [1, 'operation not permitted'],
   [2, 'no such file or directory'],
   [3, 'no such process'],

@@ -4,7 +4,7 @@ import { Plan } from './plan.js';
 import { setCapabilities } from './process.js';
 import {
   closeFrom,
-  detachMounts,
+  makeMountsSlave,
   fork,
   hideFolder,
   killOnParentExit,
@@ -64,7 +64,7 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   if (users === undefined) plan.call('make namespaces', 'unshare', namespaceFlags);
   else makeUserNamespace(plan, users, namespaceFlags);
   plan.call('make a mount namespace', 'unshare', NEW.mount);
-  detachMounts(plan);
+  makeMountsSlave(plan);
   const ownerOptions = users === undefined ? '' : `,uid=${users.firstId},gid=${users.firstId}`;
   const shmOptions = `mode=1777,size=${shm.sizeBytes}${ownerOptions}`;
   plan.call(

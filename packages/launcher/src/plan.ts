@@ -1,5 +1,5 @@
 import type { Architecture } from './executable.js';
-import { errorTexts } from './linux.js';
+import { errnoMessages } from './linux.js';
 import { InvalidBundleError } from './spec.js';
 import { architectures } from './syscalls.js';
 
@@ -208,7 +208,7 @@ export class Plan {
     // This step runs only if the plan neither exits nor calls execve. The errno handler follows it.
     this.fail('the plan has no end');
     this.#errnoHandler.stepIndex = this.#steps.length;
-    for (const [number, text] of errorTexts) this.whenEqual(this.#errno, -number, () => this.fail(text));
+    for (const [number, text] of errnoMessages) this.whenEqual(this.#errno, -number, () => this.fail(text));
     this.print(this.errorOutput, 'errno ');
     this.writeNumber(this.errorOutput, this.compute('multiply', this.#errno, -1));
     this.fail('');

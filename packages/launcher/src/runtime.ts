@@ -5,11 +5,11 @@ import { enterRootfs } from './mounts.js';
 import { Plan, type Variable } from './plan.js';
 import { execContainerProcess } from './process.js';
 import { type IdMapping, type Namespace, type Process, type Spec, UnsupportedFeatureError } from './spec.js';
-import { detachMounts, fork, open, pipe, sealExecutable, writeFile } from './syscall-helpers.js';
+import { makeMountsSlave, fork, open, pipe, sealExecutable, writeFile } from './syscall-helpers.js';
 import { connectToMonitor, openTerminal } from './terminal.js';
 
 /**
- * The built-in OCI runtime. `runPlan` and `execPlan` build launcher plans (lists of system calls), which run
+ * The built-in OCI runtime. `runPlan` and `buildExecPlan` build launcher plans (lists of system calls), which run
  * in the directory of the container's monitor process (the equivalent of containerd's shim). They behave like
  * `runc run --detach` and `runc exec
  * --detach`, with the monitorFiles as pid file, log and console socket. The plans keep no state, and leave
@@ -38,7 +38,7 @@ export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
       'unshare',
       newNamespaces.reduce((flags, { type }) => flags | NEW[type], NEW.mount),
     );
-    detachMounts(plan);
+    makeMountsSlave(plan);
     enterRootfs(plan, spec, () => {
       const [uid, gid] = [toHostId(uidMappings, 0), toHostId(gidMappings, 0)];
       if (uid === 0) return;
@@ -52,7 +52,7 @@ export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
 }
 
 /** Returns the plan that starts a process in the running container whose first process is `pid`. */
-export function execPlan(
+export function buildExecPlan(
   spec: Spec,
   process: Process,
   options: RuntimeOptions & { readonly pid: number },

@@ -3,7 +3,7 @@ import { AT, MS, NEW, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 import {
   createIfMissing,
-  detachMounts,
+  makeMountsSlave,
   hideFolder,
   makeAllReadOnly,
   moveDescriptor,
@@ -77,7 +77,7 @@ export function stagePlan(architecture: Architecture, stage: Stage, directory: s
 export function prepareStage(plan: Plan, { steps, users }: Stage, directory: string): void {
   if (steps.length === 0) return;
   plan.call('make a mount namespace', 'unshare', NEW.mount);
-  detachMounts(plan);
+  makeMountsSlave(plan);
   const chown = (at: string) =>
     users &&
     plan.call(`chown ${at}`, 'fchownat', AT.FDCWD, at, users.firstId, users.firstId, AT.SYMLINK_NOFOLLOW);

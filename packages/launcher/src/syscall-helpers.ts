@@ -98,7 +98,7 @@ export function hideFolder(plan: Plan, path: string): void {
 }
 
 /** Lets mounts and unmounts propagate from the host into this mount namespace, but not back. */
-export function detachMounts(plan: Plan): void {
+export function makeMountsSlave(plan: Plan): void {
   plan.call('make mounts slaves', 'mount', 0, '/', 0, MS.REC | MS.SLAVE);
 }
 

@@ -118,8 +118,8 @@ export async function signRequest(
   const altNames = await subjectAltNamesOf(request);
   const keyUsageFlags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);
   const extendedKeyUsages = options.usages.flatMap((usage) => extendedUsages[usage] ?? []);
-  const fromMs = options.durationMs < shortLivedMaxMs ? options.nowMs : options.nowMs - backdateMs;
-  const expiresAtMs = Math.min(fromMs + options.durationMs, issuer.notAfter.getTime());
+  const durationStartMs = options.durationMs < shortLivedMaxMs ? options.nowMs : options.nowMs - backdateMs;
+  const expiresAtMs = Math.min(durationStartMs + options.durationMs, issuer.notAfter.getTime());
   const certificate = await x509.X509CertificateGenerator.create({
     subject: request.subjectName,
     issuer: issuer.subjectName,

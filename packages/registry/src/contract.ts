@@ -76,7 +76,7 @@ export const retryAfterMsMax = 60_000;
 /** A connection without data for this long is broken. */
 export const idleMsMax = 30_000;
 /** Blobs of one image that are fetched at the same time. The same as in containerd. */
-export const downloadsMax = 3;
+export const parallelDownloadsMax = 3;
 /** OCI's image-spec has no limit; Docker stops at 127. */
 export const layersMax = 127;
 /** The maximum nesting depth of image indexes. */

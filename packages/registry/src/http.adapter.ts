@@ -53,7 +53,7 @@ export interface HttpOptions {
   /** A Unix socket that speaks HTTP CONNECT. All connections go through it. Undefined: connect directly. */
   readonly egressSocket?: string | undefined;
   /** How long a server may take for its part of the TLS handshake. */
-  readonly handshakeMs?: number | undefined;
+  readonly handshakeTimeoutMs?: number | undefined;
 }
 
 /**
@@ -231,14 +231,14 @@ class TunnelAgent extends HttpsAgent {
    * The TLS handshake needs its own timeout, because a request's timeouts start only once it is connected.
    */
   #startTls(socket: Duplex, options: object): Promise<Duplex> {
-    const { handshakeMs = idleMsMax } = this.#options;
+    const { handshakeTimeoutMs = idleMsMax } = this.#options;
     return new Promise((resolve, reject) => {
       const tlsSocket = connectTls({ ...options, socket });
       const onTimeout = () => {
-        const error = new Error(`no TLS handshake after ${handshakeMs / 1000} s`);
+        const error = new Error(`no TLS handshake after ${handshakeTimeoutMs / 1000} s`);
         tlsSocket.destroy(Object.assign(error, { code: 'ETIMEDOUT' }));
       };
-      tlsSocket.setTimeout(handshakeMs, onTimeout);
+      tlsSocket.setTimeout(handshakeTimeoutMs, onTimeout);
       tlsSocket.once('error', reject);
       tlsSocket.once('secureConnect', () => {
         tlsSocket.off('error', reject);

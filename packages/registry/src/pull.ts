@@ -5,7 +5,7 @@ import { RegistryClient } from './client.js';
 import {
   type Credentials,
   type Descriptor,
-  downloadsMax,
+  parallelDownloadsMax,
   type ImageIndex,
   indexesMax,
   layersMax,
@@ -229,7 +229,7 @@ async function fetchBlobs(
       }
     }
   };
-  const results = await Promise.allSettled(Array.from({ length: downloadsMax }, runWorker));
+  const results = await Promise.allSettled(Array.from({ length: parallelDownloadsMax }, runWorker));
   // Report the failure that came first. It cancelled the other downloads, whose errors add no information.
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
   const [firstError = undefined] = errors.filter((error) => error !== abortOnFailure.signal.reason);

@@ -45,12 +45,12 @@ async function setUpCache(t: Test) {
     layer,
     open: openTestCache,
     pullIntoNewStore: pullIntoNewStore,
-    downloads: layerDownloadCount,
+    layerDownloadCount: layerDownloadCount,
   };
 }
 
 t.test('a later pull reuses cached layers, but notices a moved tag or revoked credentials', async (t) => {
-  const { registry, layer, pullIntoNewStore: pullIntoNewStore, downloads: layerDownloadCount } = await setUpCache(t);
+  const { registry, layer, pullIntoNewStore: pullIntoNewStore, layerDownloadCount: layerDownloadCount } = await setUpCache(t);
   await pullIntoNewStore();
   const { digest } = registry.addImage('app', 'latest', [layer, randomBytes(10)]);
   const { image, store, warning } = await pullIntoNewStore();
@@ -62,7 +62,7 @@ t.test('a later pull reuses cached layers, but notices a moved tag or revoked cr
 });
 
 t.test('a damaged blob is reported and replaced', async (t) => {
-  const { root, layer, pullIntoNewStore: pullIntoNewStore, downloads: layerDownloadCount } = await setUpCache(t);
+  const { root, layer, pullIntoNewStore: pullIntoNewStore, layerDownloadCount: layerDownloadCount } = await setUpCache(t);
   await pullIntoNewStore();
   writeFileSync(`${root}/downloaded/${digestOf(layer).slice(7)}/blob`, randomBytes(layer.length));
   const { store, warning } = await pullIntoNewStore();

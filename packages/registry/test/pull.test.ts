@@ -302,7 +302,7 @@ t.test('hosts.toml can add a private CA, and a server without TLS gets a clear e
 t.test('a server that accepts connections but never responds does not block a pull forever', async (t) => {
   const silentServer = createNetServer();
   await new Promise<void>((done) => void silentServer.listen(0, '127.0.0.1', done));
-  const http = createHttp({ proxies: noProxies, handshakeMs: 50 });
+  const http = createHttp({ proxies: noProxies, handshakeTimeoutMs: 50 });
   t.teardown(() => {
     http.close();
     silentServer.close();

@@ -1,6 +1,6 @@
 import {
   dialWire,
-  FailoverSteps,
+  FailoverRecorder,
   type MaybeLive,
   type Message,
   noBytes,
@@ -70,14 +70,14 @@ interface ResolvedCallOptions extends StoreCallOptions {
 class StoreClient implements Store {
   readonly #context: WireContext;
   readonly #members: Members;
-  readonly #failoverSteps: FailoverSteps;
+  readonly #failoverRecorder: FailoverRecorder;
   #closed = false;
   readonly #watches = new Set<ResumingWatch>();
 
   constructor(context: WireContext, options: StoreClientOptions) {
     this.#context = context;
     // Records in telemetry when the client loses a member and when it recovers.
-    this.#failoverSteps = new FailoverSteps(context.telemetry, 'etcd-raft', { failsOverImmediately: false });
+    this.#failoverRecorder = new FailoverRecorder(context.telemetry, 'etcd-raft', { failsOverImmediately: false });
     this.#members = new Members(context.world, options.addresses, (address) =>
       dialWire(context, {
         addresses: [address],
@@ -86,7 +86,7 @@ class StoreClient implements Store {
         describe: describeStoreMessage,
         reveal: revealStoreMessage,
         onLost: (server, lossReason) => {
-          this.#failoverSteps.recordLoss(server, lossReason);
+          this.#failoverRecorder.recordLoss(server, lossReason);
           if (lossReason !== 'silent') options.onMemberLost?.();
         },
       }),
@@ -225,7 +225,7 @@ class StoreClient implements Store {
           ...options,
         });
         if (method !== 'store.status') this.#members.recordResponse(member, response.head);
-        this.#failoverSteps.recordRecovery(member.client.server);
+        this.#failoverRecorder.recordRecovery(member.client.server);
         return response;
       } catch (error) {
         if (!(error instanceof WireError)) throw error;

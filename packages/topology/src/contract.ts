@@ -283,7 +283,7 @@ export interface Container {
    * In Swarm, the machine of instance 0. Further instances run on the following machines. Applies only to
    * instances with their own address. Default: 1.
    */
-  readonly firstMachine?: number;
+  readonly firstSwarmMachine?: number;
   /** The container has a volume of the same name, for `InstanceContext.dataDirectory`. */
   readonly hasDataVolume?: true;
   /** Ports besides `ports` that docker compose publishes on 127.0.0.1, under the same port numbers. */

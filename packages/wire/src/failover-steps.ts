@@ -12,7 +12,7 @@ const lossDescriptions: Readonly<Record<ConnectionLoss, string>> = {
  * Records how a client loses its server and fails over to another one, as steps in the timeline of an
  * incident report.
  */
-export class FailoverSteps {
+export class FailoverRecorder {
   readonly #telemetry: Telemetry;
   readonly #subject: Subject<'link'>;
   readonly #failsOverImmediately: boolean;

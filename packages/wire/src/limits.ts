@@ -32,7 +32,7 @@ export const limits = {
    * the next request notices that the server does not respond.
    */
   quietMs: 1_500,
-  datagramQuietMs: 5_000,
+  datagramPingAfterMs: 5_000,
   idleQuietMs: 30_000,
   /** Idle times after which a server sends a ping. They are longer, because clients send pings, too. */
   serverQuietMs: 8_000,

@@ -78,7 +78,7 @@ export class ServerSession {
   readonly #requests = new Map<number, ServerCall>();
   readonly #streams = new Map<
     number,
-    { readonly end: StreamEnd; readonly call: ServerCall; readonly label: FrameLabel }
+    { readonly endpoint: StreamEnd; readonly call: ServerCall; readonly label: FrameLabel }
   >();
   #isDraining = false;
 
@@ -112,7 +112,7 @@ export class ServerSession {
   drain(): void {
     this.#isDraining = true;
     this.#session.send({ type: 'goAway' });
-    for (const stream of [...this.#streams.values()]) stream.end.fail(shutdownError());
+    for (const stream of [...this.#streams.values()]) stream.endpoint.fail(shutdownError());
   }
 
   close(): void {
@@ -134,13 +134,13 @@ export class ServerSession {
         this.#onStreamMessage(frame);
         break;
       case 'streamEnd':
-        this.#streams.get(frame.id)?.end.receiveEnd();
+        this.#streams.get(frame.id)?.endpoint.receiveEnd();
         break;
       case 'streamFail':
-        this.#streams.get(frame.id)?.end.failLocally(frame.error);
+        this.#streams.get(frame.id)?.endpoint.failLocally(frame.error);
         break;
       case 'window':
-        this.#streams.get(frame.id)?.end.receiveGrant(frame.bytes);
+        this.#streams.get(frame.id)?.endpoint.receiveGrant(frame.bytes);
         break;
       case 'datagram':
         this.#onDatagram(frame);
@@ -227,11 +227,11 @@ export class ServerSession {
     const port = createStreamTransport(this.#session, id, (sentMessage, sentTrace) =>
       labelOf(describe, method, sentMessage, sentTrace),
     );
-    const end = new StreamEnd(onFinished, port);
-    this.#streams.set(id, { end, call, label });
+    const endpoint = new StreamEnd(onFinished, port);
+    this.#streams.set(id, { endpoint, call, label });
     this.#session.reportReceived(frame, label);
     this.#session.registerDeadline(call.deadlineAtMs);
-    void this.#serveStream(registration.handler, end, message, call);
+    void this.#serveStream(registration.handler, endpoint, message, call);
   }
 
   async #serveStream(
@@ -253,7 +253,7 @@ export class ServerSession {
     const stream = this.#streams.get(id);
     if (stream === undefined) return; // The stream has ended on this side, but the client does not know yet.
     this.#session.reportReceived(frame, { ...stream.label, trace: trace ?? stream.label.trace });
-    stream.end.receive(message, trace);
+    stream.endpoint.receive(message, trace);
   }
 
   #onDatagram(frame: Frame & { type: 'datagram' }): void {
@@ -315,14 +315,14 @@ export class ServerSession {
     };
     for (const call of this.#requests.values()) if (checkExpired(call)) call.abort(deadlineError());
     for (const stream of [...this.#streams.values()])
-      if (checkExpired(stream.call)) stream.end.fail(deadlineError());
+      if (checkExpired(stream.call)) stream.endpoint.fail(deadlineError());
     return nextDeadlineAtMs;
   }
 
   #handleClose(): void {
     const disconnectError = new WireError('unavailable', 'the caller is gone');
     for (const call of this.#requests.values()) call.abort(disconnectError);
-    for (const stream of [...this.#streams.values()]) stream.end.failLocally(disconnectError);
+    for (const stream of [...this.#streams.values()]) stream.endpoint.failLocally(disconnectError);
     this.#onClosed();
   }
 }

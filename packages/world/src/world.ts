@@ -220,10 +220,10 @@ export interface Disk {
     options?: { readonly create?: boolean; readonly truncate?: boolean; readonly mode?: number },
   ): Promise<DiskFile>;
   /**
-   * With `enoughBytes`, reading may stop after that many bytes, so that an endless device such as /dev/zero
+   * With `bytesMax`, reading may stop after that many bytes, so that an endless device such as /dev/zero
    * cannot block the caller.
    */
-  readFile(path: string, enoughBytes?: number): Promise<Uint8Array>;
+  readFile(path: string, bytesMax?: number): Promise<Uint8Array>;
   /**
    * Returns a regular file's size, following links. Undefined for a folder, a pipe or a device, whose reading
    * may never end.

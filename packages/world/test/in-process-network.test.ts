@@ -55,7 +55,7 @@ async function connectPair(overrides: Partial<ListenOptions> = {}) {
   const client = await network.connect({ ...connectOptions, address: listener.address });
   const [server] = acceptedConnections;
   if (server === undefined) throw new Error('not accepted');
-  return { network, listener, client, heard: recordEvents(client), server };
+  return { network, listener, client, clientEvents: recordEvents(client), server };
 }
 
 const errorCodeOf = async (attempt: Promise<unknown>) =>
@@ -65,7 +65,7 @@ const errorCodeOf = async (attempt: Promise<unknown>) =>
   );
 
 t.test("messages arrive completely, in order and asynchronously, with the sender's identity", async (t) => {
-  const { client, heard: received, server } = await connectPair();
+  const { client, clientEvents: received, server } = await connectPair();
   send(client, 'a', 'b');
   send(client, 'c');
   send(server.connection, 'd');

@@ -137,7 +137,7 @@ export function trackStreams(
 ): ApiReply {
   const { call } = state;
   const { body, upgrade } = response;
-  if (!(body instanceof Uint8Array) && response.finite === true && call.method !== 'HEAD') {
+  if (!(body instanceof Uint8Array) && response.isFiniteStream === true && call.method !== 'HEAD') {
     const holdOptions = { release: state.releaseSeats, signal: call.signal, timeoutMs };
     state.releaseSeats = noopRelease;
     return {

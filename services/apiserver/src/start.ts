@@ -164,10 +164,10 @@ function createObjectLayer(
     storage: Storage;
     authorizer: Authorizer;
     services: ServiceAllocator;
-    gates: AccessMetrics;
+    accessMetrics: AccessMetrics;
   },
 ) {
-  const { storage, authorizer, services, gates: accessMetrics } = dependencies;
+  const { storage, authorizer, services, accessMetrics: accessMetrics } = dependencies;
   const webhooks = new WebhookConnections(world.timers, (address) => dial(address).then(openTarget));
   const { defaultTolerationSeconds, callWebhook = webhooks.call } = config;
   const { log } = config.telemetry;
@@ -254,7 +254,7 @@ export async function serveApiserver(
     storage,
     authorizer,
     services,
-    gates: accessMetrics,
+    accessMetrics: accessMetrics,
   });
   const { apiObjects, custom: customResources } = objectLayer;
   const apiServices = new ApiServices({

@@ -79,7 +79,7 @@ export function createStrategyLookup(dependencies: {
     'storage.k8s.io/CSIDriver': csiDriverStrategy,
     'storage.k8s.io/StorageClass': storageClassStrategy,
     '/Service': {
-      defaultStatus: defaultIpModes,
+      applyStatusDefaults: defaultIpModes,
       prepareCreate: (object) => dependencies.services.prepareCreate(object),
       prepareUpdate: (object, old, subresource) =>
         dependencies.services.prepareUpdate(object, old, subresource),

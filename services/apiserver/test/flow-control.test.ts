@@ -6,7 +6,7 @@ import { Classifier } from '../src/flow/classify.js';
 import { computeLimits, rebalanceSeats } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
 import { estimateSeats } from '../src/flow/seats.js';
-import { dealHand } from '../src/flow/shuffle-sharding.js';
+import { shuffleShard } from '../src/flow/shuffle-sharding.js';
 import { flowControlObjects } from '../src/objects/bootstrap-objects.js';
 import { parseRequestInfo } from '../src/request/request-info.js';
 import { admin, eventually, startReadyServer } from './harness.js';
@@ -72,12 +72,12 @@ t.test('the matching FlowSchema with the lowest precedence applies', async (t) =
 
 t.test('a flow always gets the same set of distinct queues', async (t) => {
   // Shuffle sharding picks 6 of 128 queues for the user "jane" in the FlowSchema "s".
-  const assignedQueues = dealHand('s', 'jane', 128, 6);
+  const assignedQueues = shuffleShard('s', 'jane', 128, 6);
   t.equal(new Set(assignedQueues).size, 6);
   t.ok(assignedQueues.every((queue) => queue >= 0 && queue < 128));
-  t.strictSame(dealHand('s', 'jane', 128, 6), assignedQueues);
-  t.notSame(dealHand('s', 'joe', 128, 6), assignedQueues);
-  t.strictSame(dealHand('s', 'jane', 3, 3).sort(), [0, 1, 2]);
+  t.strictSame(shuffleShard('s', 'jane', 128, 6), assignedQueues);
+  t.notSame(shuffleShard('s', 'joe', 128, 6), assignedQueues);
+  t.strictSame(shuffleShard('s', 'jane', 3, 3).sort(), [0, 1, 2]);
 });
 
 t.test('priority levels share seats: they lend unused ones, and get them back', async (t) => {

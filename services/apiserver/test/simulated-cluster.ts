@@ -21,7 +21,7 @@ import { openMemoryStore } from './test-store.js';
 const admin = { name: 'kubernetes-admin', groups: ['system:masters', 'system:authenticated'] };
 const callTimeoutMs = 3_600_000;
 /** More simulator events (such as timers) per virtual second indicate a busy loop. */
-const eventsPerSecondMax = 20_000;
+const simulationEventsPerSecondMax = 20_000;
 
 let sharedTls: Promise<TlsMaterial> | undefined;
 /**
@@ -203,14 +203,14 @@ export class SimulatedCluster {
    * each other's work.
    */
   async advance(ms: number): Promise<void> {
-    const eventsBefore = this.simulation.events;
-    const eventsMax = eventsBefore + eventsPerSecondMax * Math.ceil(ms / 1_000);
+    const eventsBefore = this.simulation.eventCount;
+    const eventsMax = eventsBefore + simulationEventsPerSecondMax * Math.ceil(ms / 1_000);
     await this.simulation.run({
       untilMs: this.simulation.nowMs + ms,
-      until: () => this.simulation.events > eventsMax,
+      until: () => this.simulation.eventCount > eventsMax,
     });
-    if (this.simulation.events > eventsMax)
-      throw new Error(`more than ${eventsPerSecondMax} events a second\n${this.errors.join('\n')}`);
+    if (this.simulation.eventCount > eventsMax)
+      throw new Error(`more than ${simulationEventsPerSecondMax} events a second\n${this.errors.join('\n')}`);
   }
 
   /** Advances virtual time until the condition holds. The condition may query the apiserver. */

@@ -12,7 +12,7 @@ import {
   FaultError,
   type FaultObjectStatus,
   type FaultRecord,
-  faultDefinition,
+  faultCrd,
   faultFinalizer,
   faultGroup,
   faultVersion,
@@ -48,7 +48,7 @@ export interface FaultObject extends KubeObject {
   readonly status?: FaultObjectStatus;
 }
 
-const { names, scope } = faultDefinition.spec;
+const { names, scope } = faultCrd.spec;
 
 export const faultKind: KindInfo = {
   group: faultGroup,
@@ -137,7 +137,7 @@ export class FaultController {
   async #ensureCrd(): Promise<boolean> {
     const { world, telemetry, client } = this.#dependencies;
     const crdClient = client.for<CustomResourceDefinition>(crdKind);
-    const desiredCrd: unknown = structuredClone(faultDefinition);
+    const desiredCrd: unknown = structuredClone(faultCrd);
     if (!isCrd(desiredCrd)) throw new Error('the definition of faults is not a CustomResourceDefinition');
     while (!this.#stopController.signal.aborted) {
       try {

@@ -1,6 +1,6 @@
 import {
   type Effect,
-  electedKinds,
+  leaderElectedKinds,
   type Fault,
   FaultError,
   type FaultRecord,
@@ -48,7 +48,7 @@ export async function resolveFault(
   const effects = withWireErrors(() => resolveEffects(fault, cluster));
   const matchedPods = lookups?.targets.flatMap((target) => lookupResults?.pods(target) ?? []) ?? [];
   const pods = [...new Map(matchedPods.map((pod) => [pod.uid, pod])).values()];
-  const nodes = instancesOf(effects.filter(hitsWholeNode));
+  const nodes = instancesOf(effects.filter(affectsWholeNode));
   const components = instancesOf(effects.filter((effect) => !isSupportingEffect(fault, effect)));
   return {
     effects,
@@ -78,7 +78,7 @@ export function isSupportingEffect(fault: Fault, { kind, at }: Effect): boolean 
   return kind === 'proxyCut' || ((fault.kind === 'isolate' || fault.kind === 'powerOff') && !isOnNode);
 }
 
-function hitsWholeNode(effect: Effect): boolean {
+function affectsWholeNode(effect: Effect): boolean {
   return effect.kind === 'node' ? !('pods' in effect.fault) : 'wholeNode' in effect && effect.wholeNode;
 }
 
@@ -93,7 +93,7 @@ async function findRoleHolders(
   const leader = faultJson.includes('"leader"')
     ? await findInstanceWithRole(calls, 'etcd-raft', 'leader')
     : undefined;
-  for (const kind of electedKinds.filter((name) => faultJson.includes(`"active ${name}"`))) {
+  for (const kind of leaderElectedKinds.filter((name) => faultJson.includes(`"active ${name}"`))) {
     const name = await findInstanceWithRole(calls, kind, 'active');
     if (name !== undefined) activeInstances.set(kind, name);
   }

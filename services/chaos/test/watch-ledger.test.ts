@@ -128,7 +128,7 @@ t.test('memory is bounded: a watch that lags far behind is checked only against 
   ledger.addWatch('a', 0);
   ledger.addWatch('b', 0);
   for (let version = 1; version <= 30_000; version += 1) ledger.recordEvent('a', makeEvent(version));
-  t.ok(ledger.counts().forgotten > 0, 'the lagging watch is counted as incompletely checked');
+  t.ok(ledger.counts().laggingWatches > 0, 'the lagging watch is counted as incompletely checked');
   for (let version = 1; version <= 30_000; version += 1)
     if (version !== 29_000) ledger.recordEvent('b', makeEvent(version));
   ledger.finish();

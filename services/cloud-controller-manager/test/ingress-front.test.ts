@@ -40,20 +40,20 @@ function createProxy(host: string, apiserverResponds: boolean) {
       return informer;
     },
   };
-  return { front: new IngressFront(context, { host, certificate: undefined, telemetry }), stopping, watches };
+  return { proxy: new IngressFront(context, { host, certificate: undefined, telemetry }), stopping, watches };
 }
 
 t.test('stopping the controllers aborts a start that waits for the apiserver', async (t) => {
-  const { front, stopping } = createProxy('127.0.0.1', false);
-  const startResult = front.start();
+  const { proxy, stopping } = createProxy('127.0.0.1', false);
+  const startResult = proxy.start();
   stopping.abort();
   t.equal(await startResult, undefined);
 });
 
 t.test('if listening fails, the watch on Secrets is stopped', async (t) => {
   // A documentation address, which this machine does not have.
-  const { front, watches } = createProxy('198.51.100.7', true);
-  await t.rejects(front.start(), { code: 'EADDRNOTAVAIL' });
+  const { proxy, watches } = createProxy('198.51.100.7', true);
+  await t.rejects(proxy.start(), { code: 'EADDRNOTAVAIL' });
   const secretsWatch = watches.find(({ path }) => path.endsWith('/secrets'));
   t.equal(secretsWatch?.signal?.aborted, true);
 });

@@ -47,9 +47,9 @@ function layOutChart(objects: Application, show?: readonly string[], frameSize =
   const rows = buildRows(objects, show);
   const machineOf = ({ node }: PodCell) => (showsNodes(show) ? node : noMachine);
   const shapes = rows.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false));
-  const hasVisitors = rows.some(({ headers }) => headers.length > 0);
+  const hasExternalClients = rows.some(({ headers }) => headers.length > 0);
   const { layout, scale } = fitLayout(
-    { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes: false },
+    { names: componentNames, show, rows: shapes, hasExternalClients, hasOtherNodes: false },
     frameSize,
   );
   return { scale, ...buildChart(layout, rows, machineOf) };
@@ -217,7 +217,7 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
     const chart = layOutChart(buildApplication(1, 3), show);
     const boxes = [
       ['visitors', chart.layout.visitors],
-      ['service', chart.heads[0]],
+      ['service', chart.headers[0]],
       ...chart.layout.places,
       ...chart.pods,
     ] as const;

@@ -43,18 +43,18 @@ t.test('rows grow at both ends, show each gap once, and stay within their limit'
   const gaps = [gapAt(2), gapAt(6)];
   const log = new LogRows(8, buildResponse([5, 6], { gaps, older: 'x' }));
   t.strictSame([summarizeRows(log), log.olderCursor], [[5, 'gap', 6], 'x']);
-  const { firstNumber } = log;
+  const { firstRowNumber } = log;
   log.addOlder(buildResponse([1, 2], { gaps }));
   t.strictSame(
-    [summarizeRows(log), log.firstNumber, log.hasOlder],
-    [[1, 'gap', 2, 5, 'gap', 6], firstNumber - 3, false],
+    [summarizeRows(log), log.firstRowNumber, log.hasOlder],
+    [[1, 'gap', 2, 5, 'gap', 6], firstRowNumber - 3, false],
   );
   t.equal(log.addNewer(buildResponse([], { gaps })), false);
   log.addNewer(buildResponse([7, 8, 9], { gaps }));
   t.strictSame(summarizeRows(log), ['gap', 2, 5, 'gap', 6, 7, 8, 9]);
   t.strictSame(
-    [log.firstNumber, log.hasOlder, log.olderCursor, log.firstLineMs],
-    [firstNumber - 2, true, undefined, 2],
+    [log.firstRowNumber, log.hasOlder, log.olderCursor, log.firstLineMs],
+    [firstRowNumber - 2, true, undefined, 2],
   );
 });
 

@@ -12,7 +12,7 @@ import { withExistingInstances } from '../page/src/model/fault-fields.js';
 import { fitLayout } from '../page/src/model/layout.js';
 import { quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
-import { describeNode, foreignNodesOf, toNodeCard } from '../page/src/objects/model/nodes.js';
+import { describeNode, externalNodeNames, toNodeCard } from '../page/src/objects/model/nodes.js';
 import { createComponentClients } from '../src/component-clients.js';
 import { pollStatus } from '../src/live/status-polls.js';
 
@@ -96,7 +96,7 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
     return toNodeCard(node, 'Ready');
   };
   const names = ['apiserver-0', 'node-3'];
-  const foreignNodes = foreignNodesOf(
+  const foreignNodes = externalNodeNames(
     [buildNodeCard('node-3'), buildNodeCard('real'), buildNodeCard('h', { type: 'hollow' })],
     names,
   );

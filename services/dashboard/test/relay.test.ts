@@ -4,8 +4,8 @@ import { relay } from '../src/live/relay.js';
 
 t.test('a stream runs as the signed-in user, whichever user the request names', async (t) => {
   const forwardedRequests: unknown[] = [];
-  const openStream = (_name: string, _method: string, head: unknown) => {
-    forwardedRequests.push(head);
+  const openStream = (_name: string, _method: string, params: unknown) => {
+    forwardedRequests.push(params);
     throw new WireError('unavailable', 'chaos-0 is down');
   };
   const user = { commonName: 'learner', organizations: ['kubelab:operators'] };

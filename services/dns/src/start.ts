@@ -11,7 +11,7 @@ import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
-import type { Exchange } from './forward/contract.js';
+import type { UpstreamClient } from './forward/contract.js';
 import { NetworkExchange } from './forward/exchange.adapter.js';
 import { Forwarder } from './forward/forwarder.js';
 import { parseNameservers } from './forward/resolv-conf.js';
@@ -39,7 +39,7 @@ export interface DnsConfig extends ComponentConfig {
   /**
    * In a simulation, replaces the code that listens for queries and the code that queries upstream servers.
    */
-  readonly sockets?: { readonly listen: typeof listenForQueries; readonly exchange: Exchange };
+  readonly sockets?: { readonly listen: typeof listenForQueries; readonly exchange: UpstreamClient };
 }
 
 export interface RunningDns extends RunningComponent {
@@ -70,7 +70,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     objects: () => (isSynced() ? objects : undefined),
     forwarder: new Forwarder({
       clock: world.clock,
-      exchange: config.sockets?.exchange ?? new NetworkExchange(world, { egressSocket: config.egressSocket }),
+      upstreamClient: config.sockets?.exchange ?? new NetworkExchange(world, { egressSocket: config.egressSocket }),
       getServers: () => readUpstreams(world, config),
     }),
     messages: telemetry.messages,

@@ -44,14 +44,14 @@ t.test('with an egress socket, upstream queries go through that socket', async (
   });
   await new Promise<void>((resolve) => proxy.listen(socketPath, resolve));
   t.teardown(() => proxy.close());
-  const exchange = new NetworkExchange(world, { egressSocket: socketPath });
-  const answer = await exchange.query(upstream.address, buildQuery('example.com'), 'udp');
+  const upstreamClient = new NetworkExchange(world, { egressSocket: socketPath });
+  const answer = await upstreamClient.query(upstream.address, buildQuery('example.com'), 'udp');
   t.match(decode(answer.message).answers, [{ data: '192.0.2.7' }]);
-  await exchange.query(upstream.address, buildQuery('example.com'), 'tcp');
+  await upstreamClient.query(upstream.address, buildQuery('example.com'), 'tcp');
   t.strictSame(connectRequests, [
     `127.0.0.1:${upstream.address.port} UDP`,
     `127.0.0.1:${upstream.address.port} TCP`,
   ]);
-  const refusedQuery = exchange.query({ host: '192.0.2.1', port: 53 }, buildQuery('example.com'), 'udp');
+  const refusedQuery = upstreamClient.query({ host: '192.0.2.1', port: 53 }, buildQuery('example.com'), 'udp');
   await t.rejects(refusedQuery, /refused 192\.0\.2\.1: HTTP\/1\.1 502/);
 });

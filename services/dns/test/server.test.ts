@@ -36,8 +36,8 @@ async function startServer(
   faults: readonly DnsFault[] = [],
 ) {
   const telemetry = silentTelemetry(world, 'dns', 'dns-0');
-  const exchange = new NetworkExchange(world, {});
-  const forwarder = new Forwarder({ clock: world.clock, exchange, getServers: async () => upstreams });
+  const upstreamClient = new NetworkExchange(world, {});
+  const forwarder = new Forwarder({ clock: world.clock, upstreamClient, getServers: async () => upstreams });
   const responder = new Responder({
     name: 'dns-0',
     zone: 'cluster.local',

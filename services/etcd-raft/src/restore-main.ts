@@ -52,7 +52,7 @@ else
       world,
       level: 'warn',
     });
-    const { revision, foreignPasswords } = await restoreSnapshot(world, {
+    const { revision, usersNeedingPassword } = await restoreSnapshot(world, {
       snapshotPath: options.snapshot,
       name: options.name,
       dataDirectory: options['data-dir'],
@@ -63,9 +63,9 @@ else
       log: telemetry.log,
     });
     // These users have password hashes from upstream etcd, which kubelab cannot verify.
-    if (foreignPasswords.length > 0)
+    if (usersNeedingPassword.length > 0)
       process.stderr.write(
-        `passwords of these users were hashed by etcd and do not work here; give them new ones: ${foreignPasswords.join(', ')}\n`,
+        `passwords of these users were hashed by etcd and do not work here; give them new ones: ${usersNeedingPassword.join(', ')}\n`,
       );
     process.stdout.write(`restored revision ${revision} for ${options.name} in ${options['data-dir']}\n`);
   } catch (error) {

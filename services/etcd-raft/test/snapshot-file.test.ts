@@ -65,11 +65,11 @@ t.test('a snapshot in a newer format causes an error instead of being skipped as
     const path = store.latest?.path ?? '';
     const bytes = Buffer.from(await world.disk.readFile(path));
     // The first frame holds the metadata, after four bytes of length and four bytes of CRC.
-    const header = bytes.subarray(8, 8 + bytes.readUInt32LE(0));
+    const metadataBytes = bytes.subarray(8, 8 + bytes.readUInt32LE(0));
     // The version follows the magic number, which takes five bytes.
-    t.equal(header[5], 2);
-    header[5] = 3;
-    bytes.writeUInt32LE(crc32(header), 4);
+    t.equal(metadataBytes[5], 2);
+    metadataBytes[5] = 3;
+    bytes.writeUInt32LE(crc32(metadataBytes), 4);
     await world.disk.writeFileAtomic(path, bytes);
     // File names are hexadecimal, so the name of snapshot 20 ends in 14.snap.
     await t.rejects(store.findNewestIntact(), {

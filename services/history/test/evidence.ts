@@ -5,7 +5,7 @@ import { deepStrictEqual } from 'node:assert';
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { violatedInvariants } from '@kubelab/history/invariants';
 import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
-import { explain } from '../src/incidents/explain.js';
+import { explainIncidents } from '../src/incidents/explain.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
 
 export const etcdMembers = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
@@ -67,7 +67,7 @@ export function incidentReports(
   overrides: Partial<Evidence> = {},
 ) {
   const evidence = { records, services, components, isCompose: true, nowMs: atSecond(200), ...overrides };
-  const incidents = explain(evidence).map(({ incident }) => incident);
+  const incidents = explainIncidents(evidence).map(({ incident }) => incident);
   deepStrictEqual(incidents.flatMap(violatedInvariants), []);
   return incidents;
 }

@@ -69,8 +69,8 @@ t.test('the impact has one line for each Service, worst first, and the caveats c
     heading: 'Caveats',
     paragraphs: ['No traffic to Services idle and halved was observed.'],
   });
-  const file = renderIncidentHtml(incident, { all: false });
-  for (const line of incident.impact) t.match(file, `>${line}<`);
+  const html = renderIncidentHtml(incident, { all: false });
+  for (const line of incident.impact) t.match(html, `>${line}<`);
 });
 
 t.test('no endpoint counts as ready while the whole cluster is down', async (t) => {

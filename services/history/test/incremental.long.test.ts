@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { violatedInvariants } from '@kubelab/history/invariants';
 import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { type ExplainedIncident, explain } from '../src/incidents/explain.js';
+import { type ExplainedIncident, explainIncidents } from '../src/incidents/explain.js';
 import { effectiveFromMs, IncidentTracker } from '../src/incidents/updates/tracker.js';
 import { atSecond, components, createStep } from './evidence.js';
 import { lastingFailures, randomSchedule, recordedSchedule, type Schedule } from './failure-schedule.js';
@@ -48,7 +48,7 @@ function createReplay({ arrivals, clusterEvidence }: Schedule) {
     incidents: () => incidents.map(({ incident }) => incident),
     incrementalReports: () => jsonOf(incidents),
     fullRebuildReports: () =>
-      jsonOf(explain({ ...clusterEvidence({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
+      jsonOf(explainIncidents({ ...clusterEvidence({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
     pauseCount: () => pauseCount,
   };
 }

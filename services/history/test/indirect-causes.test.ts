@@ -4,7 +4,7 @@
 import type { ConfigMap, EndpointSlice, NetworkPolicy, Pod, Service } from '@kubelab/api';
 import t from 'tap';
 import type { Evidence, Finding } from '../src/diagnosis/contract.js';
-import { diagnoseLostClients, diagnoseNameLookup } from '../src/diagnosis/denied-dns.js';
+import { diagnoseClientsWithoutDns, diagnoseNameLookup } from '../src/diagnosis/denied-dns.js';
 import { diagnose } from '../src/diagnosis/diagnose.js';
 import { formatFieldChanges } from '../src/diagnosis/formatting.js';
 import { diagnosePod } from '../src/diagnosis/pod.js';
@@ -122,7 +122,7 @@ t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
 
 t.test("denied DNS queries explain a Service's lost traffic only if the two coincide", async (t) => {
   const diagnoseAfter = (succeededMs: number) =>
-    diagnoseLostClients(deniedDnsEvidence({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
+    diagnoseClientsWithoutDns(deniedDnsEvidence({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
   t.match(await diagnoseAfter(changedAtMs), { state: 'doubtful', changes: [{ kind: 'NetworkPolicy' }] });
   t.equal(await diagnoseAfter(nowMs), undefined);
   t.equal(await diagnoseAfter(1_000), undefined);

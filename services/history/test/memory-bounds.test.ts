@@ -58,11 +58,11 @@ t.test('a buffered routine span does not keep the rest of its batch in memory', 
 
 t.test('log budgets are tracked for the 4,096 pods that logged most recently', async (t) => {
   const budgets = new LogBudgets([{ bytesPerSecond: 1, burstBytes: 10 }]);
-  const exceedsBudget = (pod: number, bytes: number) => budgets.charge(`pod-${pod}`, bytes, 0) > 0;
+  const chargeAndCheckOverBudget = (pod: number, bytes: number) => budgets.charge(`pod-${pod}`, bytes, 0) > 0;
   // Use up the budgets of 4,097 pods, which evicts pod 0.
-  for (let pod = 0; pod <= 4_096; pod += 1) exceedsBudget(pod, 10);
-  t.equal(exceedsBudget(1, 1), true);
-  t.equal(exceedsBudget(0, 1), false, 'the evicted pod starts with a full budget');
+  for (let pod = 0; pod <= 4_096; pod += 1) chargeAndCheckOverBudget(pod, 10);
+  t.equal(chargeAndCheckOverBudget(1, 1), true);
+  t.equal(chargeAndCheckOverBudget(0, 1), false, 'the evicted pod starts with a full budget');
 });
 
 for (const state of ['resolved', 'ongoing'] as const) {

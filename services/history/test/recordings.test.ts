@@ -8,13 +8,13 @@ import type { Incident } from '@kubelab/history/incidents';
 import { violatedInvariants } from '@kubelab/history/invariants';
 import { mainRows } from '@kubelab/history/timeline';
 import t from 'tap';
-import { explain } from '../src/incidents/explain.js';
+import { explainIncidents } from '../src/incidents/explain.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
 
 const directory = new URL('../../test/recordings/', import.meta.url);
 
 const buildIncidents = (evidence: Evidence): Incident[] =>
-  explain(evidence).map(({ incident }, index) => ({ id: index + 1, gaps: [], ...incident }));
+  explainIncidents(evidence).map(({ incident }, index) => ({ id: index + 1, gaps: [], ...incident }));
 
 function reportText(incident: Incident): string {
   const { title, state, startMs } = incident;

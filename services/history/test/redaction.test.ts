@@ -14,11 +14,11 @@ const longSecretValue = `${secretValue} "x"/&horse-battery-staple`;
 const leakPattern = /Zebra|battery|WmVicm/;
 const metadata = { name: 'web', namespace: 'shop', uid: '1', creationTimestamp: '2026-01-01T00:00:10Z' };
 
-const createObject = (kind: string, fieldCases: object): KubeObject => ({
+const createObject = (kind: string, extraFields: object): KubeObject => ({
   apiVersion: 'v1',
   kind,
   metadata,
-  ...fieldCases,
+  ...extraFields,
 });
 const createPod = (container: object, spec: object = {}) =>
   createObject('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });
@@ -35,7 +35,7 @@ const destinations = {
 };
 
 /** Each object, with the destinations that show its value. */
-const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])[] = [
+const redactionCases: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])[] = [
   [createObject('Secret', { data: { colour: secretValue } })],
   ...['DB_PW', 'JWT', 'KEY', 'DB_PASS', 'PGPASSWORD', 'apiKey', 'SENTRY_DSN'].map(
     (name) => [podWithEnv(name)] as const,
@@ -72,7 +72,7 @@ const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])
 ];
 
 t.test('each destination shows only the fields that its policy allows', async (t) => {
-  for (const [input, ...expected] of fields) {
+  for (const [input, ...expected] of redactionCases) {
     const revealingDestinations = Object.entries(destinations).filter(([, redact]) =>
       leakPattern.test(JSON.stringify(redact(input))),
     );

@@ -83,7 +83,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, createPodInformer, watch });
   const clientIdentifier = createClientNames(world, config, {
     nodes,
-    followPods: createPodInformer,
+    createPodInformer: createPodInformer,
     ownPodAt: (ip) => pods.podAt(ip),
   });
   const dataPlane = openDataPlane(world, config, {
@@ -176,13 +176,13 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
 function createClientNames(
   world: World,
   { loadBalancerIps = [], network, nodeName, simulatedPlane }: KubeProxyConfig,
-  dependencies: { nodes: Informer<Node>; followPods: () => Informer<Pod>; ownPodAt: NodePods['podAt'] },
+  dependencies: { nodes: Informer<Node>; createPodInformer: () => Informer<Pod>; ownPodAt: NodePods['podAt'] },
 ): ClientNames {
   return new ClientNames({
     world,
     loadBalancerIps,
     localPodAt: dependencies.ownPodAt,
-    createPodInformer: network === 'loopback' ? dependencies.followPods : undefined,
+    createPodInformer: network === 'loopback' ? dependencies.createPodInformer : undefined,
     podsAreProcesses: () => simulatedPlane === undefined && !hasPodNetworks(dependencies.nodes.get(nodeName)),
   });
 }
@@ -221,7 +221,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
     permits: dependencies.policies.permits,
     openLink: dependencies.faults.openLink,
     healthHosts: nodeHosts(config).health,
-    denied: (service) => deniedPorts.report(service),
+    onDenied: (service) => deniedPorts.report(service),
   });
   return dataPlane;
 }

@@ -131,9 +131,9 @@ t.test('after a fault is healed, queued data is delayed only by the remaining fa
   openLinkToDb(faults, 'UDP').forwardDatagram('toClient', packetBytes, () =>
     arrivalsMs.push(simulation.nowMs - startMs),
   );
-  const holdMs = openLinkToDb(faults, 'TCP').scheduleChunk('toBackend', packetBytes);
-  t.equal(holdMs(), 100_000);
+  const getChunkDelayMs = openLinkToDb(faults, 'TCP').scheduleChunk('toBackend', packetBytes);
+  t.equal(getChunkDelayMs(), 100_000);
   await bandwidthFault.heal();
   await simulation.run({ untilMs: startMs + 1_000 });
-  t.strictSame([holdMs(), arrivalsMs], [0, [50]]);
+  t.strictSame([getChunkDelayMs(), arrivalsMs], [0, [50]]);
 });

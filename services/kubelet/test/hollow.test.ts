@@ -135,9 +135,9 @@ t.test('the timing wheel runs due tasks in order and once, and has no timer when
   await simulation.run({ untilMs: 5_000 });
   t.strictSame(executedTasks, ['a@300', 'b@1000']);
   // `events` counts the events, such as timer callbacks, that the simulation has run.
-  const { events } = simulation;
+  const { eventCount } = simulation;
   await simulation.run({ untilMs: 100_000 });
-  t.equal(simulation.events, events, 'an empty wheel sets no timer');
+  t.equal(simulation.eventCount, eventCount, 'an empty wheel sets no timer');
   wheel.schedule(100, recordRun('late'));
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
   t.equal(executedTasks.length, 3);

@@ -12,7 +12,7 @@ import { volumeBackupService } from '../src/backup/service.js';
 import { type Header, tarHeader } from '../src/backup/tar-header.js';
 
 const volume = 'volumes/v';
-const foldersIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, disks: undefined });
+const volumeStoreIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, disks: undefined });
 
 /**
  * Returns the tar stream of the volume, and `gaps`: warnings about data that was not backed up reliably.
@@ -21,7 +21,7 @@ const foldersIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, 
 async function backUpVolume(root: string, afterChunk?: (chunks: number) => unknown, recordedPath?: string) {
   const pieces: Uint8Array[] = [];
   const gaps: string[] = [];
-  for await (const part of foldersIn(root).read(volume, recordedPath))
+  for await (const part of volumeStoreIn(root).read(volume, recordedPath))
     if (part instanceof Uint8Array) {
       pieces.push(part);
       await afterChunk?.(pieces.length);
@@ -59,7 +59,7 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   writeSampleTree(`${root}/a/${volume}`);
   const { archive, gaps } = await backUpVolume(`${root}/a`);
   t.strictSame(gaps, []);
-  const target = foldersIn(`${root}/b`);
+  const target = volumeStoreIn(`${root}/b`);
   // `stage` returns the number of files whose owner could not be set.
   t.equal(await target.stage(volume, Readable.from([archive])), 0);
   t.strictSame(fs.readdirSync(`${root}/b/${volume}`), ['later'], 'staging changes nothing');
@@ -126,11 +126,11 @@ t.test(
         `seed ${seed} is backed up completely, without storing holes`,
       );
       const splitOffset = (seed * 100_003) % archive.length;
-      await foldersIn(`${root}/b`).stage(
+      await volumeStoreIn(`${root}/b`).stage(
         volume,
         Readable.from([archive.subarray(0, splitOffset), archive.subarray(splitOffset)]),
       );
-      await foldersIn(`${root}/b`).install(volume);
+      await volumeStoreIn(`${root}/b`).install(volume);
       execFileSync('tar', ['-xpf', '-', '-C', root], { input: archive });
       for (const copy of [`${root}/b/${volume}`, `${root}/${volume}`]) {
         t.strictSame(listFiles(copy), listFiles(`${root}/a/${volume}`));
@@ -161,8 +161,8 @@ t.test('files that change during a backup are reported, and the rest can be rest
       (chunks) => chunks === changeAfterChunk && sleep(25).then(change),
     );
     t.match(gaps, [expectedWarning]);
-    await foldersIn(root).stage(volume, Readable.from([archive]));
-    await t.rejects(foldersIn(root).stage(volume, Readable.from([archive.subarray(0, 700)])));
+    await volumeStoreIn(root).stage(volume, Readable.from([archive]));
+    await t.rejects(volumeStoreIn(root).stage(volume, Readable.from([archive.subarray(0, 700)])));
     t.strictSame(fs.readdirSync(`${root}/volumes`), ['v'], 'a failure leaves nothing staged');
   }
 });
@@ -186,7 +186,7 @@ t.test('no entry leaves its volume', async (t) => {
   ];
   const listingBefore = listFiles(`${root}/outside`);
   for (const [entries, reason] of cases)
-    await t.rejects(foldersIn(root).stage(volume, Readable.from(entries)), reason);
+    await t.rejects(volumeStoreIn(root).stage(volume, Readable.from(entries)), reason);
   const escapingFileLink = makeTarEntry(`${volume}/f`, 'symlink', `${root}/outside/new`);
   const duplicateEntries = [
     rootEntry,
@@ -195,12 +195,12 @@ t.test('no entry leaves its volume', async (t) => {
     makeTarEntry(`${volume}/f`, 'file'),
     makeTarEntry(`${volume}/out`, 'directory'),
   ];
-  await foldersIn(root).stage(
+  await volumeStoreIn(root).stage(
     volume,
     Readable.from([...duplicateEntries, makeTarEntry(`${volume}/out/new`, 'file')]),
   );
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
-  await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([rootEntry])), /names no volume/);
+  await t.rejects(volumeStoreIn(root).stage('volumes/..', Readable.from([rootEntry])), /names no volume/);
   t.strictSame(listFiles(`${root}/outside`), listingBefore);
 });
 

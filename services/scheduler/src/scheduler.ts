@@ -229,8 +229,8 @@ export class Scheduler {
 
   /** Records that preEnqueue rejected a pod. */
   #recordGated(info: PodInfo, status: Status): void {
-    const head = this.#decisionMetadata({ info, attempts: 0 }, this.#dependencies.world.clock.monotonicMs());
-    this.#decisionLog.add(describeGatedPod(head, status));
+    const metadata = this.#decisionMetadata({ info, attempts: 0 }, this.#dependencies.world.clock.monotonicMs());
+    this.#decisionLog.add(describeGatedPod(metadata, status));
   }
 
   #queueProfile(info: PodInfo) {

@@ -202,7 +202,7 @@ t.test(
     for (const name of ['x', 'y']) cache.putPod(makePodInfo(name, { on: 'a', ...antiAffinity }), 'a');
     snapshot.update(cache);
     const antiAffinityDomains = () =>
-      [...snapshot.affinityTerms.byKind.requiredAnti.values()].map(({ domains }) => [...domains]);
+      [...snapshot.affinityTerms.byKind.requiredAnti.values()].map(({ podCountByDomain }) => [...podCountByDomain]);
     t.strictSame(antiAffinityDomains(), [[['a', 2]]]);
     cache.putNode(node('a', { labels: { [zoneLabel]: 'b' } }));
     snapshot.update(cache);

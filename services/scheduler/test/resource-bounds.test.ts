@@ -5,7 +5,7 @@ import { createPodInfo } from '../src/framework/pod-info.js';
 import { resourcesFit } from '../src/plugins/resources-fit.js';
 import {
   createCluster,
-  feasibleNodes,
+  joinedFeasibleNodeNames,
   makeContainer,
   makePod,
   node,
@@ -90,7 +90,7 @@ t.test('resources are ignored by name or by group', async (t) => {
   const testCluster = createCluster({ config, nodes: [node('a')] });
   t.strictSame(
     ['a.io/x', 'a.io/y', 'b.io/y'].map((name) =>
-      feasibleNodes(testCluster, podWithRequests({ [name]: '1' })),
+      joinedFeasibleNodeNames(testCluster, podWithRequests({ [name]: '1' })),
     ),
     ['a', '', 'a'],
   );

@@ -5,7 +5,7 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';
 import { HintTable } from '../src/queue/hint-table.js';
-import { createCluster, feasibleNodes, listerOf, makePod, node, outcomeOf } from './support.js';
+import { createCluster, joinedFeasibleNodeNames, listerOf, makePod, node, outcomeOf } from './support.js';
 import { metadataFor, pinnedToNode } from './volume-objects.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
@@ -110,12 +110,12 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
 t.test('a reserved device is unavailable to other pods until its binding fails', async (t) => {
   const testCluster = clusterWithClaims(makeClaim('x'), makeClaim('y'));
   const { bind, unreserve } = testCluster.reserve(podWithClaims('x'));
-  t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
+  t.equal(joinedFeasibleNodeNames(testCluster, podWithClaims('y')), '');
   t.match(outcomeOf(testCluster.schedule(podWithClaims('x'))), /in the process of being allocated/);
   testCluster.handle.actions.reserveClaim = () => Promise.reject(statusErrors.badRequest('no'));
   t.match(await bind(), { code: 'error', reasons: ['no'] });
   unreserve();
-  t.equal(feasibleNodes(testCluster, podWithClaims('y')), 'b');
+  t.equal(joinedFeasibleNodeNames(testCluster, podWithClaims('y')), 'b');
 });
 
 t.test('preBind writes only missing allocations and reservations; unreserve keeps the writes', async (t) => {
@@ -128,7 +128,7 @@ t.test('preBind writes only missing allocations and reservations; unreserve keep
   const { bind, unreserve } = testCluster.reserve(podWithClaims('x', 'shared', 'mine'));
   t.strictSame([await bind(), testCluster.writes], [undefined, ['x: gpu-0', 'shared: as it is']]);
   unreserve();
-  t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
+  t.equal(joinedFeasibleNodeNames(testCluster, podWithClaims('y')), '');
 });
 
 t.test('a claim allocated on an unusable node is deallocated, unless another pod uses it', async (t) => {

@@ -4,7 +4,7 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import {
   createCluster,
-  feasibleNodes,
+  joinedFeasibleNodeNames,
   listerOf,
   makePod,
   node,
@@ -30,7 +30,7 @@ t.test('pods that differ only in their node inclusion policies do not share cach
     [{ nodeSelector, ...withZoneSpread({ nodeAffinityPolicy: 'Ignore' }) }, ''],
   ];
   for (const [options, expected] of cases)
-    t.equal(feasibleNodes(testCluster, makePod('p', options)), expected);
+    t.equal(joinedFeasibleNodeNames(testCluster, makePod('p', options)), expected);
 });
 
 t.test("default constraints count the pods that match the pod's Services and its controller", async (t) => {
@@ -61,14 +61,14 @@ t.test("default constraints count the pods that match the pod's Services and its
     };
     const incomingPod = makePod('p', { labels: { ...appLabel, ...tierLabel } });
     incomingPod.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
-    t.equal(feasibleNodes(createCluster({ nodes, pods, config, listers }), incomingPod), expected, kind);
+    t.equal(joinedFeasibleNodeNames(createCluster({ nodes, pods, config, listers }), incomingPod), expected, kind);
   }
 });
 
 t.test('a nominated pod in the emptiest zone also raises the global minimum used for the skew', async (t) => {
   const testCluster = createCluster({ nodes, pods: [makePod('x', { on: 'b', ...withZoneSpread() })] });
   testCluster.nominator.set(createPodInfo(makePod('first', withZoneSpread())), 'a');
-  t.equal(feasibleNodes(testCluster, makePod('p', withZoneSpread())), 'a');
+  t.equal(joinedFeasibleNodeNames(testCluster, makePod('p', withZoneSpread())), 'a');
   testCluster.nominator.set(createPodInfo(makePod('second', withZoneSpread())), 'a');
-  t.equal(feasibleNodes(testCluster, makePod('p', withZoneSpread())), '');
+  t.equal(joinedFeasibleNodeNames(testCluster, makePod('p', withZoneSpread())), '');
 });

@@ -227,7 +227,7 @@ export function scoresOf(decision: Decision, plugin: string): Record<string, num
 }
 
 /** Returns the names of the nodes on which the pod fits, concatenated: 'ab' for nodes a and b. */
-export function feasibleNodes(testCluster: TestCluster, incomingPod: Pod): string {
+export function joinedFeasibleNodeNames(testCluster: TestCluster, incomingPod: Pod): string {
   const decision = testCluster.schedule(incomingPod, { dryRun: true });
   return decision.kind === 'fits'
     ? decision.feasibleNodes

@@ -4,7 +4,7 @@
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, feasibleNodes, listerOf, makePod, node, outcomeOf, zoneLabel } from './support.js';
+import { createCluster, joinedFeasibleNodeNames, listerOf, makePod, node, outcomeOf, zoneLabel } from './support.js';
 import {
   boundPodWithPvcs,
   boundPvc,
@@ -69,7 +69,7 @@ t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it
   ];
   for (const [title, volumes, expected] of cases) {
     const listers = { storageClasses, claims: listerOf([dataPvc]), volumes: listerOf(volumes) };
-    t.equal(feasibleNodes(createCluster({ nodes, listers }), podWithPvcs('data')), expected, title);
+    t.equal(joinedFeasibleNodeNames(createCluster({ nodes, listers }), podWithPvcs('data')), expected, title);
   }
 });
 
@@ -109,7 +109,7 @@ t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t)
       claims: listerOf([makePvc('p-v', { storageClassName: 'made' }, { metadata })]),
     };
     t.equal(
-      feasibleNodes(
+      joinedFeasibleNodeNames(
         createCluster({ nodes, listers }),
         makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
       ),
@@ -143,7 +143,7 @@ t.test('a volume is provisioned where its driver reports enough capacity (KEP-14
         { ...storageCapacity, ...overrides },
       ]),
     };
-    t.equal(feasibleNodes(createCluster({ nodes, listers }), podWithPvcs('data')), expected);
+    t.equal(joinedFeasibleNodeNames(createCluster({ nodes, listers }), podWithPvcs('data')), expected);
   }
 });
 
@@ -171,7 +171,7 @@ t.test("a node's limit counts attached volumes, and those that will be provision
     [['attached', 'plain'], 'ab'],
   ] as const)
     t.equal(
-      feasibleNodes(createCluster({ nodes, listers }), podWithPvcs(...pvcNames)),
+      joinedFeasibleNodeNames(createCluster({ nodes, listers }), podWithPvcs(...pvcNames)),
       expected,
       pvcNames.join(),
     );
@@ -197,7 +197,7 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
     ];
     t.strictSame(
       podDisks.map((diskUnderTest) =>
-        feasibleNodes(
+        joinedFeasibleNodeNames(
           createCluster({ nodes, pods }),
           makePod('p', { volumes: [diskUnderTest, makeDisk('own', false)] }),
         ),
@@ -217,6 +217,6 @@ t.test(
       nodes: [...nodes, ...extraNodes],
       listers: { volumes, claims: listerOf([boundPvc('data', 'v')]) },
     });
-    t.equal(feasibleNodes(testCluster, podWithPvcs('data')), 'cd');
+    t.equal(joinedFeasibleNodeNames(testCluster, podWithPvcs('data')), 'cd');
   },
 );

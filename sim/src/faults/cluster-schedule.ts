@@ -62,11 +62,11 @@ function drawFaultsOf(random: Random, target: string, { components, watchers }: 
 export function drawClusterFaults(
   random: Random,
   hosts: FaultHosts,
-  { everyMsMax, fromMs, untilMs }: { everyMsMax: number; fromMs: number; untilMs: number },
+  { gapMsMax, fromMs, untilMs }: { gapMsMax: number; fromMs: number; untilMs: number },
 ): ClusterFaultEntry[] {
   const entries: ClusterFaultEntry[] = [];
   const all = [...hosts.components, ...hosts.watchers];
-  for (let atMs = fromMs; atMs < untilMs; atMs += random.next() * everyMsMax) {
+  for (let atMs = fromMs; atMs < untilMs; atMs += random.next() * gapMsMax) {
     const host = all[random.int(all.length)] ?? '';
     entries.push({ id: entries.length, atMs, faults: drawFaultsOf(random, host, hosts) });
   }

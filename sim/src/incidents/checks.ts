@@ -121,7 +121,7 @@ function* checkStepsHappened(
       return true;
     // The independent observer watches the API, so it may learn of a step only after an outage.
     return observedEvents.some(
-      (fact) => fact.kind === kind && fact.subject === subject && fact.timeMs >= timeMs - 1,
+      (event) => event.kind === kind && event.subject === subject && event.timeMs >= timeMs - 1,
     );
   };
   for (const incident of incidents)

@@ -12,7 +12,7 @@ import type { ComponentDependencies } from '../component-dependencies.js';
 import { apiservers, tlsOf, wireAddressOf } from '../kubernetes/control-plane.js';
 
 const writeIntervalMs = 300;
-const fastWritesAfterErrorMs = 1_000;
+const fullRateDurationAfterErrorMs = 1_000;
 /** While no outage is expected, writes are this many times less frequent. */
 const idleSlowdownFactor = 7;
 const unsampledTraceparent = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-00`;
@@ -36,7 +36,7 @@ export class SteadyWriter {
    */
   readonly pendingPeriods: Period[] = [];
   /** After this time the write rate drops, unless a write is pending. Writes are expensive to simulate. */
-  fastWritesUntilMs = 0;
+  fullRateUntilMs = 0;
   #pendingSinceMs: number | undefined;
 
   constructor(world: World) {
@@ -70,7 +70,7 @@ export class SteadyWriter {
         } catch (error) {
           if (!(error instanceof ApiError)) throw error;
           // Another failure often follows soon, and the slow write rate would miss it.
-          this.fastWritesUntilMs = Math.max(this.fastWritesUntilMs, clock.nowMs() + fastWritesAfterErrorMs);
+          this.fullRateUntilMs = Math.max(this.fullRateUntilMs, clock.nowMs() + fullRateDurationAfterErrorMs);
         }
         if (idleConnection !== transport) await transport.close();
       };
@@ -78,7 +78,7 @@ export class SteadyWriter {
     timers.setInterval(() => {
       tickCount += 1;
       const isDue =
-        clock.nowMs() < this.fastWritesUntilMs ||
+        clock.nowMs() < this.fullRateUntilMs ||
         this.#pendingSinceMs !== undefined ||
         tickCount % idleSlowdownFactor === 0;
       if (isDue) void writers[tickCount % writers.length]?.();

@@ -14,7 +14,7 @@ import type { Fault, PlannedFault } from './schedule.js';
  */
 const patchedServices = ['shop', 'cart', 'mail'];
 /** How long the writer runs at its full rate around each fault and repair. */
-const fastWritesMs = 1_000;
+const fullRateDurationMs = 1_000;
 const safeNode = 'node-3';
 /**
  * After the last repair, the trial waits `first` seconds, and then up to `max` more seconds for all incidents
@@ -77,9 +77,9 @@ export class IncidentTrial {
     await incidentCluster.advanceSeconds(1);
     for (const plannedFault of schedule) {
       // Raise the write rate shortly before each fault, so that the start of an outage is measured precisely.
-      const warmUpMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, plannedFault.gapMs);
+      const warmUpMs = faults.length === 0 ? fullRateDurationMs : Math.min(fullRateDurationMs, plannedFault.gapMs);
       await incidentCluster.advanceSeconds(Math.max(0, plannedFault.gapMs - warmUpMs) / 1_000);
-      this.#writer.fastWritesUntilMs = incidentCluster.nowMs + fastWritesMs;
+      this.#writer.fullRateUntilMs = incidentCluster.nowMs + fullRateDurationMs;
       await incidentCluster.advanceSeconds(warmUpMs / 1_000);
       if (plannedFault.gapMs > 0) earlierReports.push(...(await incidentCluster.listSummaries(startedAtMs)));
       const isUnaffected = (name: string) =>
@@ -165,10 +165,10 @@ export class IncidentTrial {
         () => this.#patchService(victim, specPatch(victim, podPort)),
       ],
     }[fault.action];
-    this.#writer.fastWritesUntilMs = incidentCluster.nowMs + fastWritesMs;
+    this.#writer.fullRateUntilMs = incidentCluster.nowMs + fullRateDurationMs;
     await inject?.();
     await this.#admin.world.timers.sleep(fault.durationMs);
-    this.#writer.fastWritesUntilMs = incidentCluster.nowMs + fastWritesMs;
+    this.#writer.fullRateUntilMs = incidentCluster.nowMs + fullRateDurationMs;
     await repair?.();
     fault.toMs = incidentCluster.nowMs;
   }

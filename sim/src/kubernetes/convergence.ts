@@ -16,7 +16,7 @@ import {
   type Service,
   type StatefulSet,
 } from '@kubelab/api';
-import type { History } from './history.js';
+import type { EtcdMirror } from './history.js';
 import { controllerUidOf, isActive, isKind, isReady, isTerminal } from './invariants.js';
 import type { Machine } from './machine.js';
 
@@ -26,37 +26,37 @@ const serviceLabel = 'kubernetes.io/service-name';
  * Lists every difference between the desired and the actual state of a simulated cluster. An empty list means
  * that the controllers have converged.
  */
-export function convergenceProblems(history: History, machines: ReadonlyMap<string, Machine>): string[] {
+export function convergenceProblems(etcdMirror: EtcdMirror, machines: ReadonlyMap<string, Machine>): string[] {
   return [
-    ...checkDeployments(history),
-    ...checkStatefulSets(history),
-    ...checkDaemonSets(history),
-    ...checkJobs(history),
-    ...checkPods(history, machines),
-    ...checkServices(history),
-    ...checkOrphanedEndpoints(history),
-    ...checkVolumes(history),
-    ...checkQuotas(history),
-    ...checkNamespaces(history),
-    ...checkGarbageCollection(history),
-    ...checkNodes(history),
+    ...checkDeployments(etcdMirror),
+    ...checkStatefulSets(etcdMirror),
+    ...checkDaemonSets(etcdMirror),
+    ...checkJobs(etcdMirror),
+    ...checkPods(etcdMirror, machines),
+    ...checkServices(etcdMirror),
+    ...checkOrphanedEndpoints(etcdMirror),
+    ...checkVolumes(etcdMirror),
+    ...checkQuotas(etcdMirror),
+    ...checkNamespaces(etcdMirror),
+    ...checkGarbageCollection(etcdMirror),
+    ...checkNodes(etcdMirror),
   ];
 }
 
 /** Events are ignored, because they also refer to deleted objects. */
 const isEvent = ({ kind }: KubeObject) => kind === 'Event';
 
-function activePodsOf(history: History, uid: string | undefined): Pod[] {
-  return history.list<Pod>('Pod').filter((pod) => isActive(pod) && controllerUidOf(pod) === uid);
+function activePodsOf(etcdMirror: EtcdMirror, uid: string | undefined): Pod[] {
+  return etcdMirror.list<Pod>('Pod').filter((pod) => isActive(pod) && controllerUidOf(pod) === uid);
 }
 
-function checkDeployments(history: History): string[] {
-  return history.list<Deployment>('Deployment').flatMap(({ metadata, spec, status }) => {
-    const replicaSets = history
+function checkDeployments(etcdMirror: EtcdMirror): string[] {
+  return etcdMirror.list<Deployment>('Deployment').flatMap(({ metadata, spec, status }) => {
+    const replicaSets = etcdMirror
       .list<ReplicaSet>('ReplicaSet')
       .filter((set) => controllerUidOf(set) === metadata.uid);
     const desiredReplicas = spec?.replicas ?? 1;
-    const activePods = replicaSets.flatMap((set) => activePodsOf(history, set.metadata.uid));
+    const activePods = replicaSets.flatMap((set) => activePodsOf(etcdMirror, set.metadata.uid));
     // The simulated user starts a rollout by changing the `roll` annotation of the pod template.
     const updatedPods = activePods.filter(
       (pod) => pod.metadata.annotations?.roll === spec?.template?.metadata?.annotations?.roll,
@@ -74,13 +74,13 @@ function checkDeployments(history: History): string[] {
   });
 }
 
-function checkStatefulSets(history: History): string[] {
-  return history.list<StatefulSet>('StatefulSet').flatMap(({ metadata, spec, status }) => {
+function checkStatefulSets(etcdMirror: EtcdMirror): string[] {
+  return etcdMirror.list<StatefulSet>('StatefulSet').flatMap(({ metadata, spec, status }) => {
     const expectedNames = Array.from(
       { length: spec?.replicas ?? 1 },
       (_, ordinal) => `${metadata.name}-${ordinal}`,
     );
-    const activePods = activePodsOf(history, metadata.uid);
+    const activePods = activePodsOf(etcdMirror, metadata.uid);
     const podNames = activePods.map((pod) => pod.metadata.name).sort();
     if (podNames.join() !== expectedNames.join())
       return `StatefulSet ${metadata.name} has [${podNames}], not [${expectedNames}]`;
@@ -94,13 +94,13 @@ function checkStatefulSets(history: History): string[] {
   });
 }
 
-function checkDaemonSets(history: History): string[] {
-  const nodeNames = history
+function checkDaemonSets(etcdMirror: EtcdMirror): string[] {
+  const nodeNames = etcdMirror
     .list<Node>('Node')
     .map(({ metadata }) => metadata.name)
     .sort();
-  return history.list<DaemonSet>('DaemonSet').flatMap(({ metadata, status }) => {
-    const podNodes = activePodsOf(history, metadata.uid)
+  return etcdMirror.list<DaemonSet>('DaemonSet').flatMap(({ metadata, status }) => {
+    const podNodes = activePodsOf(etcdMirror, metadata.uid)
       .map(({ spec }) => spec?.nodeName ?? '')
       .sort();
     if (podNodes.join() !== nodeNames.join())
@@ -111,8 +111,8 @@ function checkDaemonSets(history: History): string[] {
   });
 }
 
-function checkJobs(history: History): string[] {
-  return history.list<Job>('Job').flatMap(({ metadata, status }) => {
+function checkJobs(etcdMirror: EtcdMirror): string[] {
+  return etcdMirror.list<Job>('Job').flatMap(({ metadata, status }) => {
     const complete = status?.conditions?.some(
       ({ type, status: conditionStatus }) => type === 'Complete' && conditionStatus === 'True',
     );
@@ -122,8 +122,8 @@ function checkJobs(history: History): string[] {
   });
 }
 
-function checkPods(history: History, machines: ReadonlyMap<string, Machine>): string[] {
-  const allPods = history.list<Pod>('Pod');
+function checkPods(etcdMirror: EtcdMirror, machines: ReadonlyMap<string, Machine>): string[] {
+  const allPods = etcdMirror.list<Pod>('Pod');
   const unreadyPods = allPods.filter((pod) => isActive(pod) && !isReady(pod));
   const runningContainers = [...machines].flatMap(([name, machine]) =>
     machine.runningSandboxes().map(({ uid }) => `${uid} on ${name}`),
@@ -142,11 +142,11 @@ function checkPods(history: History, machines: ReadonlyMap<string, Machine>): st
   ];
 }
 
-function checkServices(history: History): string[] {
-  return history.list<Service>('Service').flatMap(({ metadata, spec }) => {
+function checkServices(etcdMirror: EtcdMirror): string[] {
+  return etcdMirror.list<Service>('Service').flatMap(({ metadata, spec }) => {
     const { selector } = spec ?? {};
     if (selector === undefined || Object.keys(selector).length === 0) return [];
-    const readyPodUids = history
+    const readyPodUids = etcdMirror
       .list<Pod>('Pod')
       .filter(
         (pod) =>
@@ -155,12 +155,12 @@ function checkServices(history: History): string[] {
       .map(({ metadata: { uid = '' } }) => uid)
       .sort()
       .join();
-    const sliceUids = history
+    const sliceUids = etcdMirror
       .list<EndpointSlice>('EndpointSlice')
       .filter((slice) => slice.metadata.labels?.[serviceLabel] === metadata.name)
       .flatMap(({ endpoints = [] }) => endpoints ?? [])
       .map(({ targetRef }) => targetRef?.uid ?? '');
-    const endpointUids = history
+    const endpointUids = etcdMirror
       .list<Endpoints>('Endpoints')
       .filter((candidate) => candidate.metadata.name === metadata.name)
       .flatMap(({ subsets = [] }) => (subsets ?? []).flatMap(({ addresses = [] }) => addresses ?? []))
@@ -177,10 +177,10 @@ function checkServices(history: History): string[] {
 }
 
 /** Each PVC of a pod must have a volume, and each volume a PVC. */
-function checkVolumes(history: History): string[] {
-  const claims = history.list<PersistentVolumeClaim>('PersistentVolumeClaim');
-  const allVolumes = history.list<PersistentVolume>('PersistentVolume');
-  const usedPvcNames = history
+function checkVolumes(etcdMirror: EtcdMirror): string[] {
+  const claims = etcdMirror.list<PersistentVolumeClaim>('PersistentVolumeClaim');
+  const allVolumes = etcdMirror.list<PersistentVolume>('PersistentVolume');
+  const usedPvcNames = etcdMirror
     .list<Pod>('Pod')
     .flatMap(({ spec }) =>
       (spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []),
@@ -202,10 +202,10 @@ function checkVolumes(history: History): string[] {
   ];
 }
 
-function checkQuotas(history: History): string[] {
-  return history.list<ResourceQuota>('ResourceQuota').flatMap(({ metadata, status }) => {
+function checkQuotas(etcdMirror: EtcdMirror): string[] {
+  return etcdMirror.list<ResourceQuota>('ResourceQuota').flatMap(({ metadata, status }) => {
     const countObjects = (kind: string, isCounted: (object: KubeObject) => boolean = () => true) =>
-      history
+      etcdMirror
         .list(kind)
         .filter((object) => object.metadata.namespace === metadata.namespace && isCounted(object)).length;
     const actualUsage = {
@@ -223,20 +223,20 @@ function checkQuotas(history: History): string[] {
 }
 
 /** Endpoints have no owner; their controller deletes them with their Service. */
-function checkOrphanedEndpoints(history: History): string[] {
+function checkOrphanedEndpoints(etcdMirror: EtcdMirror): string[] {
   const namespacedName = ({ metadata }: KubeObject) => `${metadata.namespace}/${metadata.name}`;
-  const services = new Set(history.list('Service').map(namespacedName));
-  const orphans = history.list('Endpoints').filter((endpoints) => !services.has(namespacedName(endpoints)));
+  const services = new Set(etcdMirror.list('Service').map(namespacedName));
+  const orphans = etcdMirror.list('Endpoints').filter((endpoints) => !services.has(namespacedName(endpoints)));
   return orphans.map(
     (endpoints) => `Endpoints ${namespacedName(endpoints)} remain after their Service was deleted`,
   );
 }
 
 /** Every namespace must have its default objects. */
-function checkNamespaces(history: History): string[] {
+function checkNamespaces(etcdMirror: EtcdMirror): string[] {
   const hasObject = (kind: string, name: string, namespace: string) =>
-    history.list(kind).some(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
-  return history
+    etcdMirror.list(kind).some(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
+  return etcdMirror
     .list('Namespace')
     .flatMap(({ metadata: { name } }) => [
       ...(hasObject('ServiceAccount', 'default', name) ? [] : [`namespace ${name} has no account`]),
@@ -245,8 +245,8 @@ function checkNamespaces(history: History): string[] {
 }
 
 /** Every owner must exist, and no object may still be terminating. */
-function checkGarbageCollection(history: History): string[] {
-  const allObjects = history.all();
+function checkGarbageCollection(etcdMirror: EtcdMirror): string[] {
+  const allObjects = etcdMirror.all();
   const uids = new Set(allObjects.map(({ metadata }) => metadata.uid));
   return allObjects.flatMap((object) => {
     const { metadata, kind } = object;
@@ -261,8 +261,8 @@ function checkGarbageCollection(history: History): string[] {
   });
 }
 
-function checkNodes(history: History): string[] {
-  return history.list<Node>('Node').flatMap(({ metadata, spec, status }) => {
+function checkNodes(etcdMirror: EtcdMirror): string[] {
+  return etcdMirror.list<Node>('Node').flatMap(({ metadata, spec, status }) => {
     const ready = status?.conditions?.some(
       ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
     );
@@ -273,9 +273,9 @@ function checkNodes(history: History): string[] {
 }
 
 /** The holder of a component's Lease. */
-export function leaseHolderOf(history: History, name: string): string | undefined {
+export function leaseHolderOf(etcdMirror: EtcdMirror, name: string): string | undefined {
   return (
-    history.list<Lease>('Lease').find(({ metadata }) => metadata.name === name)?.spec?.holderIdentity ??
+    etcdMirror.list<Lease>('Lease').find(({ metadata }) => metadata.name === name)?.spec?.holderIdentity ??
     undefined
   );
 }

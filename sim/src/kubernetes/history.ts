@@ -19,7 +19,7 @@ export interface Change {
  * Mirrors all Kubernetes objects by watching etcd directly, and reports every change in revision order. The
  * simulation's checks read this mirror, so that they do not depend on the apiservers under test.
  */
-export class History {
+export class EtcdMirror {
   readonly #objects = new Map<string, KubeObject>();
   readonly #listeners: ((change: Change) => void)[] = [];
   readonly #revisionByKey = new Map<string, number>();

@@ -9,7 +9,7 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import { Violation } from '../invariants.js';
-import type { Change, History } from './history.js';
+import type { Change, EtcdMirror } from './history.js';
 import type { Machine } from './machine.js';
 
 /**
@@ -36,7 +36,7 @@ class SlidingMax {
 }
 
 export interface InvariantDependencies {
-  readonly history: History;
+  readonly etcdMirror: EtcdMirror;
   readonly nowMs: () => number;
   readonly fail: (violation: Violation) => void;
 }
@@ -57,7 +57,7 @@ export class ClusterInvariants {
 
   constructor(dependencies: InvariantDependencies) {
     this.#dependencies = dependencies;
-    dependencies.history.onChange((change) => this.#checkChange(change));
+    dependencies.etcdMirror.onChange((change) => this.#checkChange(change));
   }
 
   #fail(property: string, { revision }: Change, message: string): void {
@@ -84,7 +84,7 @@ export class ClusterInvariants {
    */
   #checkGarbageCollection(change: Change, { metadata }: KubeObject): void {
     const ownerUids = (metadata.ownerReferences ?? []).map(({ uid }) => uid);
-    const owner = this.#dependencies.history
+    const owner = this.#dependencies.etcdMirror
       .list<Deployment>('Deployment')
       .find(
         (candidate) =>
@@ -113,7 +113,7 @@ export class ClusterInvariants {
     const previousSize = isKind<ReplicaSet>(change.old, 'ReplicaSet') ? (change.old.spec?.replicas ?? 0) : 0;
     const owner = controllerUidOf(set);
     if (size <= previousSize || owner === undefined) return;
-    const siblingSets = this.#dependencies.history
+    const siblingSets = this.#dependencies.etcdMirror
       .list<ReplicaSet>('ReplicaSet')
       .filter((candidate) => controllerUidOf(candidate) === owner);
     const totalReplicas = siblingSets.reduce((sum, replicaSet) => sum + (replicaSet.spec?.replicas ?? 0), 0);
@@ -134,7 +134,7 @@ export class ClusterInvariants {
   }
 
   #activePodCount(owner: string): number {
-    return this.#dependencies.history
+    return this.#dependencies.etcdMirror
       .list<Pod>('Pod')
       .filter((pod) => controllerUidOf(pod) === owner && isActive(pod)).length;
   }
@@ -156,7 +156,7 @@ export class ClusterInvariants {
    * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#deployment-and-scaling-guarantees
    */
   #checkCreationOrder(change: Change, pod: Pod, owner: string): void {
-    const set = this.#dependencies.history
+    const set = this.#dependencies.etcdMirror
       .list<StatefulSet>('StatefulSet')
       .find(({ metadata }) => metadata.uid === owner);
     if (set?.spec?.podManagementPolicy === 'Parallel') return;
@@ -184,8 +184,8 @@ export class ClusterInvariants {
 
   /** A PodDisruptionBudget limits evictions, not failures of machines. */
   #checkDisruptionBudget(change: Change, pod: Pod): void {
-    const { history, nowMs } = this.#dependencies;
-    const budget = history
+    const { etcdMirror, nowMs } = this.#dependencies;
+    const budget = etcdMirror
       .list<PodDisruptionBudget>('PodDisruptionBudget')
       .find(({ spec }) => matchesSelector(spec?.selector, pod.metadata.labels));
     const minAvailable = budget?.spec?.minAvailable;
@@ -198,7 +198,7 @@ export class ClusterInvariants {
       return;
     }
     if (nowMs() - this.#lastInvoluntaryDisruptionAtMs < stalenessMsMax) return;
-    const healthyCount = history
+    const healthyCount = etcdMirror
       .list<Pod>('Pod')
       .filter(
         (candidate) =>
@@ -213,7 +213,7 @@ export class ClusterInvariants {
   }
 
   #checkServiceAddresses(change: Change, service: Service): void {
-    for (const other of this.#dependencies.history.list<Service>('Service')) {
+    for (const other of this.#dependencies.etcdMirror.list<Service>('Service')) {
       if (other.metadata.uid === service.metadata.uid) continue;
       const ip = service.spec?.clusterIP ?? '';
       if (ip !== '' && ip !== 'None' && other.spec?.clusterIP === ip)

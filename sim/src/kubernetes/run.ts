@@ -8,12 +8,12 @@ import { importWithBug } from '../planted/load.adapter.js';
 import { SimulationRecorder } from '../recording.js';
 import type { Schedule } from '../shrink.js';
 import { convergenceProblems, leaseHolderOf } from './convergence.js';
-import { History } from './history.js';
+import { EtcdMirror } from './history.js';
 import { ClusterInvariants, checkNoDuplicatePods } from './invariants.js';
 import { type ClusterSettings, describeClusterSettings, drawClusterSettings } from './settings.js';
 import { SimulatedCluster } from './simulated-cluster.js';
 import { Watcher, watcherHosts } from './watchers.js';
-import { type Action, drawActions, SimulatedUser } from './workload.js';
+import { type Action, randomActions, SimulatedUser } from './workload.js';
 
 const readyTimeoutMs = 60_000;
 const setupTimeoutMs = 60_000;
@@ -76,7 +76,7 @@ class ClusterRun {
   readonly #settings: ClusterSettings;
   readonly #cluster: SimulatedCluster;
   readonly #recorder: SimulationRecorder | undefined;
-  readonly #history = new History();
+  readonly #etcdMirror = new EtcdMirror();
   readonly #timeline: string[] = [];
   readonly #faults: readonly ClusterFaultEntry[];
   readonly #actions: readonly Action[];
@@ -107,11 +107,11 @@ class ClusterRun {
     const { faultEveryMsMax } = this.#settings;
     const hosts = { components: hostNames, watchers: watcherHosts };
     const { schedule } = options;
-    this.#faults = drawClusterFaults(random, hosts, { ...faultWindow, everyMsMax: faultEveryMsMax }).filter(
+    this.#faults = drawClusterFaults(random, hosts, { ...faultWindow, gapMsMax: faultEveryMsMax }).filter(
       ({ id }) => schedule === undefined || schedule.faults.includes(id),
     );
     // In a cluster run, `schedule.clients` lists the IDs of the simulated user's actions.
-    this.#actions = drawActions(random, this.#cluster.nodeNames, faultWindow).filter(
+    this.#actions = randomActions(random, this.#cluster.nodeNames, faultWindow).filter(
       ({ id }) => schedule === undefined || schedule.clients.includes(String(id)),
     );
   }
@@ -131,15 +131,15 @@ class ClusterRun {
     this.#note(describeClusterSettings(this.#settings));
     await this.#runPhases();
     const { seed } = this.#options;
-    const { events, nowMs } = this.#simulation;
+    const { eventCount, nowMs } = this.#simulation;
     const violation = this.#violation;
     return {
       seed,
       violation: violation && { property: violation.property, message: messageWithoutProperty(violation) },
       story: this.#timeline,
       hash: this.#simulation.hash(),
-      events,
-      writes: this.#history.writeCount,
+      events: eventCount,
+      writes: this.#etcdMirror.writeCount,
       virtualMs: nowMs,
       schedule: {
         faults: this.#faults.map(({ id }) => id),
@@ -159,12 +159,12 @@ class ClusterRun {
     cluster.start();
     // The constructor subscribes to etcd changes, so the instance need not be kept.
     new ClusterInvariants({
-      history: this.#history,
+      etcdMirror: this.#etcdMirror,
       nowMs: () => simulation.nowMs,
       fail: (violation) => this.#fail(violation),
     });
     const observer = cluster.etcd.client('judge');
-    void this.#history.watchStore(observer.world, observer.store);
+    void this.#etcdMirror.watchStore(observer.world, observer.store);
     if (!(await this.#runUntil(readyTimeoutMs, () => cluster.isReady())))
       return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
     const user = new SimulatedUser({ ...cluster.adminClient('person'), note: (line) => this.#note(line) });
@@ -199,7 +199,7 @@ class ClusterRun {
       return this.#failTimedOut('convergence', convergeTimeoutMs, this.#convergenceProblems());
     this.#note('the cluster is at rest again');
     const writesByKey = new Map<string, number>();
-    this.#history.onChange(({ key, object, old }) => {
+    this.#etcdMirror.onChange(({ key, object, old }) => {
       const kind = (object ?? old)?.kind ?? '';
       if (kind !== 'Lease' && kind !== 'Node' && kind !== 'Event')
         writesByKey.set(key, (writesByKey.get(key) ?? 0) + 1);
@@ -224,7 +224,7 @@ class ClusterRun {
       const activeInstances = [0, 1]
         .map((index) => `${name}-${index}`)
         .filter((host) => cluster.roleOf(host) === 'active');
-      const holder = leaseHolderOf(this.#history, `kube-${name}`);
+      const holder = leaseHolderOf(this.#etcdMirror, `kube-${name}`);
       return activeInstances.length === 1 && activeInstances[0] === holder
         ? []
         : [`the Lease kube-${name} is held by '${holder}', and [${activeInstances}] lead`];
@@ -232,8 +232,8 @@ class ClusterRun {
     return [
       ...(cluster.isReady() ? [] : [`not ready: ${cluster.describeUnready()}`]),
       ...leaseProblems,
-      ...convergenceProblems(this.#history, cluster.machines),
-      ...this.#watchers.flatMap((watcher) => watcher.findMismatches(this.#history)),
+      ...convergenceProblems(this.#etcdMirror, cluster.machines),
+      ...this.#watchers.flatMap((watcher) => watcher.findMismatches(this.#etcdMirror)),
       ...(cluster.etcd.haveConverged()
         ? []
         : [`the store's members differ: ${cluster.etcd.describeStates()}`]),
@@ -259,15 +259,15 @@ class ClusterRun {
     const simulation = this.#simulation;
     const endMs = simulation.nowMs + ms;
     while (simulation.nowMs < endMs && this.#violation === undefined) {
-      const eventLimit = simulation.events + (eventsPerSecondMax * pollIntervalMs) / 1_000;
+      const eventLimit = simulation.eventCount + (eventsPerSecondMax * pollIntervalMs) / 1_000;
       await simulation.run({
         untilMs: Math.min(endMs, simulation.nowMs + pollIntervalMs),
-        until: () => simulation.events > eventLimit || this.#violation !== undefined,
+        until: () => simulation.eventCount > eventLimit || this.#violation !== undefined,
       });
       this.#cluster.recordStatus();
       const { violation } = this.#cluster.etcd;
       if (violation !== undefined) this.#fail(violation);
-      if (simulation.events > eventLimit)
+      if (simulation.eventCount > eventLimit)
         this.#fail(new Violation('livelock', `more than ${eventsPerSecondMax} events in a second`));
       if (this.#violation === undefined && condition()) return true;
     }

@@ -10,7 +10,7 @@ import { type Client, Informer, keyOf } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { Violation } from '../invariants.js';
-import type { History } from './history.js';
+import type { EtcdMirror } from './history.js';
 
 export const watcherHosts = ['watcher-0', 'watcher-1'] as const;
 const watchedKinds: readonly (KindInfo | undefined)[] = [
@@ -72,7 +72,7 @@ export class Watcher {
    * Lists the differences between the informer caches and `history`, which has the objects that etcd
    * currently stores.
    */
-  findMismatches(history: History): string[] {
+  findMismatches(history: EtcdMirror): string[] {
     return this.#informers.flatMap(({ kind, informer }) => {
       const describe = (object: KubeObject, version: string | number | undefined) =>
         `${keyOf(object)}@${version}`;

@@ -65,18 +65,18 @@ export interface Action {
 }
 
 /** Schedules a random action every 1 to 13 seconds. */
-export function drawActions(
+export function randomActions(
   random: Random,
   nodes: readonly string[],
   { fromMs, untilMs }: { fromMs: number; untilMs: number },
 ): Action[] {
   const actions: Action[] = [];
   for (let atMs = fromMs; atMs < untilMs; atMs += 1_000 + random.next() * 12_000)
-    actions.push({ id: actions.length, atMs, kind: drawAction(random, nodes) });
+    actions.push({ id: actions.length, atMs, kind: randomAction(random, nodes) });
   return actions;
 }
 
-function drawAction(random: Random, nodes: readonly string[]): ActionDetails {
+function randomAction(random: Random, nodes: readonly string[]): ActionDetails {
   const choice = random.next();
   const workloadIndex = random.int(scalableWorkloads.length);
   if (choice < 0.3) return { kind: 'scale', workloadIndex, replicas: random.int(8) };

@@ -49,13 +49,13 @@ export function components(options: ClusterOptions): ComponentSpec[] {
         ? []
         : [{ name, kind, listen, entry: programPathOf(kind), args: [], ports: [] }];
     });
-  const deployment = processDeployment(options);
+  const layout = processDeployment(options);
   return instancesOf(topologyOf(options)).map((instance) => {
     const { name, description } = instance;
     const commonFields = { name, kind: description.kind, entry: programPathOf(description.kind) };
     if (options.containers === true)
       return { ...commonFields, args: [], listen: reachableAddress(options, instance, 'wire'), ports: [] };
-    const flags = flagsOf(deployment, instance).flatMap(([flag, value]) =>
+    const flags = flagsOf(layout, instance).flatMap(([flag, value]) =>
       value === true ? [`--${flag}`] : [`--${flag}`, value],
     );
     return {

@@ -1,4 +1,4 @@
-import { expiredFile } from '@kubelab/component';
+import { expiredFilePath } from '@kubelab/component';
 import { adminName, type CertificateSpec, componentCertificates } from '@kubelab/pki/files';
 import { UsageError } from '@kubelab/terminal';
 import { instancesOf, parseInstanceName, type Topology } from '@kubelab/topology';
@@ -56,7 +56,7 @@ export async function addContainerCertificates(
   // Only new certificates are checked. Checking all would block the supervisor too long on a busy machine.
   // `cluster.own` has the per-instance settings.
   const isNew = ({ name }: CertificateSpec) =>
-    cluster.own?.[name]?.phase === 'joining' || !existingFiles.includes(expiredFile(`${name}.crt`));
+    cluster.own?.[name]?.phase === 'joining' || !existingFiles.includes(expiredFilePath(`${name}.crt`));
   const requests = composeCertificateRequests(cluster, net).filter(isNew);
   if (requests.length > 0) await issueValidAndExpired(world, pki, requests);
 }
@@ -67,7 +67,7 @@ async function issueValidAndExpired(world: World, pki: string, requests: readonl
   // To simulate certificate expiry, a component switches to an expired certificate. Components lack the CA
   // key, so that certificate is issued in advance.
   const issueExpired = (request: CertificateSpec) => {
-    const name = expiredFile(`${request.name}.crt`).replace(/\.crt$/, '');
+    const name = expiredFilePath(`${request.name}.crt`).replace(/\.crt$/, '');
     return reissueCertificate(world, pki, { ...request, name }, { expired: true });
   };
   await Promise.all(requests.map(issueExpired));

@@ -1,4 +1,4 @@
-import { expiredFile } from '@kubelab/component';
+import { expiredFilePath } from '@kubelab/component';
 import { adminName } from '@kubelab/pki/files';
 import { instancesOf, type Topology } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
@@ -15,7 +15,7 @@ export function identityFiles(topology: Topology): ReadonlyMap<string, readonly 
     name,
     [
       ...filesOf(name),
-      ...filesOf(name).slice(1).map(expiredFile),
+      ...filesOf(name).slice(1).map(expiredFilePath),
       ...(description.identity.sharedKeys ?? []),
     ],
   ]);

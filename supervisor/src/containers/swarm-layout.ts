@@ -48,8 +48,8 @@ export function swarmContainers(topology: Topology): SwarmContainer[] {
   // Each component that belongs to no node gets a separate container. They are spread round-robin over the
   // machines.
   const standaloneContainers = instancesOn(undefined).map((instance): SwarmContainer => {
-    const { firstMachine = 1 } = instance.description.container;
-    const machine = ((firstMachine - 1 + instance.index) % machineCount) + 1;
+    const { firstSwarmMachine = 1 } = instance.description.container;
+    const machine = ((firstSwarmMachine - 1 + instance.index) % machineCount) + 1;
     return { name: instance.name, machine, components: [instance] };
   });
   const nodeContainers = instances

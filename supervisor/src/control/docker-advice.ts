@@ -90,11 +90,11 @@ function downAdvice(downComponents: readonly DownComponent[], componentNames: re
   const recreateText = recreateCommand(containers, componentNames);
   // Docker binds a container to the ID of the machine whose network it shares. After that machine is
   // recreated, none of its components can start.
-  const emptyMachines = unique(componentNames.flatMap((name) => machineNameOf(name) ?? [])).filter(
+  const machinesWithAllDown = unique(componentNames.flatMap((name) => machineNameOf(name) ?? [])).filter(
     (machine) => componentsOn(machine, componentNames).every((name) => containers.includes(name)),
   );
-  if (emptyMachines.length > 0)
-    return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreateText}'`;
+  if (machinesWithAllDown.length > 0)
+    return `${problem}. If ${machinesWithAllDown.join(' or ')} was recreated, its components must be recreated too. Run '${recreateText}'`;
   const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isSingular ? 'it' : 'them'}`;
   const exitedNames = downComponents.filter(({ cause }) => cause === 'ended').map(({ name }) => name);
   const logsAdvice =

@@ -35,8 +35,8 @@ export async function unblockRanges(world: World, cluster: ClusterOptions): Prom
  */
 async function rangesToBlock({ disk }: World, cluster: ClusterOptions): Promise<string[]> {
   if (cluster.runtime === 'namespace' || cluster.advertiseAddress === undefined) return routedRanges(cluster);
-  const hasIpByFolder = await Promise.all(searchPath.map((folder) => disk.exists(`${folder}/ip`)));
-  return hasIpByFolder.includes(true) ? [`10.${64 + subnetOf(cluster.port)}.128.0/17`] : [];
+  const hasIpCommandByFolder = await Promise.all(searchPath.map((folder) => disk.exists(`${folder}/ip`)));
+  return hasIpCommandByFolder.includes(true) ? [`10.${64 + subnetOf(cluster.port)}.128.0/17`] : [];
 }
 
 /**

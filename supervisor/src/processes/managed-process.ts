@@ -116,13 +116,13 @@ export class ManagedProcess {
     return this.#child !== undefined;
   }
 
-  get #errorPath(): string {
+  get #errorOutputPath(): string {
     return `${this.#host.logDirectory}/${this.spec.name}.err`;
   }
 
   async #spawn(): Promise<void> {
     const { world, node, root, env } = this.#host;
-    await world.disk.remove(this.#errorPath);
+    await world.disk.remove(this.#errorOutputPath);
     this.readyRole = undefined;
     // When the component is ready, it writes its role to file descriptor 3, which invokes the callback below.
     const child = await world.processes.spawn({
@@ -145,7 +145,7 @@ export class ManagedProcess {
       ],
       env: environmentOf(this.spec.kind, env),
       workingDirectory: root,
-      outputPath: this.#errorPath,
+      outputPath: this.#errorOutputPath,
       detached: true,
       // This option gives the child a pipe that closes when this process exits. With --exit-with-parent, the
       // component then exits too.
@@ -201,7 +201,7 @@ export class ManagedProcess {
    */
   async #limitErrorFileSize(): Promise<void> {
     try {
-      const file = await this.#host.world.disk.open(this.#errorPath);
+      const file = await this.#host.world.disk.open(this.#errorOutputPath);
       try {
         if ((await file.size()) > errorFileBytesMax) await file.truncate(0);
       } finally {
@@ -218,7 +218,7 @@ export class ManagedProcess {
   /** Returns the last lines of stdout or stderr. A healthy component prints nothing there. */
   async #readErrorOutput(): Promise<string | undefined> {
     try {
-      const bytes = await this.#host.world.disk.readFile(this.#errorPath);
+      const bytes = await this.#host.world.disk.readFile(this.#errorOutputPath);
       const text = new TextDecoder().decode(bytes.subarray(-errorBytesMax)).trim();
       return text === '' ? undefined : text;
     } catch {

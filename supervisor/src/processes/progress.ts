@@ -18,12 +18,12 @@ export interface Progress {
 
 export function createStartupProgress(
   timers: Timers,
-  getReportedStatuses: () => readonly ComponentStatus[],
+  getAnnouncedStatuses: () => readonly ComponentStatus[],
   queryStatus: () => Promise<ClusterStatus>,
   api: string,
 ): Progress {
   const waiters = new Set<() => void>();
-  const countReady = () => getReportedStatuses().filter(({ ready }) => ready).length;
+  const countReady = () => getAnnouncedStatuses().filter(({ ready }) => ready).length;
   const waitForChange = () =>
     new Promise<void>((resolve) => {
       const wake = () => {
@@ -40,7 +40,7 @@ export function createStartupProgress(
     },
     nextStatus: async (ready) => {
       if (countReady() === ready) await waitForChange();
-      const components = getReportedStatuses();
+      const components = getAnnouncedStatuses();
       return components.every((component) => component.ready)
         ? queryStatus()
         : { ready: false, api, components };

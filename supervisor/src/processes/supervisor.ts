@@ -63,10 +63,10 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   // namespace is created (assets/init.sh).
   const usesHostNetwork = options.pidNamespace === undefined;
   if (usesHostNetwork) await blockRanges(context.world, cluster);
-  const getReportedStatuses = () => processes.all.map(statusFromNotification);
+  const getAnnouncedStatuses = () => processes.all.map(statusFromNotification);
   const progress = createStartupProgress(
     context.world.timers,
-    getReportedStatuses,
+    getAnnouncedStatuses,
     () => getStatus(),
     apiUrl(cluster),
   );

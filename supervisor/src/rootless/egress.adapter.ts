@@ -50,7 +50,7 @@ export async function serveEgress(
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
-  server.on('request', (request, response) => void handleTryPort(request, response));
+  server.on('request', (request, response) => void handlePortCheck(request, response));
   server.on('connect', (request, client: Socket, head) =>
     handleConnect(request, client, head, clusterRanges),
   );
@@ -82,7 +82,7 @@ export function parseAuthority(authority: string): Address | undefined {
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
 }
 
-async function handleTryPort({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handlePortCheck({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
   const [, protocol, authority = ''] = /^\/try-port\/(TCP|UDP)\/(127\..*)$/.exec(url) ?? [];
   const target = parseAuthority(authority);
   const respond = (status: number, text: string) =>

@@ -1,4 +1,4 @@
-import { electedKinds, roleOf } from '@kubelab/chaos';
+import { leaderElectedKinds, roleOf } from '@kubelab/chaos';
 import { journalMethod, journalStream, requireOperator } from '@kubelab/component';
 import type { Tracer } from '@kubelab/telemetry';
 import { instanceNamesOnNode, parseInstanceName } from '@kubelab/topology';
@@ -118,7 +118,7 @@ async function findAffectedInstances(
     const validNames = [
       ...components.map((spec) => spec.name),
       'leader',
-      ...electedKinds.map((kind) => `active ${kind}`),
+      ...leaderElectedKinds.map((kind) => `active ${kind}`),
     ];
     throw new WireError('notFound', `unknown component '${name}'; choose from: ${validNames.join(', ')}`);
   }

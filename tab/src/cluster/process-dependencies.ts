@@ -7,8 +7,8 @@ import { realTimers, type World } from '@kubelab/world';
 import { dashboardName } from './dashboard-network.js';
 
 /** The RPC method that streams a component's network messages, which the dashboard displays. */
-const feedMethod = 'debug.messages';
-const feedBatchMs = 100;
+const messageStreamMethod = 'debug.messages';
+const messageBatchIntervalMs = 100;
 
 /**
  * Creates the telemetry of a simulated host. Logs go only to the history service. Messages to and from the
@@ -65,8 +65,8 @@ function createDebugService(options: DebugOptions): WireService {
     ...simulationService,
     stream: {
       ...simulationService.stream,
-      [feedMethod]: (stream, request, context) =>
-        (context.from === dashboardName ? dashboardService : simulationService).stream?.[feedMethod]?.(
+      [messageStreamMethod]: (stream, request, context) =>
+        (context.from === dashboardName ? dashboardService : simulationService).stream?.[messageStreamMethod]?.(
           stream,
           request,
           context,
@@ -79,7 +79,7 @@ let batchDelay: Promise<void> | undefined;
 
 /** All components share one timer, because each wakeup of a worker is expensive. */
 function waitForNextBatch(): Promise<void> {
-  batchDelay ??= realTimers.sleep(feedBatchMs).then(() => {
+  batchDelay ??= realTimers.sleep(messageBatchIntervalMs).then(() => {
     batchDelay = undefined;
   });
   return batchDelay;

@@ -16,7 +16,7 @@ import { MachineRuntime } from './node/runtime.js';
 import { nodeSize } from './system/contract.js';
 import { diskPath } from './system/files.js';
 
-const domain = 'cluster.local';
+const clusterDomain = 'cluster.local';
 const userIp = '192.168.49.1';
 const containerRestartBackoffMs = 10_000;
 const capacity = {
@@ -72,7 +72,7 @@ export class SimulatedPods {
       podCidr,
       capacity,
       faults,
-      clusterDns: { servers: [this.#dnsIp], domain },
+      clusterDns: { servers: [this.#dnsIp], domain: clusterDomain },
       runtime: new MachineRuntime(machine, world.timers),
       probeClient: createProbeClient(new NetworkClient({ world, network, ip, nodeIp: ip })),
       writeFolder: machine.writeFolder.bind(machine),
@@ -111,7 +111,7 @@ export class SimulatedPods {
     return startDns(world, {
       ...config,
       dnsListen: { host: `192.168.49.${200 + config.index}`, port: 53 },
-      clusterDomain: domain,
+      clusterDomain: clusterDomain,
       clusterIp: this.#dnsIp,
       upstreams: [{ host: userIp, port: 53 }],
       sockets: createDnsSockets(this.#network),
@@ -120,7 +120,7 @@ export class SimulatedPods {
 
   /** Returns a network client for the user's machine. The client resolves names like a pod in `namespace`. */
   externalClient(world: World, namespace = 'default'): NetworkClient {
-    const searches = [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
+    const searches = [`${namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain];
     const dns = { servers: [this.#dnsIp], searches, options: ['ndots:5'] };
     return new NetworkClient({ world, network: this.#network, ip: userIp, nodeIp: undefined, dns });
   }

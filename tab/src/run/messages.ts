@@ -10,7 +10,7 @@ const pruneEvery = 64;
 const raftKinds = /^((PreVote|RequestVote|AppendEntries)(Reply)?|TimeoutNow|Commit|InstallSnapshot)$/;
 
 interface SentMessage {
-  readonly flight: InFlightMessage;
+  readonly inFlight: InFlightMessage;
   /** Computed on demand. `null` marks a protocol message, such as a ping. */
   description?: PendingMessage | null;
 }
@@ -49,7 +49,7 @@ export class MessageTracker {
     this.#pruneDelivered();
     const matches: PendingMessage[] = [];
     for (const [id, sentMessage] of this.#sentMessages) {
-      if (filter !== 'all' && !sentMessage.flight.isDatagram) continue;
+      if (filter !== 'all' && !sentMessage.inFlight.isDatagram) continue;
       const message = this.find(id);
       if (message !== undefined && this.#matchesFilter(message, filter)) matches.push(message);
     }
@@ -59,34 +59,34 @@ export class MessageTracker {
   /** Returns undefined unless the message is in flight. */
   find(id: number): PendingMessage | undefined {
     const sentMessage = this.#sentMessages.get(id);
-    if (sentMessage === undefined || sentMessage.flight.arrivesAtMs <= this.#cluster.simulation.nowMs)
+    if (sentMessage === undefined || sentMessage.inFlight.arrivesAtMs <= this.#cluster.simulation.nowMs)
       return undefined;
     if (sentMessage.description === undefined)
-      sentMessage.description = this.#describe(id, sentMessage.flight);
+      sentMessage.description = this.#describe(id, sentMessage.inFlight);
     return sentMessage.description ?? undefined;
   }
 
   drop(id: number): void {
     if (this.find(id) === undefined) return;
-    this.#sentMessages.get(id)?.flight.drop();
+    this.#sentMessages.get(id)?.inFlight.drop();
     this.#sentMessages.delete(id);
   }
 
   /** The hash is FNV-1a of each message's time of arrival and bytes. */
-  #add(flight: InFlightMessage): void {
-    const { data, arrivesAtMs } = flight;
+  #add(inFlight: InFlightMessage): void {
+    const { data, arrivesAtMs } = inFlight;
     let hash = Math.imul(this.#hash ^ Math.round(arrivesAtMs * 1_000), 0x01000193);
     for (let at = 0; at < data.length; at += 1) hash = Math.imul(hash ^ (data[at] ?? 0), 0x01000193);
     this.#hash = hash;
     this.#sentCount += 1;
-    this.#sentMessages.set(this.#sentCount, { flight });
+    this.#sentMessages.set(this.#sentCount, { inFlight });
     if (this.#sentCount % pruneEvery === 0) this.#pruneDelivered();
   }
 
   #pruneDelivered(): void {
     const { nowMs } = this.#cluster.simulation;
-    for (const [id, { flight }] of this.#sentMessages)
-      if (flight.arrivesAtMs <= nowMs) this.#sentMessages.delete(id);
+    for (const [id, { inFlight }] of this.#sentMessages)
+      if (inFlight.arrivesAtMs <= nowMs) this.#sentMessages.delete(id);
   }
 
   /**

@@ -35,7 +35,7 @@ export function momentBefore(moment: Moment, atUs: number): Moment {
 /** Caches the encoded inputs, because a link's time changes much more often than its inputs. */
 const packedInputsCache = new WeakMap<Moment['inputs'], string>();
 
-export function encodeMoment({ version, build, seed, atUs, hash, inputs }: Moment): string {
+export function encodeReplayPoint({ version, build, seed, atUs, hash, inputs }: Moment): string {
   const text = packedInputsCache.get(inputs) ?? compressInputs(inputs);
   packedInputsCache.set(inputs, text);
   return [formatVersion, version, build, seed, atUs, hash, text].join('~');
@@ -47,7 +47,7 @@ function compressInputs(inputs: Moment['inputs']): string {
 }
 
 /** The text is untrusted. Throws TabError. */
-export function decodeMoment(text: string): Moment {
+export function decodeReplayPoint(text: string): Moment {
   if (text.length > momentLengthMax) throw linkTooLargeError(`${momentLengthMax} characters`);
   if (/^\d+~/.test(text) && !text.startsWith(`${formatVersion}~`))
     throw new TabError('This link was made by a newer version of kubelab, and this site cannot read it.');

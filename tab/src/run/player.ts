@@ -14,7 +14,7 @@ const workMsMax = 100;
  * Before it stops early, a tick runs at least this many events, so that the dashboard's polling cannot starve
  * the simulation.
  */
-const eventsMin = 500;
+const eventsPerTickMin = 500;
 /** The simulation does not catch up on a longer gap between two ticks, as after the machine has slept. */
 const gapMsMax = 500;
 const speedLimits = { min: 0.001, max: 100 };
@@ -131,11 +131,11 @@ export class Player {
     const unitUs = speed >= 1 ? 1_000 : 1;
     const toUs = Math.round((fromUs + gapMs * speed * 1_000) / unitUs) * unitUs;
     const { simulation } = this.#run.cluster;
-    const eventCountTarget = simulation.events + eventsMin;
+    const eventCountTarget = simulation.eventCount + eventsPerTickMin;
     const elapsedWorkMs = () => clock.monotonicMs() - beganAtMs;
     const ranOutOfTime = await this.#run.advanceTo(
       toUs,
-      () => simulation.events >= eventCountTarget && elapsedWorkMs() > workMsMax,
+      () => simulation.eventCount >= eventCountTarget && elapsedWorkMs() > workMsMax,
     );
     this.#actualRate = ranOutOfTime
       ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / elapsedWorkMs())

@@ -9,10 +9,10 @@ const goingAwayCloseCode = 1001;
  * user's files. The returned function simulates the exit of the process: no timer fires any more, and all
  * connections close.
  */
-export function createCommandWorld(base: World, files: Files): { readonly world: World; end(): void } {
+export function createCommandWorld(base: World, files: Files): { readonly world: World; exit(): void } {
   const connections: Connection[] = [];
   let hasExited = false;
-  const end = () => {
+  const exit = () => {
     hasExited = true;
     for (const connection of connections.splice(0))
       connection.close(goingAwayCloseCode, 'the command has ended');
@@ -22,13 +22,13 @@ export function createCommandWorld(base: World, files: Files): { readonly world:
     const connection = await base.network.connect(options);
     connections.push(connection);
     if (!hasExited) return connection;
-    end();
+    exit();
     return waitForever();
   };
   const timers = timersUntilExit(base.timers, () => hasExited);
   return {
     world: { ...base, timers, network: { ...base.network, connect }, disk: diskBackedBy(base.disk, files) },
-    end,
+    exit,
   };
 }
 

@@ -123,8 +123,8 @@ async function runKubectl(
   const { namespace, flags } =
     verb === 'config' ? { namespace: 'default', flags: [] } : resolveContext(task, contextName);
   const verbs = tabVerbs.map((verb): Verb => ({ ...verb, run: (run) => verb.run(run, task, session) }));
-  const { world, end } = createCommandWorld(context.wire.world, task.system.files);
-  const removeAbortListener = onAbort(task.signal, end);
+  const { world, exit } = createCommandWorld(context.wire.world, task.system.files);
+  const removeAbortListener = onAbort(task.signal, exit);
   const environment = {
     connectionTo: (server: string | undefined) =>
       createServerConnection(context, { ...context.wire, world }, task, verb === 'config' ? undefined : server),
@@ -146,7 +146,7 @@ async function runKubectl(
     return await builtInKubectl(environment, [...flags, ...args], verbs);
   } finally {
     removeAbortListener();
-    end();
+    exit();
   }
 }
 

@@ -15,9 +15,9 @@ const terminalColumns = 110;
 export async function kubelab(session: Session, task: Task, args: readonly string[]): Promise<number> {
   if (args[0] === 'kubectl') return kubectl(session, task, args.slice(1));
   const baseWorld = session.context.wire.world;
-  const { world, end } = createCommandWorld(baseWorld, task.system.files);
+  const { world, exit } = createCommandWorld(baseWorld, task.system.files);
   const stopController = new AbortController();
-  onAbort(stopController.signal, end);
+  onAbort(stopController.signal, exit);
   const interruptHandlers: (() => Promise<void>)[] = [];
   const host = createCliHost(session.context, world, { ...task, signal: stopController.signal });
   const execution = kubelabInTab(

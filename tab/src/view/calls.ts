@@ -1,6 +1,6 @@
 import type { WorkerCalls } from '@kubelab/dashboard/tab';
 import { type Input, TabError } from '../run/inputs.js';
-import { encodeMoment } from '../run/moment.js';
+import { encodeReplayPoint } from '../run/moment.js';
 import type { ActiveRun } from './routes.js';
 
 /**
@@ -36,7 +36,7 @@ export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<Work
     openStreams: async () => run.user.unattachedStreams(),
     moment: (atMs) =>
       player.runExclusive(() =>
-        encodeMoment(atMs === undefined ? run.moment() : run.momentAt(Math.round(atMs * 1_000))),
+        encodeReplayPoint(atMs === undefined ? run.moment() : run.momentAt(Math.round(atMs * 1_000))),
       ),
   };
 }

@@ -1,7 +1,7 @@
 import type { FromWorker, InitialState, Phase, WebsiteAssets, ToWorker } from '@kubelab/dashboard/tab';
 import { realClock, realTimers } from '@kubelab/world';
 import { runLimits, TabError } from '../run/inputs.js';
-import { decodeMoment, encodeMoment, type Moment } from '../run/moment.js';
+import { decodeReplayPoint, encodeReplayPoint, type Moment } from '../run/moment.js';
 import { Player } from '../run/player.js';
 import { Replayer, type RunWithTranscript, startRunWithTranscript } from '../run/replayer.js';
 import type { SimulationRun } from '../run/run.js';
@@ -119,12 +119,12 @@ export class DashboardServer {
     const { startedRun, notice } =
       'seed' in initialState
         ? { startedRun: await startRunWithTranscript(website, initialState.seed), notice: undefined }
-        : await this.#replay(website, decodeMoment(initialState.moment), replayer);
+        : await this.#replay(website, decodeReplayPoint(initialState.moment), replayer);
     const { run } = startedRun;
     this.#streamHistory(startedRun);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       onTimeChanged: (time, rate) =>
-        this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
+        this.#post({ type: 'time', time, rate, moment: encodeReplayPoint(run.moment()) }),
       onTimeLimit: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
       onError: (error) => this.#fail(error),
     });

@@ -1,7 +1,7 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
 import { UsageError } from '@kubelab/terminal';
-import { firstNode } from '../../features/by-hand/layout.js';
+import { firstNodeName } from '../../features/by-hand/layout.js';
 import { requireRunningKind, withApi } from '../../features/by-hand/observe.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -27,7 +27,7 @@ export async function printBinding(host: CommandHost, directory: string): Promis
     apiVersion: 'v1',
     kind: 'Binding',
     metadata: { name: pod.metadata.name },
-    target: { kind: 'Node', name: firstNode },
+    target: { kind: 'Node', name: firstNodeName },
   });
   for (const line of bindingYaml.trimEnd().split('\n')) host.terminal.print(line);
 }

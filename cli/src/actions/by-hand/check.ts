@@ -1,7 +1,7 @@
 import { columns, styled } from '@kubelab/terminal';
 import type { ComponentFacts } from '../../features/by-hand/contract.js';
 import { requireByHandCluster } from '../../features/by-hand/data-directory.js';
-import { firstNode } from '../../features/by-hand/layout.js';
+import { firstNodeName } from '../../features/by-hand/layout.js';
 import { observeCluster } from '../../features/by-hand/observe.js';
 import { findProblems } from '../../features/by-hand/problems.js';
 import { findTutorialProgress } from '../../features/by-hand/steps.js';
@@ -38,5 +38,5 @@ function toTableRow({ name, pid, status, isStatic }: ComponentFacts): string[] {
   const runningState = status === undefined ? 'silent' : status.ready ? 'ready' : 'not ready';
   const state = pid === undefined ? 'down' : runningState;
   // Only a static pod is restarted automatically, by the kubelet of the first node.
-  return [name, state, status?.role ?? '-', String(pid ?? '-'), isStatic ? firstNode : 'nobody'];
+  return [name, state, status?.role ?? '-', String(pid ?? '-'), isStatic ? firstNodeName : 'nobody'];
 }

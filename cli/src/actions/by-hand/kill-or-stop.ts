@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/terminal';
 import { requireByHandCluster } from '../../features/by-hand/data-directory.js';
-import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/layout.js';
+import { firstNodeName, manifestPath, requireInstance, shortPath } from '../../features/by-hand/layout.js';
 import { findComponentProcesses } from '../../features/by-hand/processes.adapter.js';
 import { stopGraceMs, terminateProcess } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -32,7 +32,7 @@ export async function killOrStop(
   );
   for (const name of new Set(componentNames)) {
     const target = runningProcesses.find((candidate) => candidate.name === name);
-    const restartNote = target?.isInPod ? `restarting it is up to ${firstNode}` : 'nothing restarts it';
+    const restartNote = target?.isInPod ? `restarting it is up to ${firstNodeName}` : 'nothing restarts it';
     const message = `${name} (pid ${target?.pid}) was ${action === 'kill' ? 'killed' : 'stopped'}; ${restartNote}`;
     host.terminal.print(target === undefined ? `${name} is not running` : message);
   }

@@ -1,7 +1,7 @@
 import { formatLogLine } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
 import { logPaths, readLines, requireByHandCluster } from '../../features/by-hand/data-directory.js';
-import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/layout.js';
+import { firstNodeName, manifestPath, requireInstance, shortPath } from '../../features/by-hand/layout.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
@@ -18,7 +18,7 @@ export async function printLog(
   requireInstance(cluster, name);
   if (await host.world.disk.exists(manifestPath(cluster, name)))
     throw new UsageError(
-      `${name} is a static pod, so its kubelet has the log: 'kubelab kubectl logs -n kube-system ${name}-${firstNode}'. Without an API, read the files in ${shortPath(host.root, directory)}/${firstNode}/pods/*/containers/${name}_*/log`,
+      `${name} is a static pod, so its kubelet has the log: 'kubelab kubectl logs -n kube-system ${name}-${firstNodeName}'. Without an API, read the files in ${shortPath(host.root, directory)}/${firstNodeName}/pods/*/containers/${name}_*/log`,
     );
   const paths = logPaths(cluster, name);
   const lines = [...(await readLines(host, paths.log)), ...(await readLines(host, paths.errors))];

@@ -12,7 +12,7 @@ import {
 import {
   buildComponentFlags,
   type Flag,
-  firstNode,
+  firstNodeName,
   formatFlag,
   requireInstance,
   shortPath,
@@ -83,7 +83,7 @@ async function startComponent(
   const { pid, isStatic, isAdded, isLearner } = factsOf(facts, name);
   if (pid === undefined && isStatic)
     throw new UsageError(
-      `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNode)}'`,
+      `${name} is a static pod, which only its kubelet starts: '${startCommand(firstNodeName)}'`,
     );
   if (pid !== undefined) {
     await updateClusterFile(host, originalCluster.dataDirectory, (latestCluster) =>

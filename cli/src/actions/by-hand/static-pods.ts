@@ -7,7 +7,7 @@ import { requireByHandCluster } from '../../features/by-hand/data-directory.js';
 import {
   addedInstances,
   controlPlaneKinds,
-  firstNode,
+  firstNodeName,
   formatFlag,
   layoutOf,
   manifestFolder,
@@ -89,7 +89,7 @@ export async function convertToStaticPods(
   for (const instance of instances) {
     const role = await waitUntilReady(host, cluster, instance);
     terminal.print(
-      `${instance.name} is ${styled(terminal, 'green', 'ready')} (${role}) in a pod of ${firstNode}`,
+      `${instance.name} is ${styled(terminal, 'green', 'ready')} (${role}) in a pod of ${firstNodeName}`,
     );
   }
 }

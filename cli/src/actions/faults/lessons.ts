@@ -31,8 +31,8 @@ export class LessonPresenter {
   /** Resolves when the learner wants to continue. */
   async present({ lesson }: WaitingEvent): Promise<void> {
     this.revealAnswer();
-    const { explain, ask: question } = lesson;
-    this.#print('', ...wrapText(explain, wrapWidth));
+    const { explain: explanation, ask: question } = lesson;
+    this.#print('', ...wrapText(explanation, wrapWidth));
     if (question !== undefined)
       this.#print('', ...wrapText(question, wrapWidth).map((line) => styled(this.#terminal, 'bold', line)));
     const prompt =

@@ -3,7 +3,7 @@
 import { summaryOf } from '@kubelab/history/incident-summary';
 import {
   dateText,
-  foldedText,
+  collapsedStepsText,
   hasRelapsed,
   inferenceText,
   offsetText,
@@ -155,7 +155,7 @@ export function stepLines(
     styledLines.push(`${fits ? `${styledLines.pop()}  ` : ''}${styled(terminal, 'dim', causesText)}`);
   }
   const waitNote = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;
-  const foldedNote = folded.length === 0 ? undefined : `and ${foldedText(folded, startMs)}`;
+  const foldedNote = folded.length === 0 ? undefined : `and ${collapsedStepsText(folded, startMs)}`;
   const [firstLine, ...otherLines] = [
     ...styledLines,
     ...wrapText(width, waitNote).map((text) => styled(terminal, 'yellow', text)),

@@ -60,7 +60,7 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
  * Builds the Web Worker bundle if it is missing. The npm package and the Docker image include it, but `npm
  * start` does not build it.
  */
-export async function ensureWorker(host: CommandHost): Promise<void> {
+export async function ensureWebWorkerBundle(host: CommandHost): Promise<void> {
   // The build writes this file last.
   if (await host.world.disk.exists(join(host.root, workerFolder, 'texts.json'))) return;
   host.terminal.progress('building the cluster for the browser ...');

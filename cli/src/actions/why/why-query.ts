@@ -1,5 +1,5 @@
 import { ApiError, findResourceByName } from '@kubelab/api';
-import { diagnosedKinds, type Evidence, get, type Target } from '@kubelab/history-service/diagnosis';
+import { diagnosedKinds, type Evidence, getObject, type Target } from '@kubelab/history-service/diagnosis';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { findServicePort, parseTarget } from '../../features/why/connection-target.js';
 import { extractPod } from '../../features/why/decisions.js';
@@ -110,7 +110,7 @@ async function explainObject(
 async function isOnlyInDefault(evidence: Evidence, target: Target): Promise<boolean> {
   if (target.namespace === '' || target.namespace === 'default') return false;
   const hasExisted = async (ref: Target) =>
-    (await get(evidence, ref.kind, ref)) !== undefined || (await evidence.edits(ref)).length > 0;
+    (await getObject(evidence, ref.kind, ref)) !== undefined || (await evidence.edits(ref)).length > 0;
   return !(await hasExisted(target)) && hasExisted({ ...target, namespace: 'default' });
 }
 
@@ -136,7 +136,7 @@ async function printConnection(
     const subject: Target = destination
       ? { kind: destination.kind === 'pod' ? 'Pod' : 'Service', namespace, name: destination.name }
       : source;
-    const service = subject.kind === 'Service' ? await get(evidence, 'Service', subject) : undefined;
+    const service = subject.kind === 'Service' ? await getObject(evidence, 'Service', subject) : undefined;
     const diagnosis = await diagnoseObject(
       evidence,
       subject,
@@ -159,7 +159,7 @@ async function resolveTarget(
   const kindInfo = findResourceByName(kindName === 'claim' ? 'pvc' : kindName.toLowerCase());
   if (kindInfo === undefined || name === undefined) return undefined;
   // A namespace can have the name of a kind, such as `ingress` or `jobs`.
-  if ((await get(evidence, 'Pod', { namespace: kindName, name })) !== undefined) return undefined;
+  if ((await getObject(evidence, 'Pod', { namespace: kindName, name })) !== undefined) return undefined;
   const kind = diagnosedKinds.find((candidate) => candidate === kindInfo.kind);
   if (kind !== undefined) return { kind, namespace: kindInfo.namespaced ? namespace : '', name };
   throw new UsageError(

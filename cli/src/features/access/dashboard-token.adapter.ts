@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { TlsMaterial } from '@kubelab/world';
 
 const timeoutMs = 15_000;
-const httpTimeoutMs = 2_000;
+const httpProbeTimeoutMs = 2_000;
 const responseBytesMax = 64 * 1024;
 
 /** Requests a one-time token for the dashboard. The token signs in as the user of the client certificate. */
@@ -51,7 +51,7 @@ export function requestDashboardToken(
  */
 export async function hasHttpDashboard(origin: string): Promise<boolean> {
   try {
-    const response = await fetch(origin, { signal: AbortSignal.timeout(httpTimeoutMs) });
+    const response = await fetch(origin, { signal: AbortSignal.timeout(httpProbeTimeoutMs) });
     return (await response.text()).includes('<title>kubelab</title>');
   } catch {
     return false; // The port is not published, or belongs to another program.

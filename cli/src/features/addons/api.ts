@@ -73,9 +73,9 @@ export async function pollUntil(
   timeoutMs: number,
   condition: () => Promise<boolean>,
 ): Promise<boolean> {
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const deadlineAtMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
-    const isLastAttempt = clock.monotonicMs() >= deadlineMs;
+    const isLastAttempt = clock.monotonicMs() >= deadlineAtMs;
     try {
       if (await condition()) return true;
     } catch (error) {

@@ -1,6 +1,6 @@
 import { versionText } from '@kubelab/api/version';
 import { backupMethods, type RestorableMember } from '@kubelab/etcd-raft/backup';
-import { fencedRole } from '@kubelab/etcd-raft/roles';
+import { restoringRole } from '@kubelab/etcd-raft/roles';
 import { volumeMethods } from '@kubelab/kubelet/backup';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import { type ComponentStatus, connectSupervisor, type SupervisorClient } from '@kubelab/supervisor/control';
@@ -119,7 +119,7 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   async fetchRevision(): Promise<number> {
-    return Math.max(0, ...(await Promise.all(this.#members.map((name) => this.#fetchRevision(name)))));
+    return Math.max(0, ...(await Promise.all(this.#members.map((name) => this.#fetchMemberRevision(name)))));
   }
 
   async halt({ killsPods }: { readonly killsPods: boolean }): Promise<void> {
@@ -151,7 +151,7 @@ export class RunningClusterDriver implements RestoreDriver {
       killsPods && this.#killPods(),
       this.#hasContainers &&
         runAllToCompletion(members, (name) =>
-          this.#waitForStatus(name, 'leave the old store', ({ role }) => role === fencedRole),
+          this.#waitForStatus(name, 'leave the old store', ({ role }) => role === restoringRole),
         ),
     ]);
   }
@@ -167,7 +167,7 @@ export class RunningClusterDriver implements RestoreDriver {
       this.#waitForStatus(
         name,
         'join the restored store',
-        async ({ ready }) => ready === true && (await this.#fetchRevision(name)) >= revision,
+        async ({ ready }) => ready === true && (await this.#fetchMemberRevision(name)) >= revision,
       ),
     );
     const isReady = async (name: string) => (await this.#caller.query(name, 'debug.ready')) === true;
@@ -253,7 +253,7 @@ export class RunningClusterDriver implements RestoreDriver {
     return (await this.#supervisor.status()).components.filter(({ name }) => names.includes(name));
   }
 
-  async #fetchRevision(name: string): Promise<number> {
+  async #fetchMemberRevision(name: string): Promise<number> {
     return Number(valueAt(await this.#caller.query(name, 'store.status', 1_000), 'header', 'revision') ?? 0);
   }
 

@@ -14,8 +14,8 @@ import { UsageError } from '@kubelab/terminal';
 import { type ClusterLayout, componentKinds, flagsOf, type Instance, instancesOf } from '@kubelab/topology';
 
 /** The node that runs the control plane as static pods. */
-export const firstNode = 'node-1';
-export const firstMember = 'etcd-raft-0';
+export const firstNodeName = 'node-1';
+export const firstMemberName = 'etcd-raft-0';
 export const controlPlaneKinds: readonly string[] = [
   'etcd-raft',
   'apiserver',
@@ -112,7 +112,7 @@ export const formatFlag = ([name, value]: Flag): string =>
   value === true ? `--${name}` : `--${name}=${value}`;
 
 export const manifestFolder = ({ dataDirectory }: ClusterOptions): string =>
-  `${dataDirectory}/${firstNode}/manifests`;
+  `${dataDirectory}/${firstNodeName}/manifests`;
 
 export const manifestPath = (cluster: ClusterOptions, name: string): string =>
   `${manifestFolder(cluster)}/${name}.yaml`;

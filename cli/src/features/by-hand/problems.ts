@@ -3,12 +3,12 @@
 
 import { dependenciesOf, descriptionOf } from '@kubelab/topology';
 import type { ClusterFacts, ComponentFacts } from './contract.js';
-import { controlPlaneKinds, firstMember, firstNode } from './layout.js';
+import { controlPlaneKinds, firstMemberName, firstNodeName } from './layout.js';
 import { findTutorialProgress, startCommand } from './steps.js';
 
 const isRunning = ({ pid }: ComponentFacts) => pid !== undefined;
 const logCommand = ({ name, isStatic }: ComponentFacts) =>
-  isStatic ? `kubelab kubectl logs -n kube-system ${name}-${firstNode}` : `kubelab by-hand log ${name}`;
+  isStatic ? `kubelab kubectl logs -n kube-system ${name}-${firstNodeName}` : `kubelab by-hand log ${name}`;
 
 /** Returns the observed state of one component. */
 export function factsOf({ components }: ClusterFacts, name: string): ComponentFacts {
@@ -45,11 +45,11 @@ export function findStartProblem(facts: ClusterFacts, component: ComponentFacts)
   if (defect !== undefined) return describeCertificateProblem(defect);
   if (component.takenPort !== undefined) return findPortProblem(component);
   if (kind === 'etcd-raft')
-    return isAdded || name === firstMember
+    return isAdded || name === firstMemberName
       ? undefined
       : `${name} is not an etcd member yet and would be ignored: 'kubelab by-hand add-learner ${name}'`;
   // When the control plane runs as static pods, their kubelet must be allowed to start before any apiserver.
-  if (name === firstNode && facts.components.some(({ isStatic }) => isStatic)) return undefined;
+  if (name === firstNodeName && facts.components.some(({ isStatic }) => isStatic)) return undefined;
   return findDependencyProblem(facts, name, dependenciesOf(descriptionOf(kind)));
 }
 
@@ -64,8 +64,8 @@ export function findStaticPodProblem(
   const unregisteredComponent = selectedComponents.find(({ isAdded }) => !isAdded);
   if (unregisteredComponent !== undefined)
     return `${unregisteredComponent.name} is not part of the cluster yet: '${startCommand(unregisteredComponent.name)}'`;
-  if (!facts.components.some((component) => component.name === firstNode && isRunning(component)))
-    return `static pods need a kubelet, and ${firstNode} is not running: '${startCommand(firstNode)}'`;
+  if (!facts.components.some((component) => component.name === firstNodeName && isRunning(component)))
+    return `static pods need a kubelet, and ${firstNodeName} is not running: '${startCommand(firstNodeName)}'`;
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
   const components = facts.components.map((candidate) =>
     selectedComponents.includes(candidate) ? { ...candidate, pid: 0 } : candidate,
@@ -105,7 +105,7 @@ export function findQuorumProblem({ components }: ClusterFacts): string | undefi
   return `etcd has no quorum: it needs ${quorumSize} of ${voters.length} members and has ${runningCount}, so nothing can be written: '${restartCommand(stoppedVoter)}'`;
 }
 
-const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);
+const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNodeName : name);
 
 function describeCertificateProblem(defect: string): string {
   return `${defect}: 'kubelab by-hand certificates' replaces missing and invalid files`;
@@ -119,9 +119,9 @@ function findPortProblem({ name, takenPort }: ComponentFacts): string | undefine
 function findProcessProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
   const { name, pid, status, isStatic, isLearner, lastError } = component;
   if (pid === undefined && isStatic)
-    return facts.components.some((other) => other.name === firstNode && isRunning(other))
-      ? `${name} is not running. ${firstNode} restarts it with a growing back-off; see '${logCommand(component)}'`
-      : `the kubelet that runs the static pods is not running: '${startCommand(firstNode)}'`;
+    return facts.components.some((other) => other.name === firstNodeName && isRunning(other))
+      ? `${name} is not running. ${firstNodeName} restarts it with a growing back-off; see '${logCommand(component)}'`
+      : `the kubelet that runs the static pods is not running: '${startCommand(firstNodeName)}'`;
   // A new learner that is not running yet is not a problem: starting it is the guide's next step.
   if (pid === undefined && isLearner && lastError === undefined) return undefined;
   if (pid === undefined)

@@ -97,16 +97,16 @@ export class ConsistencyCheck {
     const watchersAbort = new AbortController();
     const clients = this.#startClients(clientsAbort.signal);
     const watchers = await this.#startWatchers(watchersAbort.signal);
-    const engine = await startTemporaryEngine(host.createWireContext('kubelab-check-faults'), {
+    const chaosEngine = await startTemporaryEngine(host.createWireContext('kubelab-check-faults'), {
       components: Object.fromEntries(members.map(({ name, listen }) => [name, listen])),
       supervisor: supervisorAddress,
       tls,
     });
     let healCommands: string[] = [];
     try {
-      await this.#injectFaults(engine);
+      await this.#injectFaults(chaosEngine);
     } finally {
-      healCommands = await engine.close();
+      healCommands = await chaosEngine.close();
     }
     const durationMs = this.#elapsedMs();
     this.#printProgress('all faults are healed; waiting for the clients to finish');
@@ -137,7 +137,7 @@ export class ConsistencyCheck {
     });
   }
 
-  async #injectFaults(engine: TemporaryEngine): Promise<void> {
+  async #injectFaults(chaosEngine: TemporaryEngine): Promise<void> {
     const { request, members, seed, stopSignal } = this.#dependencies;
     const faults = planFaults(createSimulation({ seed }).random, {
       durationMs: request.durationMs,
@@ -147,13 +147,13 @@ export class ConsistencyCheck {
     for (const fault of faults) {
       await this.#waitUntil(fault.atMs);
       if (stopSignal.aborted) return;
-      await this.#inject(engine, fault);
+      await this.#inject(chaosEngine, fault);
     }
     await this.#waitUntil(request.durationMs);
   }
 
   /** Resolves when the fault is over. An interruption ends it early. */
-  async #inject(engine: TemporaryEngine, plannedFault: PlannedFault): Promise<void> {
+  async #inject(chaosEngine: TemporaryEngine, plannedFault: PlannedFault): Promise<void> {
     const { supervisor, members } = this.#dependencies;
     const { components } = await supervisor.status();
     const leader = components.find(({ kind, role }) => kind === 'etcd-raft' && role === 'leader');
@@ -165,11 +165,11 @@ export class ConsistencyCheck {
     this.#printProgress(kind === 'kill' ? what : `${what} for ${(activeMs / 1000).toFixed(1)} s`);
     const atMs = this.#elapsedMs();
     try {
-      const { id } = await engine.inject(fault, { origin: 'command' });
+      const { id } = await chaosEngine.inject(fault, { origin: 'command' });
       await this.#waitUntil(this.#elapsedMs() + activeMs);
       // A kill needs no healing, because the supervisor restarts the member. Waiting for the restart backoff
       // would delay the rest of the plan.
-      if (kind !== 'kill') await engine.heal(id);
+      if (kind !== 'kill') await chaosEngine.heal(id);
     } catch (error) {
       // Injection can fail while a member starts or exits. The fault may still have had an effect.
       if (!(error instanceof WireError)) throw error;

@@ -2,7 +2,7 @@
 // from the API.
 
 import { ApiError, type Service, serviceKind } from '@kubelab/api';
-import { fencedRole, lostRole } from '@kubelab/etcd-raft/roles';
+import { restoringRole, lostRole } from '@kubelab/etcd-raft/roles';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
@@ -12,7 +12,7 @@ import type { CommandHost } from '../../host/command-host.js';
 
 const timeoutMs = 3_000;
 /** The shorter timeout for the test read, used when a failed component is likely to block the read. */
-const failureTimeoutMs = 800;
+const shortTimeoutMs = 800;
 const listedNamesMax = 4;
 
 /**
@@ -58,7 +58,7 @@ export function probeApi(
         return undefined;
       },
     );
-    const quickRead = withQueryTimeout(host.world, () => pendingRead, failureTimeoutMs);
+    const quickRead = withQueryTimeout(host.world, () => pendingRead, shortTimeoutMs);
     const { components } = await status;
     if (!mayServe(components)) return undefined;
     const result = await quickRead;
@@ -91,7 +91,7 @@ function mayBlockReads(components: readonly Component[]): boolean {
 function quorumOf(components: readonly Component[]): Quorum {
   const voters = components.filter(({ kind, role }) => kind === 'etcd-raft' && role !== 'learner');
   const absentVoters = voters.filter(
-    ({ role, mayBeBusy }) => ['', lostRole, fencedRole].includes(role) && !mayBeBusy,
+    ({ role, mayBeBusy }) => ['', lostRole, restoringRole].includes(role) && !mayBeBusy,
   );
   const quorumSize = Math.floor(voters.length / 2) + 1;
   return {

@@ -1,4 +1,4 @@
-import { fencedRole, lostRole } from '@kubelab/etcd-raft/roles';
+import { restoringRole, lostRole } from '@kubelab/etcd-raft/roles';
 import { type ComponentStatus, mergeDockerAdvice } from '@kubelab/supervisor/control';
 
 /**
@@ -22,7 +22,7 @@ function remedyOf(component: ComponentStatus, components: readonly ComponentStat
     return `the certificate of ${name} expired at ${certificateExpiredAt}, so connections to it fail; run 'kubelab renew ${name}'`;
   if (kind !== 'etcd-raft') return undefined;
   if (hasLostData(component)) return dataLossRemedy(name, components);
-  if (role === fencedRole)
+  if (role === restoringRole)
     return "a restore has not finished. If it was interrupted, repeat 'kubelab restore FILE'";
   // When components run as host processes, an etcd member with unusable data exits, and its error message
   // says how to fix that.

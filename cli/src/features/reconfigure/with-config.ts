@@ -31,7 +31,7 @@ export function withConfig<T extends TopologyOptions>(
     .reduce(withKind, cluster);
   for (const { kind } of scalableKinds) {
     const desiredInstances = config.instances[kind] ?? instanceNumbers(defaults, kind).map(() => ({}));
-    updatedCluster = withInstances(updatedCluster, kind, { desiredInstances, hasRun: hasRunBefore });
+    updatedCluster = withInstances(updatedCluster, kind, { desiredInstances, hasRunBefore: hasRunBefore });
   }
   return withoutKinds(updatedCluster, config.without);
 }
@@ -45,13 +45,13 @@ function withInstances<T extends TopologyOptions>(
   kind: string,
   {
     desiredInstances,
-    hasRun: hasRunBefore,
-  }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRun: boolean },
+    hasRunBefore: hasRunBefore,
+  }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRunBefore: boolean },
 ): T {
   const existingNumbers = hasRunBefore ? instanceNumbers(cluster, kind) : [];
   const numbers = resizedNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
-  const hasState = kind === 'etcd-raft' || kind === 'kubelet';
-  const leavingNumbers = hasState ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
+  const needsGracefulRemoval = kind === 'etcd-raft' || kind === 'kubelet';
+  const leavingNumbers = needsGracefulRemoval ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
   let updatedCluster = withNumbers(cluster, kind, [...numbers, ...leavingNumbers]);
   for (const number of leavingNumbers)

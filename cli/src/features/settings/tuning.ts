@@ -3,7 +3,7 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { type TimingsName, timingsNames } from '@kubelab/world';
 import { InvalidArgumentError } from 'commander';
-import { duration, numberWithin, parseBoolean } from '../../host/option-values.js';
+import { parseDurationMs, numberWithin, parseBoolean } from '../../host/option-values.js';
 import { versionVariable } from './version-choice.js';
 
 export const endpointDelayMsMax = 60_000;
@@ -71,7 +71,7 @@ export const tunings = [
 ] as const;
 
 function parseEndpointDelay(text: string): string {
-  if (duration(text) > endpointDelayMsMax) throw new InvalidArgumentError('expected at most 60s.');
+  if (parseDurationMs(text) > endpointDelayMsMax) throw new InvalidArgumentError('expected at most 60s.');
   return text;
 }
 

@@ -57,7 +57,7 @@ const webhookDenialPattern = /admission webhook .* denied the request/;
 const scenarioUser = { name: 'kubelab:shake', groups: ['system:masters', 'system:authenticated'] };
 
 /** Thrown to end a run that differs from the baseline. */
-class Differs extends Error {
+class BaselineMismatchError extends Error {
   readonly differences: readonly Difference[];
   constructor(differences: readonly Difference[]) {
     super(differences[0]?.text);
@@ -145,7 +145,7 @@ class ScenarioRun {
         if (this.#shouldStopAfter(stage.step)) break;
       }
     } catch (error) {
-      if (!(error instanceof Differs)) throw error;
+      if (!(error instanceof BaselineMismatchError)) throw error;
       differences = error.differences;
     } finally {
       stopObserving();
@@ -288,12 +288,12 @@ class ScenarioRun {
     }
   }
 
-  #stepFailure({ do: kind, line, text }: Step, reason: string): Differs {
+  #stepFailure({ do: kind, line, text }: Step, reason: string): BaselineMismatchError {
     const failure = { in: 'step', object: '', path: '', text: `line ${line}, ${text}: ${reason}` } as const;
-    return new Differs([...(kind === 'expect' ? this.#findDifferences() : []), failure]);
+    return new BaselineMismatchError([...(kind === 'expect' ? this.#findDifferences() : []), failure]);
   }
 
-  /** Waits until the cluster settles. Throws `Differs` if its state is then not the expected one. */
+  /** Waits until the cluster settles. Throws `BaselineMismatchError` if its state is then not the expected one. */
   async #settle(): Promise<void> {
     const startMs = this.#nowMs();
     let comparedActivityCount: number | undefined;
@@ -314,7 +314,7 @@ class ScenarioRun {
     }
     this.#awaitedWatches.clear();
     const differences = this.#findDifferences();
-    if (differences.length > 0) throw new Differs(differences);
+    if (differences.length > 0) throw new BaselineMismatchError(differences);
   }
 
   /**
@@ -356,7 +356,7 @@ class ScenarioRun {
   #failIfUnsettled(sinceMs: number): void {
     const isActive = this.#idleMs === 0 && this.#startingSinceMs === undefined;
     if (isActive && this.#nowMs() - sinceMs > this.#settings.timeoutMs)
-      throw new Differs([this.#recorder.describeUnsettled(this.#baseline.stableNames)]);
+      throw new BaselineMismatchError([this.#recorder.describeUnsettled(this.#baseline.stableNames)]);
   }
 
   /**
@@ -368,7 +368,7 @@ class ScenarioRun {
     this.#settings.signal.throwIfAborted();
     this.#stopController.signal.throwIfAborted();
     if (this.#recorder.isRunaway)
-      throw new Differs([this.#recorder.describeUnsettled(this.#baseline.stableNames)]);
+      throw new BaselineMismatchError([this.#recorder.describeUnsettled(this.#baseline.stableNames)]);
     this.#releaseFaultIfDue();
     await this.#superviseOperator();
     const { activityCount, changeCount, step } = this.#recorder;
@@ -429,7 +429,7 @@ class ScenarioRun {
     if (this.#recorder.step === 0 && this.#injector === undefined)
       throw new UsageError(appendOperatorOutput(text, this.#operator.output), 2);
     // The category `rest` means that the operator does not settle.
-    throw new Differs([{ in: 'rest', object: '', path: '', text }]);
+    throw new BaselineMismatchError([{ in: 'rest', object: '', path: '', text }]);
   }
 
   async #startOperator(): Promise<void> {

@@ -5,7 +5,7 @@ import {
   findConfigChanges,
   findLastChange,
   findSpecOwner,
-  get,
+  getObject,
   isProblem,
   nameOf,
   type ObjectChange,
@@ -96,7 +96,7 @@ export function isSameChange(a: ObjectChange, b: ObjectChange): boolean {
 }
 
 async function backendPods(evidence: LiveEvidence, target: Target): Promise<Pod[]> {
-  const ingress = await get(evidence, 'Ingress', target);
+  const ingress = await getObject(evidence, 'Ingress', target);
   const serviceNames = new Set(ingress && backendsOf(ingress).map(({ name }) => name));
   return (
     await Promise.all([...serviceNames].map((name) => podsOf(evidence, { ...target, kind: 'Service', name })))

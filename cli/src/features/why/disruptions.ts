@@ -3,9 +3,9 @@ import { type FaultRecord, kindOf } from '@kubelab/chaos';
 import {
   appendProbableCause,
   createFinding,
-  diagnoseNotReady,
+  diagnoseNotReadyNode,
   type Finding,
-  get,
+  getObject,
   mostSevere,
   prependSymptom,
   refOf,
@@ -55,8 +55,8 @@ export function findKindFailure(evidence: LiveEvidence, kind: string): Finding |
 /** Returns undefined unless the node is NotReady, or about to become so. */
 export async function findNodeDisruption(evidence: LiveEvidence, name: string): Promise<Finding | undefined> {
   const ref = { kind: 'Node', namespace: '', name };
-  const node = await get(evidence, 'Node', ref);
-  const notReadyFinding = node && diagnoseNotReady(node);
+  const node = await getObject(evidence, 'Node', ref);
+  const notReadyFinding = node && diagnoseNotReadyNode(node);
   const kubeletFailure = findComponentFailure(evidence, name);
   const nodeFault = evidence.faults.find(
     ({ nodes, fault }) => fault.kind !== 'partition' && nodes?.includes(name),

@@ -1,9 +1,9 @@
 import type { Pod, ServicePort } from '@kubelab/api';
 import { keyOf, splitKey } from '@kubelab/client';
 import {
-  diagnoseDenial,
+  diagnosePolicyDenial,
   type Finding,
-  get,
+  getObject,
   isProblem,
   mostSevere,
   nameOf,
@@ -114,7 +114,7 @@ async function findOutgoingEdges(evidence: LiveEvidence, clientPods: readonly Po
     if (client === undefined || lastSeenAtMs < Date.parse(client.metadata.creationTimestamp ?? '')) continue;
     const { namespace = '', name } = splitKey(key);
     const server = { kind, namespace, name };
-    const ports = kind === 'Service' ? (await get(evidence, kind, server))?.spec?.ports : undefined;
+    const ports = kind === 'Service' ? (await getObject(evidence, kind, server))?.spec?.ports : undefined;
     edges.push({
       client,
       server,
@@ -137,8 +137,8 @@ async function diagnoseEdge(
 ): Promise<Finding | undefined> {
   // A deleted server pod is not a failure, because pods are routinely replaced and their clients reconnect.
   if (server.kind === 'Pod' && pods.every(({ metadata }) => metadata.deletionTimestamp)) return undefined;
-  const service = server.kind === 'Service' ? await get(evidence, 'Service', server) : undefined;
-  const denial = service && (await diagnoseDenial(evidence, client, service));
+  const service = server.kind === 'Service' ? await getObject(evidence, 'Service', server) : undefined;
+  const denial = service && (await diagnosePolicyDenial(evidence, client, service));
   if (denial !== undefined) return denial;
   const findings = await collectFindings(evidence, server, { pods, port, isInternal: true });
   return mostSevere(findings.filter((finding) => isProblem(finding) && finding.symptom !== 'deniedClients'));

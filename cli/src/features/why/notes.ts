@@ -33,7 +33,7 @@ export const formatAgo = (durationMs: number): string =>
 
 /** Lists the faults and failed components that no finding names, and the data that could not be read. */
 export function clusterNotes(
-  { faults, components, gaps }: LiveEvidence,
+  { faults, components, missingDataNotes }: LiveEvidence,
   findings: readonly Finding[],
 ): string[] {
   // A finding's `links` are the chain of objects from the symptom to the cause.
@@ -55,7 +55,7 @@ export function clusterNotes(
     ...(failedComponents.length > 0
       ? [`Down or not responding: ${failedComponents.map(({ name }) => name).join(', ')}`]
       : []),
-    ...new Set(gaps),
+    ...new Set(missingDataNotes),
   ];
 }
 
@@ -78,17 +78,17 @@ export function oldSettingsNotes(pods: readonly Pod[], changes: readonly ObjectC
 }
 
 export function trafficNotes(
-  { succeededMs = 0, failedMs = 0, failures }: Traffic,
+  { succeededMs = 0, failedMs: lastFailureAtMs = 0, failures }: Traffic,
   { nowMs, works }: { readonly nowMs: number; readonly works: boolean },
 ): string[] {
   if (works && failures?.denied)
     return [`NetworkPolicies denied ${pluralize(failures.denied, 'connection')}`];
-  const hasNoLaterSuccess = failedMs > succeededMs && (works || nowMs - failedMs > trafficAgeMaxMs);
+  const hasNoLaterSuccess = lastFailureAtMs > succeededMs && (works || nowMs - lastFailureAtMs > trafficAgeMaxMs);
   // The kernel refuses connections to a Service without endpoints, and such attempts are not recorded, so
   // clients may still be trying.
   return hasNoLaterSuccess
     ? [
-        `The last observed connection failed ${formatAgo(nowMs - failedMs)}; later attempts may not be visible`,
+        `The last observed connection failed ${formatAgo(nowMs - lastFailureAtMs)}; later attempts may not be visible`,
       ]
     : [];
 }

@@ -6,7 +6,7 @@ import {
   type Finding,
   findBackendPort,
   findSpecOwner,
-  get,
+  getObject,
   hasOtherController,
   isProblem,
   mostSevere,
@@ -80,7 +80,7 @@ function withComponentFailure(evidence: LiveEvidence, finding: Finding): Finding
 export async function podsOf(evidence: LiveEvidence, target: Target): Promise<Pod[]> {
   if (['Node', 'Ingress', 'PersistentVolumeClaim'].includes(target.kind)) return [];
   if (target.kind === 'Service') {
-    const service = await get(evidence, 'Service', target);
+    const service = await getObject(evidence, 'Service', target);
     return service ? (await podsBehind(evidence, service)).all : [];
   }
   const ownedPods: Pod[] = [];
@@ -100,7 +100,7 @@ async function findDisruptions(
   if (target.kind === 'Ingress') return ingressDisruptions(evidence, target);
   if (target.kind === 'Node') return [(await findNodeDisruption(evidence, target.name)) ?? []].flat();
   if (target.kind === 'Service') {
-    const service = await get(evidence, 'Service', target);
+    const service = await getObject(evidence, 'Service', target);
     return service ? serviceDisruptions(evidence, service, serviceUse) : [];
   }
   // Among controllers, only a StatefulSet waits for a terminating pod. Other controllers have already created
@@ -126,7 +126,7 @@ async function findDisruptions(
 }
 
 async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<Finding[]> {
-  const ingress = await get(evidence, 'Ingress', target);
+  const ingress = await getObject(evidence, 'Ingress', target);
   if (ingress === undefined) return [];
   const requiredComponents = [
     'load-balancer',
@@ -137,7 +137,7 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
     .map((cause) => prependSymptom(target, 'cannot be reached', cause));
   for (const backend of backendsOf(ingress)) {
     const { name } = backend;
-    const service = await get(evidence, 'Service', { ...target, name });
+    const service = await getObject(evidence, 'Service', { ...target, name });
     const causes = service
       ? await serviceDisruptions(evidence, service, { port: findBackendPort(service, backend) })
       : [];

@@ -42,7 +42,7 @@ interface Sources {
   readonly queries: ComponentQueries;
   readonly history: HistoryClient;
   /** Collects a warning for each object list that may be incomplete. */
-  readonly gaps: string[];
+  readonly missingDataNotes: string[];
 }
 
 /** Reads from the API if it works, else from an apiserver's cache, else from history-0. */
@@ -117,12 +117,12 @@ function parseRead({ method, path }: ApiRequest): ReadRequest {
   return { kind, namespace: decodeURIComponent(namespace), name: decodeURIComponent(name) };
 }
 
-async function readHistory({ history, gaps }: Sources, request: ApiRequest): Promise<ApiResponse> {
+async function readHistory({ history, missingDataNotes }: Sources, request: ApiRequest): Promise<ApiResponse> {
   const { kind, namespace, name } = parseRead(request);
   const query = { group: kind.group, resource: kind.resource, namespace };
   const recordedObjects = await history.query<LastKnownObjects<KubeObject>>('objects', query, deadlineMs);
   if (!recordedObjects.isComplete)
-    gaps.push('history-0 knows only the objects whose writes it has recorded, so others may exist');
+    missingDataNotes.push('history-0 knows only the objects whose writes it has recorded, so others may exist');
   const selector = parseFieldSelector(request.query?.fieldSelector ?? '');
   const items = recordedObjects.items.filter((item) => matchesFields(selector, item, false));
   const body = name === '' ? { metadata: {}, items } : items.find(({ metadata }) => metadata.name === name);

@@ -34,7 +34,7 @@ export interface LiveEvidence extends Evidence, Reachability {
   /** The currently active faults. */
   readonly faults: readonly FaultRecord[];
   /** Warnings about data sources that could not be read. The list grows while evidence is fetched. */
-  readonly gaps: readonly string[];
+  readonly missingDataNotes: readonly string[];
   /** Why history-0 is unavailable, if it is. */
   readonly withoutHistory?: string | undefined;
   /** Set if the objects are not current. */
@@ -69,17 +69,17 @@ export async function withSession<T>(
   const specs = components(knownCluster.cluster);
   const context = host.createWireContext('kubelab');
   return withQueries(context, knownCluster, async (queries) => {
-    const gaps: string[] = [];
+    const missingDataNotes: string[] = [];
     const probes = Promise.all([
       probeApi(host.world, queries, specs),
-      readActiveFaults(queries, knownCluster, gaps),
+      readActiveFaults(queries, knownCluster, missingDataNotes),
     ]);
     return withOptionalHistory(host, dataDirectory, async (history, withoutHistory) => {
       const tryQuery: OptionalQuery = (method, request) =>
         history.query<never>(method, request, historyDeadlineMs).catch((error: unknown) => {
           if (!(error instanceof UsageError)) throw error;
           if (withoutHistory === undefined)
-            gaps.push(`Some evidence (${method}) cannot be read: ${error.message}`);
+            missingDataNotes.push(`Some evidence (${method}) cannot be read: ${error.message}`);
           return undefined;
         });
       const [[api, faults], reachability = { components: [] }] = await Promise.all([
@@ -88,7 +88,7 @@ export async function withSession<T>(
       ]);
       if (api.apiserver === undefined && withoutHistory !== undefined)
         await requireRunning(host.world, knownCluster);
-      const { transport, lastKnown } = await openObjectSource({ context, queries, history, gaps }, api);
+      const { transport, lastKnown } = await openObjectSource({ context, queries, history, missingDataNotes }, api);
       const client = new Client(transport);
       // Secrets are read in order to redact log lines. Do not rely on stale Secrets, because their current
       // values would go unredacted.
@@ -96,9 +96,9 @@ export async function withSession<T>(
       const evidence = {
         ...gatherEvidence(client, createHistoryReaders(tryQuery), host.world.clock.nowMs(), { readsSecrets }),
         ...reachability,
-        dependencies: createDependencyReader(tryQuery, gaps),
+        dependencies: createDependencyReader(tryQuery, missingDataNotes),
         faults,
-        gaps,
+        missingDataNotes,
         withoutHistory,
         lastKnown,
       };
@@ -162,13 +162,13 @@ function lastLine(lines: readonly LogLine[]): string | undefined {
   return lastPart && joinedText.trimEnd().split('\n').at(-1);
 }
 
-function createDependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence['dependencies'] {
+function createDependencyReader(tryQuery: OptionalQuery, missingDataNotes: string[]): LiveEvidence['dependencies'] {
   const listsByNamespace = new Map<string, Promise<DependencyList | undefined>>();
   return async (namespace) => {
     if (!listsByNamespace.has(namespace))
       listsByNamespace.set(namespace, tryQuery('dependencies', { namespace }));
     const { dependencies = [], missing = [] } = (await listsByNamespace.get(namespace)) ?? {};
-    if (missing.length > 0) gaps.push(`The latest connections through ${missing.join(', ')} are unknown`);
+    if (missing.length > 0) missingDataNotes.push(`The latest connections through ${missing.join(', ')} are unknown`);
     return dependencies;
   };
 }
@@ -176,7 +176,7 @@ function createDependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEv
 async function readActiveFaults(
   queries: ComponentQueries,
   { cluster }: KnownCluster,
-  gaps: string[],
+  missingDataNotes: string[],
 ): Promise<FaultRecord[]> {
   const spec = components(cluster).find(({ kind }) => kind === 'chaos');
   if (spec === undefined) return [];
@@ -187,6 +187,6 @@ async function readActiveFaults(
     return (result.value.head as { faults: FaultRecord[] }).faults.filter(({ state }) => state === 'active');
   // If the user starts the components manually (`byHand`), it is normal that chaos-0 is not running.
   if (!cluster.byHand)
-    gaps.push(`Active faults are unknown, because ${describeMissing([result]).join('; ')}`);
+    missingDataNotes.push(`Active faults are unknown, because ${describeMissing([result]).join('; ')}`);
   return [];
 }

@@ -4,7 +4,7 @@ import {
   acceptsConnections,
   countReadyEndpoints,
   createFinding,
-  diagnoseLostClients,
+  diagnoseClientsWithoutDns,
   type Finding,
   isKind,
   mostSevere,
@@ -129,7 +129,7 @@ export async function serviceDisruptions(
       symptom: 'unexplained',
     });
   }
-  const lostClientsFinding = await diagnoseLostClients(evidence, service);
+  const lostClientsFinding = await diagnoseClientsWithoutDns(evidence, service);
   return [...findings, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
 }
 

@@ -4,7 +4,7 @@ import { isObject, parseDocuments } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
 import type { ApiResult, Request, Scenario, Session } from '../../contract.js';
 import { untilEvent, untilGone, untilPhase } from '../cluster/steps.js';
-import { exitPod, makeReady, untilCondition } from '../workloads/steps.js';
+import { exitPodWithCode, makeReady, untilCondition } from '../workloads/steps.js';
 
 export const tableMediaType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const patchTypeByVerb = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));
@@ -52,7 +52,7 @@ const actionsByVerb = new Map<string, (session: Session, words: string[]) => Pro
   ['settle', (session) => session.settle()],
   ['snapshot', (session, [label = '', ...nondeterministic]) => session.snapshot(label, { nondeterministic })],
   ['ready', (session, [podCount = '1']) => makeReady(session, Number(podCount))],
-  ['exit', (session, [code]) => exitPod(session, Number(code))],
+  ['exit', (session, [code]) => exitPodWithCode(session, Number(code))],
   ['condition', (session, [target = '', name = '']) => untilCondition(session, target, name)],
   ['phase', (session, [target = '', phase = '']) => untilPhase(session, target, phase)],
   ['event', (session, [reason = '']) => untilEvent(session, reason)],

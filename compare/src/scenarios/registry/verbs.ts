@@ -5,7 +5,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { idleSpec, scriptedScenario } from '../api/script.js';
-import { header } from '../usage/script-fragments.js';
+import { manifestHeader } from '../usage/script-fragments.js';
 import { registerWebhook, webhookScenario } from '../usage/webhooks.js';
 import { joinSteps } from './script-fragments.js';
 
@@ -57,7 +57,7 @@ const applyAll = (managerQuery: string) =>
   joinSteps([
     ...nonCanonicalObjects.map(
       ([apiVersion = '', kind = '', resource, fields], index) =>
-        `APPLY ${apiVersion}/${resource}/a${index}?fieldManager=${managerQuery} {${header(apiVersion, kind, `a${index}`)}, ${fields}}`,
+        `APPLY ${apiVersion}/${resource}/a${index}?fieldManager=${managerQuery} {${manifestHeader(apiVersion, kind, `a${index}`)}, ${fields}}`,
     ),
     'settle',
   ]);
@@ -124,11 +124,11 @@ export const verbScenarios: readonly Scenario[] = [
     JSON v1/secrets/f [{op: add, path: 1}]
     JSON v1/secrets/f [1]
     JSON v1/secrets/f [null]
-    APPLY v1/secrets/f?fieldManager=a raw {${header('v1', 'Secret', 'f')}, type: a, type: Opaque}
-    APPLY v1/secrets/f?fieldManager=a&fieldValidation=Strict raw {${header('v1', 'Secret', 'f')}, type: a, type: Opaque}
-    APPLY v1/secrets/f?fieldManager=a {${header('v1', 'ConfigMap', 'f')}}
-    APPLY v1/secrets/f?fieldManager=a {${header('v2', 'Secret', 'f')}}
-    APPLY v1/pods/none/status?fieldManager=a {${header('v1', 'Pod', 'none')}}
+    APPLY v1/secrets/f?fieldManager=a raw {${manifestHeader('v1', 'Secret', 'f')}, type: a, type: Opaque}
+    APPLY v1/secrets/f?fieldManager=a&fieldValidation=Strict raw {${manifestHeader('v1', 'Secret', 'f')}, type: a, type: Opaque}
+    APPLY v1/secrets/f?fieldManager=a {${manifestHeader('v1', 'ConfigMap', 'f')}}
+    APPLY v1/secrets/f?fieldManager=a {${manifestHeader('v2', 'Secret', 'f')}}
+    APPLY v1/pods/none/status?fieldManager=a {${manifestHeader('v1', 'Pod', 'none')}}
     ${joinSteps([...'abcdefghijkl'].map((name) => `MERGE v1/secrets/f?fieldManager=m${name} quiet {data: {${name}: ''}}`))}
     GET v1/secrets/f
     GET v1/secrets/f?timeout=a

@@ -1,12 +1,12 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, listYaml, podTemplate, webHeader, webSelector } from './script-fragments.js';
+import { manifestHeader, listYaml, podTemplate, webHeader, webSelector } from './script-fragments.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
  * or as empty strings.
  */
-const chartDeployment = `{${header('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
+const chartDeployment = `{${manifestHeader('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
       ${webSelector}, ${podTemplate(
         `securityContext: {}, resources: {}, env: [{name: A, value: ''}, {name: B, value: null}, {name: C, valueFrom:
       {fieldRef: {fieldPath: status.podIP}}}], envFrom: null, args: [], imagePullPolicy: '', ports: [{name: http,
@@ -15,16 +15,16 @@ const chartDeployment = `{${header('apps/v1', 'Deployment', 'web', 'annotations:
       volumes: [{name: a, emptyDir: null}, {name: b, configMap: {name: b}}]`,
       )}}}`;
 const serviceYaml = (spec: string) =>
-  `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
+  `{${manifestHeader('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
 const chartService = serviceYaml("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
 const zeroReplicaDeployment = (spec: string) =>
   `{${webHeader}, spec: {replicas: 0, ${webSelector}, ${spec}}}`;
 const databaseYaml = (
   storage: string,
-) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
+) => `{${manifestHeader('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
       ${webSelector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
-const hookJobHeader = `${header('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
+const hookJobHeader = `${manifestHeader('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
 const releaseSecret = (
   version: number,
   status: string,
@@ -113,10 +113,10 @@ export const chartScenarios: readonly Scenario[] = [
   scriptedScenario(
     'chart-database',
     `
-    create {${header('v1', 'PersistentVolume', '$NS')}, spec: {storageClassName: $NS, capacity: {storage: 1Gi},
+    create {${manifestHeader('v1', 'PersistentVolume', '$NS')}, spec: {storageClassName: $NS, capacity: {storage: 1Gi},
       accessModes: [ReadWriteOnce], hostPath: {path: /data}}}
     phase persistentvolumes/$NS Available
-    create {${header('v1', 'PersistentVolumeClaim', 'data-db-0')}, spec: {storageClassName: $NS,
+    create {${manifestHeader('v1', 'PersistentVolumeClaim', 'data-db-0')}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data-db-0 Bound
     create ${serviceYaml('clusterIP: None, publishNotReadyAddresses: true, ports: [{port: 5432}]')}
@@ -152,7 +152,7 @@ export const chartScenarios: readonly Scenario[] = [
     `
     ${applyWebAs}=helm quiet {${webHeader}, spec: {replicas: 1, ${webSelector}, ${podTemplate()}}}
     ready
-    PUT apps/v1/deployments/web/scale?fieldManager=scaler {${header('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
+    PUT apps/v1/deployments/web/scale?fieldManager=scaler {${manifestHeader('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
     ready
     ${applyWebAs}=helm {${webHeader}, spec: {replicas: 1, ${webSelector}, ${podTemplate()}}}
     ${applyWebAs}=helm {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
@@ -171,8 +171,8 @@ export const chartScenarios: readonly Scenario[] = [
     ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
     ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(podTemplate('env: [{name: A, value: true}]'))}
     ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(podTemplate('env: {A: a}'))}
-    APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
-    APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a')}, data: {a: null}}
-    APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a')}, data: null}`,
+    APPLY v1/configmaps/a?fieldManager=helm {${manifestHeader('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
+    APPLY v1/configmaps/a?fieldManager=helm {${manifestHeader('v1', 'ConfigMap', 'a')}, data: {a: null}}
+    APPLY v1/configmaps/a?fieldManager=helm {${manifestHeader('v1', 'ConfigMap', 'a')}, data: null}`,
   ),
 ];

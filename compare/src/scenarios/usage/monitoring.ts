@@ -2,7 +2,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
-import { header } from './script-fragments.js';
+import { manifestHeader } from './script-fragments.js';
 import { registerWebhook, webhookScenario } from './webhooks.js';
 
 /** The stable and beta metrics of kube-apiserver, without those that docs/reference/differences.md names. */
@@ -43,11 +43,11 @@ const warmUpScenario = webhookScenario(
     POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
       schema: {openAPIV3Schema: {type: object, x-kubernetes-validations: [{rule: 'true'}]}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
-    create {${header(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],
+    create {${manifestHeader(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],
       matchConstraints: {resourceRules: [{apiGroups: [$NS.io], apiVersions: [v1], operations: [CREATE], resources: [things]}]}}}
-    create {${header(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
+    create {${manifestHeader(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
     ${registerWebhook('Validating', 'operations: [CREATE], resources: [things]')}
-    POST ${thingsPath} quiet {${header('$NS.io/v1', 'Thing', 'a')}}
+    POST ${thingsPath} quiet {${manifestHeader('$NS.io/v1', 'Thing', 'a')}}
     GET v1/endpoints`,
 );
 

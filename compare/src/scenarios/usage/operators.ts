@@ -1,7 +1,7 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, podTemplate, webSelector } from './script-fragments.js';
+import { manifestHeader, podTemplate, webSelector } from './script-fragments.js';
 
 /** Returns a CRD for the test kind Thing. */
 const crdYaml = (schema: string) =>
@@ -17,7 +17,7 @@ const generatedSchema = (properties: string) => `additionalPrinterColumns: [{nam
       x-kubernetes-list-map-keys: [type], items: {type: object, required: [type, status], properties: {type: {type:
       string}, status: {type: string, enum: ['True', 'False']}, reason: {type: string, minLength: 1},
       lastTransitionTime: {type: string, format: date-time}}}}}}}}}`;
-const thingHeader = (metadata = '') => header('$NS.io/v1', 'Thing', 'a', metadata);
+const thingHeader = (metadata = '') => manifestHeader('$NS.io/v1', 'Thing', 'a', metadata);
 const ownedByThing = `ownerReferences: [{apiVersion: $NS.io/v1, kind: Thing, name: a, uid: $UID(things.$NS.io/a),
       controller: true, blockOwnerDeletion: true}]`;
 const leasesPath = 'coordination.k8s.io/v1/leases';
@@ -39,7 +39,7 @@ export const operatorScenarios: readonly Scenario[] = [
       `
     ${installCrd(anySchema)}
     POST ${thingsPath} {${thingHeader('finalizers: [cleanup]')}, spec: {size: 1}}
-    create {${header('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${webSelector}, ${podTemplate()}}}
+    create {${manifestHeader('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${webSelector}, ${podTemplate()}}}
     ready
     DELETE ${thingsPath}/a
     POST ${thingsPath} {${thingHeader()}}
@@ -97,7 +97,7 @@ export const operatorScenarios: readonly Scenario[] = [
     settle
     GET ${crdsPath}/things.$NS.io
     GET ${thingsPath}
-    POST ${thingsPath} {${header('$NS.io/v1', 'Thing', 'b')}}
+    POST ${thingsPath} {${manifestHeader('$NS.io/v1', 'Thing', 'b')}}
     MERGE ${thingsPath}/a {metadata: {finalizers: []}}
     gone customresourcedefinitions/things.$NS.io
     settle
@@ -110,7 +110,7 @@ export const operatorScenarios: readonly Scenario[] = [
     PUT ${leasesPath}/a {metadata: {name: a}, spec: {holderIdentity: b}}
     PUT ${leasesPath}/a {metadata: {name: a, resourceVersion: '$VERSION(leases/a)'}, spec: {holderIdentity: '', leaseDurationSeconds: 1}}
     POST ${leasesPath} {metadata: {name: b}, spec: {renewTime: '2040-01-01T00:00:00Z'}}
-    create {${header('v1', 'ConfigMap', 'a')}}
+    create {${manifestHeader('v1', 'ConfigMap', 'a')}}
     POST v1/events {metadata: {name: a}, involvedObject: ${configMapRef}, reason: Synced, message: a, type: Normal,
       count: 1, source: {component: operator}, eventTime: null, reportingComponent: operator}
     STRATEGIC v1/events/a {count: 2}
@@ -125,7 +125,7 @@ export const operatorScenarios: readonly Scenario[] = [
   scriptedScenario(
     'operator-cache',
     `
-    create [{${header('v1', 'Secret', 'start')}}, {${header('v1', 'Secret', 'a', 'labels: {app: a}')}}]
+    create [{${manifestHeader('v1', 'Secret', 'start')}}, {${manifestHeader('v1', 'Secret', 'a', 'labels: {app: a}')}}]
     MERGE v1/secrets/a ${acceptMetadata};g=meta.k8s.io;v=v1 {metadata: {labels: {app: b}}}
     MERGE v1/secrets/a quiet {metadata: {labels: {app: a}, finalizers: [example.com/a]}}
     GET v1/secrets?limit=1 ${acceptMetadata}List;g=meta.k8s.io;v=v1

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, podTemplate, webHeader, webSelector } from './script-fragments.js';
+import { manifestHeader, podTemplate, webHeader, webSelector } from './script-fragments.js';
 
 const rbacApi = 'rbac.authorization.k8s.io/v1';
 const networkingApi = 'networking.k8s.io/v1';
@@ -21,9 +21,9 @@ export const platformScenarios: readonly Scenario[] = [
   scriptedScenario(
     'platform-node-agent',
     `
-    create {${header('scheduling.k8s.io/v1', 'PriorityClass', '$NS')}, value: 1000}
+    create {${manifestHeader('scheduling.k8s.io/v1', 'PriorityClass', '$NS')}, value: 1000}
     settle
-    APPLY apps/v1/daemonsets/agent?fieldManager=helm {${header('apps/v1', 'DaemonSet', 'agent')}, spec: {${webSelector},
+    APPLY apps/v1/daemonsets/agent?fieldManager=helm {${manifestHeader('apps/v1', 'DaemonSet', 'agent')}, spec: {${webSelector},
       ${podTemplate('ports: [{containerPort: 9100}]', 'hostNetwork: true, priorityClassName: $NS, tolerations: [{operator: Exists}]')}}}
     ready
     MERGE /api/v1/namespaces/$NS {metadata: {labels: {pod-security.kubernetes.io/enforce: baseline}}}
@@ -37,7 +37,7 @@ export const platformScenarios: readonly Scenario[] = [
     `
     ${applyTwice(
       'batch/v1/cronjobs/backup',
-      `{${header('batch/v1', 'CronJob', 'backup')}, spec: {schedule: '@yearly',
+      `{${manifestHeader('batch/v1', 'CronJob', 'backup')}, spec: {schedule: '@yearly',
       suspend: true, timeZone: Etc/UTC, jobTemplate: {metadata: {creationTimestamp: null}, spec: {backoffLimit: 0,
       ${podTemplate('', 'restartPolicy: Never')}}}}}`,
     )}
@@ -53,14 +53,14 @@ export const platformScenarios: readonly Scenario[] = [
     `
     ${applyTwice(
       `${networkingApi}/networkpolicies/a`,
-      `{${header(networkingApi, 'NetworkPolicy', 'a')}, spec: {podSelector: {},
+      `{${manifestHeader(networkingApi, 'NetworkPolicy', 'a')}, spec: {podSelector: {},
       ingress: [{}], egress: [{to: [{namespaceSelector: {}}], ports: [{port: 53}]}]}}`,
     )}
-    APPLY ${networkingApi}/networkpolicies/a?fieldManager=helm {${header(networkingApi, 'NetworkPolicy', 'a')}, spec: {podSelector:
+    APPLY ${networkingApi}/networkpolicies/a?fieldManager=helm {${manifestHeader(networkingApi, 'NetworkPolicy', 'a')}, spec: {podSelector:
       {matchLabels: null}, ingress: []}}
     ${applyTwice(
       `${networkingApi}/ingresses/a`,
-      `{${header(networkingApi, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')},
+      `{${manifestHeader(networkingApi, 'Ingress', 'a', 'annotations: {kubernetes.io/ingress.class: nginx}')},
       spec: {tls: null, rules: [{host: '', http: {paths: [{pathType: ImplementationSpecific,
       backend: {service: {name: a, port: {name: http}}}}]}}]}}`,
     )}
@@ -72,16 +72,16 @@ export const platformScenarios: readonly Scenario[] = [
     `
     ${applyTwice(
       `${rbacApi}/roles/a`,
-      `{${header(rbacApi, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''],
+      `{${manifestHeader(rbacApi, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''],
       resources: [roles, rolebindings, secrets], verbs: [create, patch]}]}`,
     )}
     ${applyTwice(
       `${rbacApi}/rolebindings/a`,
-      `{${header(rbacApi, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a},
+      `{${manifestHeader(rbacApi, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a},
       subjects: [{kind: ServiceAccount, name: default, apiGroup: ''}]}`,
     )}
-    ${applyTwice(`${rbacApi}/roles/empty`, `{${header(rbacApi, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
-    APPLY ${rbacApi}/roles/b?fieldManager=a ${asDefaultServiceAccount} {${header(rbacApi, 'Role', 'b')}, rules: [{apiGroups: [''],
+    ${applyTwice(`${rbacApi}/roles/empty`, `{${manifestHeader(rbacApi, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
+    APPLY ${rbacApi}/roles/b?fieldManager=a ${asDefaultServiceAccount} {${manifestHeader(rbacApi, 'Role', 'b')}, rules: [{apiGroups: [''],
       resources: [secrets, pods], verbs: [get, create]}]}
     POST ${rbacApi}/rolebindings ${asDefaultServiceAccount} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
     GET /api/v1/secrets?limit=500&resourceVersion=0 ${asDefaultServiceAccount}`,
@@ -90,13 +90,13 @@ export const platformScenarios: readonly Scenario[] = [
     'platform-restore',
     `
     POST apps/v1/deployments
-      {${header('apps/v1', 'Deployment', 'web', exportedMetadata)},
+      {${manifestHeader('apps/v1', 'Deployment', 'web', exportedMetadata)},
       spec: {${webSelector}, ${podTemplate()}}, status: {replicas: 3}}
     ready
-    PUT apps/v1/deployments/web {${header('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${webSelector}, ${podTemplate()}}}
-    APPLY apps/v1/deployments/web?fieldManager=a {${header('apps/v1', 'Deployment', 'web', 'uid: a')}}
+    PUT apps/v1/deployments/web {${manifestHeader('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${webSelector}, ${podTemplate()}}}
+    APPLY apps/v1/deployments/web?fieldManager=a {${manifestHeader('apps/v1', 'Deployment', 'web', 'uid: a')}}
     PUT apps/v1/deployments/web {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
-    create {${header('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
+    create {${manifestHeader('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
       spec: {volumeName: $NS, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data Lost
     snapshot restored`,
@@ -106,19 +106,19 @@ export const platformScenarios: readonly Scenario[] = [
     `
     ${applyTwice(
       'apps/v1/statefulsets/a',
-      `{${header('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec:
+      `{${manifestHeader('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec:
       {replicas: 0, serviceName: '', updateStrategy: {}, ${webSelector}, ${podTemplate('resources: {}')},
       volumeClaimTemplates: [{metadata: {name: a, creationTimestamp: null}, spec: {accessModes: [ReadWriteOnce], resources:
       {requests: {storage: 1Gi}}}, status: {}}]}, status: {replicas: 0, availableReplicas: 0}}`,
     )}
     ${applyTwice(
       'v1/services/a',
-      `{${header('v1', 'Service', 'a', 'creationTimestamp: null')}, spec: {ports: [{port: 80,
+      `{${manifestHeader('v1', 'Service', 'a', 'creationTimestamp: null')}, spec: {ports: [{port: 80,
       targetPort: 0}]}, status: {loadBalancer: {}}}`,
     )}
     ${applyTwice(
       'policy/v1/poddisruptionbudgets/a',
-      `{${header('policy/v1', 'PodDisruptionBudget', 'a')}, spec:
+      `{${manifestHeader('policy/v1', 'PodDisruptionBudget', 'a')}, spec:
       {minAvailable: null, maxUnavailable: 25%, ${webSelector}}, status: {expectedPods: 0}}`,
     )}`,
   ),

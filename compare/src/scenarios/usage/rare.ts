@@ -1,12 +1,12 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { idleSpec, scriptedScenario } from '../api/script.js';
-import { header } from './script-fragments.js';
+import { manifestHeader } from './script-fragments.js';
 import { registerWebhook, webhookScenario } from './webhooks.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';
 const policyYaml = (resources: string, fields: string) =>
-  `{${header(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {${fields}, matchConstraints:
+  `{${manifestHeader(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {${fields}, matchConstraints:
       {resourceRules: [{apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: [${resources}]}],
       objectSelector: {matchLabels: {checked: $NS}}}}}`;
 const dryRunPolicy = (fields: string) =>
@@ -16,7 +16,7 @@ const variablesField = "variables: [{name: a, expression: '1'}]";
 const acceptMetadata = 'accept:application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadata';
 const localReviewsPath = 'authorization.k8s.io/v1/localsubjectaccessreviews';
 const reviewSpec = 'spec: {user: ada, resourceAttributes: {namespace: $NS}}';
-const eventYaml = `{${header('events.k8s.io/v1', 'Event', 'a')}, eventTime: '2099-01-01T00:00:00.000000Z', note: a,
+const eventYaml = `{${manifestHeader('events.k8s.io/v1', 'Event', 'a')}, eventTime: '2099-01-01T00:00:00.000000Z', note: a,
       reportingController: a.io/b, reportingInstance: a, action: A, reason: A, type: Normal,
       regarding: {kind: Pod, name: a, namespace: $NS}}`;
 
@@ -38,7 +38,7 @@ export const rareScenarios: readonly Scenario[] = [
     ${dryRunPolicy(`validations: [{expression: 'true',
       messageExpression: 'authorizer.path("/").check("get").reason()'}]`)}
     create ${policyYaml('secrets, tokenreviews', "validations: [{expression: 'has(request.name)'}]")}
-    create {${header(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')},
+    create {${manifestHeader(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')},
       spec: {policyName: $NS, validationActions: [Deny]}}
     settle
     settle
@@ -78,7 +78,7 @@ export const rareScenarios: readonly Scenario[] = [
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${eventYaml}
     MERGE v1/events/a {count: 2}
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${eventYaml}
-    APPLY v1/events/a?fieldManager=b {${header('v1', 'Event', 'a')}, message: b}
+    APPLY v1/events/a?fieldManager=b {${manifestHeader('v1', 'Event', 'a')}, message: b}
     POST batch/v1/jobs quiet {metadata: {name: a}, spec: {managedBy: a.io/b,
       template: {spec: {restartPolicy: Never, ${idleSpec}}}}}
     MERGE batch/v1/jobs/a/status {status: {completedIndexes: '1'}}
@@ -87,6 +87,6 @@ export const rareScenarios: readonly Scenario[] = [
     POST policy/v1/poddisruptionbudgets quiet {metadata: {name: a}, spec: {minAvailable: 1, selector: {},
       unhealthyPodEvictionPolicy: AlwaysAllow}}
     settle
-    POST v1/pods/a/eviction {${header('policy/v1', 'Eviction', 'a')}}`,
+    POST v1/pods/a/eviction {${manifestHeader('policy/v1', 'Eviction', 'a')}}`,
   ),
 ];

@@ -3,7 +3,7 @@
  * enclosing braces, so that callers can add fields.
  */
 
-export const header = (apiVersion: string, kind: string, name: string, metadata = '') =>
+export const manifestHeader = (apiVersion: string, kind: string, name: string, metadata = '') =>
   `apiVersion: ${apiVersion}, kind: ${kind}, metadata: {name: ${name}, ${metadata}}`;
 
 export const listYaml = (...objects: string[]) =>
@@ -15,4 +15,4 @@ export const webSelector = 'selector: {matchLabels: {app: web}}';
 export const podTemplate = (containerFields = '', specFields = '') =>
   `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${containerFields}}], ${specFields}}}`;
 
-export const webHeader = header('apps/v1', 'Deployment', 'web');
+export const webHeader = manifestHeader('apps/v1', 'Deployment', 'web');

@@ -1,8 +1,8 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, listYaml, podTemplate, webHeader, webSelector } from './script-fragments.js';
+import { manifestHeader, listYaml, podTemplate, webHeader, webSelector } from './script-fragments.js';
 
-const labelledConfigMap = (name: string) => `{${header('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
+const labelledConfigMap = (name: string) => `{${manifestHeader('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
 
 /**
@@ -63,8 +63,8 @@ export const userScenarios: readonly Scenario[] = [
     kubectl apply -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
     kubectl apply -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
     kubectl apply -f - < {${webHeader}, spec: {${podTemplate('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
-    kubectl apply -f - < {${header('extensions/v1beta1', 'Ingress', 'web')}}
-    kubectl apply -f - < {${header('v1', 'Secret', 'a')}, data: {password: not base64}}
+    kubectl apply -f - < {${manifestHeader('extensions/v1beta1', 'Ingress', 'web')}}
+    kubectl apply -f - < {${manifestHeader('v1', 'Secret', 'a')}, data: {password: not base64}}
     kubectl apply --server-side -f - < {${webHeader}, spec: {replicas: two, ${webSelector}, ${podTemplate()}}}
     kubectl apply --server-side -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('command: sleep')}}}
     kubectl create configmap My_Map
@@ -77,12 +77,12 @@ export const userScenarios: readonly Scenario[] = [
     kubectl create secret generic login --from-literal=user=ada --type=kubernetes.io/basic-auth
     kubectl create secret docker-registry pull --docker-server=example.com --docker-username=a --docker-password=b
     kubectl patch serviceaccount default -p {"imagePullSecrets":[{"name":"pull"}]}
-    kubectl apply -f - < {${header('v1', 'Secret', 'a')}, stringData: {a: b, c: d}}
-    kubectl apply -f - < {${header('v1', 'Secret', 'a')}, stringData: {a: e}, immutable: true}
-    kubectl apply -f - < {${header('v1', 'Secret', 'a')}, stringData: {a: f}}
-    APPLY v1/secrets/b?fieldManager=a {${header('v1', 'Secret', 'b')}, stringData: {a: b, c: d}}
-    APPLY v1/secrets/b?fieldManager=b {${header('v1', 'Secret', 'b')}, stringData: {a: e}}
-    APPLY v1/secrets/b?fieldManager=a {${header('v1', 'Secret', 'b')}, data: {c: ZQ==}}
+    kubectl apply -f - < {${manifestHeader('v1', 'Secret', 'a')}, stringData: {a: b, c: d}}
+    kubectl apply -f - < {${manifestHeader('v1', 'Secret', 'a')}, stringData: {a: e}, immutable: true}
+    kubectl apply -f - < {${manifestHeader('v1', 'Secret', 'a')}, stringData: {a: f}}
+    APPLY v1/secrets/b?fieldManager=a {${manifestHeader('v1', 'Secret', 'b')}, stringData: {a: b, c: d}}
+    APPLY v1/secrets/b?fieldManager=b {${manifestHeader('v1', 'Secret', 'b')}, stringData: {a: e}}
+    APPLY v1/secrets/b?fieldManager=a {${manifestHeader('v1', 'Secret', 'b')}, data: {c: ZQ==}}
     kubectl run web --image=web
     phase pods/web Running
     kubectl describe secrets,serviceaccounts
@@ -120,7 +120,7 @@ export const userScenarios: readonly Scenario[] = [
   scriptedScenario(
     'user-quota-rollout',
     `
-    create {${header('v1', 'LimitRange', 'defaults')}, spec: {limits: [{type: Container, default: {cpu: 500m, memory: 256Mi}}]}}
+    create {${manifestHeader('v1', 'LimitRange', 'defaults')}, spec: {limits: [{type: Container, default: {cpu: 500m, memory: 256Mi}}]}}
     kubectl create quota team --hard=limits.cpu=500m,requests.memory=1G,count/deployments.apps=1
     settle
     create {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
@@ -137,7 +137,7 @@ export const userScenarios: readonly Scenario[] = [
   scriptedScenario(
     'user-resize',
     `
-    create {${header('v1', 'Pod', 'web')}, spec: {initContainers: [{name: init, image: web}, {name: proxy, image: web,
+    create {${manifestHeader('v1', 'Pod', 'web')}, spec: {initContainers: [{name: init, image: web}, {name: proxy, image: web,
       restartPolicy: Always}], readinessGates: [{conditionType: example.com/balanced}],
       containers: [{name: main, image: web, resources: {requests: {cpu: 100m}}}]}}
     phase pods/web Running
@@ -146,7 +146,7 @@ export const userScenarios: readonly Scenario[] = [
     JSON v1/pods/web/status quiet [{op: add, path: /status/containerStatuses/0/resources, value: {requests: {cpu: 100m}}}]
     STRATEGIC v1/pods/web/resize {spec: {containers: [{name: main, resources: {requests: {cpu: 0.2}}}]}}
     STRATEGIC v1/pods/web/resize {spec: {initContainers: [{name: init, resources: {requests: {cpu: 1}}}]}}
-    APPLY v1/pods/web/status?fieldManager=balancer {${header('v1', 'Pod', 'web')},
+    APPLY v1/pods/web/status?fieldManager=balancer {${manifestHeader('v1', 'Pod', 'web')},
       status: {conditions: [{type: example.com/balanced, status: 'True'}]}}
     kubectl get pods -o wide
     kubectl wait pod/web --for=condition=example.com/balanced
@@ -155,7 +155,7 @@ export const userScenarios: readonly Scenario[] = [
   scriptedScenario(
     'user-pending-pod',
     `
-    create {${header('v1', 'Pod', 'web')}, spec: {nodeSelector: {disk: fast}, containers: [{name: a, image: web}, {name: b, image: web}]}}
+    create {${manifestHeader('v1', 'Pod', 'web')}, spec: {nodeSelector: {disk: fast}, containers: [{name: a, image: web}, {name: b, image: web}]}}
     event FailedScheduling
     kubectl logs web
     GET v1/pods/web/log

@@ -7,7 +7,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { anySchema, crdPrefix, crdsPath, thingsPath } from '../api/custom.js';
 import { runScript } from '../api/script.js';
 import { createCa, issueServingCert } from '../authority.js';
-import { header, podTemplate, webHeader, webSelector } from './script-fragments.js';
+import { manifestHeader, podTemplate, webHeader, webSelector } from './script-fragments.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
 interface Review {
@@ -51,7 +51,7 @@ export function webhookScenario(name: string, respond: Respond, steps: string): 
  * give the apiserver time to load the configuration.
  */
 export const registerWebhook = (type: string, rule: string) =>
-  `create {${header('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, '$NS')}, webhooks: [{name: a.example.com,
+  `create {${manifestHeader('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, '$NS')}, webhooks: [{name: a.example.com,
       clientConfig: $CLIENT, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30, namespaceSelector:
       {matchLabels: {kubernetes.io/metadata.name: $NS}}, rules: [{apiGroups: ['*'], apiVersions: ['*'], ${rule}}]}]}
     settle
@@ -93,14 +93,14 @@ export const webhookScenarios: readonly Scenario[] = [
     POST v1/secrets {metadata: {name: silent}}
     POST v1/secrets {metadata: {name: denied}}
     POST v1/secrets {metadata: {name: invalid}}
-    APPLY v1/secrets/a?fieldManager=a&fieldValidation=Strict {${header('v1', 'Secret', 'a')}}
+    APPLY v1/secrets/a?fieldManager=a&fieldValidation=Strict {${manifestHeader('v1', 'Secret', 'a')}}
     MERGE v1/secrets/a?dryRun=All {stringData: {a: b}}
     DELETE v1/secrets/a?dryRun=All
     DELETE v1/secrets {propagationPolicy: Background}
     create {${webHeader}, spec: {replicas: 0, ${webSelector}, ${podTemplate()}}}
     settle
     MERGE apps/v1/deployments/web/scale?dryRun=All {spec: {replicas: 1}}
-    POST v1/pods/a/eviction {${header('policy/v1', 'Eviction', 'a')}}`,
+    POST v1/pods/a/eviction {${manifestHeader('policy/v1', 'Eviction', 'a')}}`,
   ),
   webhookScenario(
     'operator-conversion',
@@ -118,9 +118,9 @@ export const webhookScenarios: readonly Scenario[] = [
       deprecated: true, ${anySchema}}, {name: v2, served: true, storage: false, ${anySchema}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     settle
-    APPLY ${thingsPath}/a?fieldManager=a {${header('$NS.io/v1', 'Thing', 'a')}, size: 1}
+    APPLY ${thingsPath}/a?fieldManager=a {${manifestHeader('$NS.io/v1', 'Thing', 'a')}, size: 1}
     GET $NS.io/v2/things
-    APPLY $NS.io/v2/things/a?fieldManager=b {${header('$NS.io/v2', 'Thing', 'a')}, replicas: 2}
+    APPLY $NS.io/v2/things/a?fieldManager=b {${manifestHeader('$NS.io/v2', 'Thing', 'a')}, replicas: 2}
     MERGE $NS.io/v2/things/a {replicas: 3}
     JSON ${crdsPath}/things.$NS.io [{op: add, path: /spec/versions/0/storage, value: false},
       {op: add, path: /spec/versions/1/storage, value: true}]

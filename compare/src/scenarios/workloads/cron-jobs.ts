@@ -3,7 +3,7 @@
 import type { Job } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { makeCronJob } from './manifests.js';
-import { exitPod, setSpec, untilCondition, untilCount, untilStatus } from './steps.js';
+import { exitPodWithCode, setSpec, untilCondition, untilCount, untilStatus } from './steps.js';
 
 const webCronJob = 'cronjobs/web';
 
@@ -37,7 +37,7 @@ export const cronJobScenarios: readonly Scenario[] = [
       await makeDue(session, 1);
       await untilJobsReady(session);
       await session.snapshot('active');
-      await exitPod(session, 0);
+      await exitPodWithCode(session, 0);
       await untilNoActiveJob(session);
       await session.snapshot('complete');
       await session.kubectl('get cronjobs -o wide');
@@ -69,7 +69,7 @@ export const cronJobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(makeCronJob());
       await makeDue(session, 1);
-      await exitPod(session, 1);
+      await exitPodWithCode(session, 1);
       await untilNoActiveJob(session);
       await setSpec(session, webCronJob, { failedJobsHistoryLimit: 0 });
       await untilCount(session, 'jobs', 0);
@@ -89,7 +89,7 @@ export const cronJobScenarios: readonly Scenario[] = [
       await session.kubectl('create job manual --from=cronjob/web');
       await untilJobsReady(session);
       await session.snapshot('unexpected');
-      await exitPod(session, 0);
+      await exitPodWithCode(session, 0);
       await untilCondition(session, 'jobs/manual', 'Complete');
       await session.snapshot('complete');
     },

@@ -4,7 +4,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeDaemonSet, makeTemplate } from './manifests.js';
-import { exitPod, makeReady, setImage, setSpec, untilCount, untilStatus } from './steps.js';
+import { exitPodWithCode, makeReady, setImage, setSpec, untilCount, untilStatus } from './steps.js';
 
 const webDaemonSet = 'daemonsets/web';
 
@@ -78,10 +78,10 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await startDaemonSet(session, { updateStrategy: { type: 'OnDelete' } });
       await setImage(session, webDaemonSet, 'web:2');
       await session.snapshot('waiting');
-      await exitPod(session, 1);
+      await exitPodWithCode(session, 1);
       await untilStatus(session, webDaemonSet, { updatedNumberScheduled: 1, numberAvailable: 1 });
       await session.snapshot('a failed pod is replaced');
-      await exitPod(session, 0);
+      await exitPodWithCode(session, 0);
       await session.snapshot('a succeeded pod is replaced');
     },
   },

@@ -4,7 +4,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { labels, makeJob, makeJobTemplate, makePod } from './manifests.js';
-import { exitPod, setSpec, untilCondition, untilCount, untilStatus, waitForRunningPod } from './steps.js';
+import { exitPodWithCode, setSpec, untilCondition, untilCount, untilStatus, waitForRunningPod } from './steps.js';
 
 const webJob = 'jobs/web';
 const indexedSpec = (podCount: number) => ({
@@ -29,11 +29,11 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 2, { completions: 3, parallelism: 2 });
       await session.snapshot('running');
-      await exitPod(session, 0);
+      await exitPodWithCode(session, 0);
       await untilStatus(session, webJob, { succeeded: 1, ready: 2 });
       await session.snapshot('one done');
-      await exitPod(session, 0);
-      await exitPod(session, 0);
+      await exitPodWithCode(session, 0);
+      await exitPodWithCode(session, 0);
       await untilCondition(session, webJob, 'Complete');
       await session.snapshot('complete');
       await session.kubectl('get jobs -o wide');
@@ -44,11 +44,11 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await startJob(session, 2, { parallelism: 2 });
-      await exitPod(session, 0);
+      await exitPodWithCode(session, 0);
       await untilStatus(session, webJob, { succeeded: 1 });
       await setSpec(session, webJob, { parallelism: 0 });
       await session.snapshot('the other pod runs on');
-      await exitPod(session, 1);
+      await exitPodWithCode(session, 1);
       await untilCondition(session, webJob, 'Complete');
       await session.snapshot('complete');
     },
@@ -58,10 +58,10 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await startJob(session, 1, { backoffLimit: 1 });
-      await exitPod(session, 1);
+      await exitPodWithCode(session, 1);
       await untilStatus(session, webJob, { failed: 1 });
       await session.snapshot('waiting');
-      await exitPod(session, 1);
+      await exitPodWithCode(session, 1);
       await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
@@ -103,14 +103,14 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 4, indexedSpec(4));
       // The two numbers are the exit code and the pod's completion index.
-      await exitPod(session, 0, 0);
-      await exitPod(session, 0, 3);
+      await exitPodWithCode(session, 0, 0);
+      await exitPodWithCode(session, 0, 3);
       await untilStatus(session, webJob, { succeeded: 2 });
       await session.snapshot('two done');
       await setSpec(session, webJob, indexedSpec(2));
       await untilStatus(session, webJob, { active: 1, terminating: 0 });
       await session.snapshot('shrunk');
-      await exitPod(session, 0, 1);
+      await exitPodWithCode(session, 0, 1);
       await untilCondition(session, webJob, 'Complete');
       await session.snapshot('complete');
     },
@@ -124,14 +124,14 @@ export const jobScenarios: readonly Scenario[] = [
         backoffLimitPerIndex: 1,
         podFailurePolicy: { rules: [exitCodeRule(7, 'Ignore')] },
       });
-      await exitPod(session, 1, 0);
-      await exitPod(session, 7, 1);
+      await exitPodWithCode(session, 1, 0);
+      await exitPodWithCode(session, 7, 1);
       await untilStatus(session, webJob, { ready: 0 });
       await session.snapshot('failed pods keep their finalizers');
       await untilStatus(session, webJob, { ready: 2, failed: 1 });
       await session.snapshot('replaced');
-      await exitPod(session, 1, 0);
-      await exitPod(session, 0, 1);
+      await exitPodWithCode(session, 1, 0);
+      await exitPodWithCode(session, 0, 1);
       await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
@@ -146,10 +146,10 @@ export const jobScenarios: readonly Scenario[] = [
         maxFailedIndexes: 1,
         podFailurePolicy: { rules: [exitCodeRule(3, 'FailIndex')] },
       });
-      await exitPod(session, 3, 1);
+      await exitPodWithCode(session, 3, 1);
       await untilStatus(session, webJob, { failed: 1 });
       await session.snapshot('one index has failed');
-      await exitPod(session, 3, 2);
+      await exitPodWithCode(session, 3, 2);
       await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
@@ -162,10 +162,10 @@ export const jobScenarios: readonly Scenario[] = [
         backoffLimit: 0,
         podFailurePolicy: { rules: [exitCodeRule(7, 'Ignore'), exitCodeRule(42, 'FailJob')] },
       });
-      await exitPod(session, 7);
+      await exitPodWithCode(session, 7);
       await untilStatus(session, webJob, { ready: 0 });
       await session.snapshot('an ignored failure delays the next pod');
-      await exitPod(session, 42);
+      await exitPodWithCode(session, 42);
       await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
@@ -179,7 +179,7 @@ export const jobScenarios: readonly Scenario[] = [
         successPolicy: { rules: [{ succeededCount: 2 }, { succeededIndexes: '1' }] },
       });
       await session.kubelet.holdTermination(true);
-      await exitPod(session, 0, 1);
+      await exitPodWithCode(session, 0, 1);
       await untilCondition(session, webJob, 'SuccessCriteriaMet');
       await session.snapshot('the others terminate');
       await session.kubelet.holdTermination(false);
@@ -264,7 +264,7 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['ttl-after-finished'],
     run: async (session) => {
       await startJob(session, 1, { ttlSecondsAfterFinished: 500 });
-      await exitPod(session, 0);
+      await exitPodWithCode(session, 0);
       await untilCondition(session, webJob, 'Complete');
       await session.patch(webJob, {
         metadata: { finalizers: ['example.com/keep'] },
@@ -280,7 +280,7 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await startJob(session, 2, { parallelism: 2, completions: 2 });
-      await exitPod(session, 1);
+      await exitPodWithCode(session, 1);
       await session.settle();
       await session.snapshot('one pod runs during the back-off');
     },

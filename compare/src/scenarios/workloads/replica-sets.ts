@@ -4,7 +4,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { labels, makePod, makeReplicaSet, makeReplicationController, makeTemplate } from './manifests.js';
-import { exitPod, setSpec, untilCondition, untilCount, untilStatus, waitForRunningPod } from './steps.js';
+import { exitPodWithCode, setSpec, untilCondition, untilCount, untilStatus, waitForRunningPod } from './steps.js';
 
 const webReplicaSet = 'replicasets/web';
 
@@ -14,7 +14,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
     covers: ['replicaset'],
     run: async (session) => {
       await session.create(makeReplicaSet());
-      await exitPod(session, 1);
+      await exitPodWithCode(session, 1);
       await untilCount(session, 'pods', 2);
       await session.snapshot('a failed pod stays');
       await session.kubelet.holdTermination(true);
@@ -35,7 +35,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.snapshot('adopted');
       await session.patch('pods/stray', { metadata: { labels: { app: 'debug' } } });
       await session.snapshot('released');
-      await exitPod(session, 0);
+      await exitPodWithCode(session, 0);
       await session.snapshot('ended');
     },
   },

@@ -70,7 +70,7 @@ export async function waitForRunningPod(session: Session, selector?: string): Pr
 }
 
 /** Makes the oldest running pod exit. For an Indexed Job, `index` selects the pod by its completion index. */
-export async function exitPod(session: Session, exitCode: number, index?: number): Promise<void> {
+export async function exitPodWithCode(session: Session, exitCode: number, index?: number): Promise<void> {
   const selector = index === undefined ? undefined : `batch.kubernetes.io/job-completion-index=${index}`;
   const state: PodState = exitCode === 0 ? 'succeeded' : 'failed';
   await session.kubelet.setPod(await waitForRunningPod(session, selector), state, { exitCode });

@@ -25,7 +25,7 @@ export const serviceAccount: BuiltInKind = {
   columns: [
     nameColumn,
     column<ServiceAccount>('Secrets', ({ secrets }) => (secrets ?? []).length, {
-      feature: 'ServiceAccountSecretsColumn',
+      featureGate: 'ServiceAccountSecretsColumn',
     }),
     ageColumn,
   ],

@@ -14,16 +14,16 @@ import {
 } from '../printing/column.js';
 import { migrationValidator, trueConditionTypes } from '../validate/cluster/migration.js';
 import { apiServiceValidator } from '../validate/extension/api-service.js';
-import { definitionValidator, definitionWarner } from '../validate/extension/definition-fields.js';
+import { crdValidator, crdWarner } from '../validate/extension/definition-fields.js';
 import type { BuiltInKind } from './contract.js';
 
 /** Creates a column that only Kubernetes versions with the `DefinitionColumns` feature show. */
-function definitionColumn(
+function gatedCrdColumn(
   name: string,
   cell: (object: CustomResourceDefinition) => Cell,
   overrides?: Partial<Column>,
 ) {
-  return column(name, cell, { feature: 'DefinitionColumns', ...overrides });
+  return column(name, cell, { featureGate: 'DefinitionColumns', ...overrides });
 }
 
 function formatServedVersions({ spec }: CustomResourceDefinition): string {
@@ -44,17 +44,17 @@ export const customResourceDefinition: BuiltInKind = {
   categories: ['api-extensions'],
   hasGeneration: true,
   requiresResourceVersion: true,
-  validator: definitionValidator,
-  warner: definitionWarner,
+  validator: crdValidator,
+  warner: crdWarner,
   columns: [
     nameColumn,
-    definitionColumn('Scope', ({ spec }) => spec.scope),
-    definitionColumn('Versions', formatServedVersions),
+    gatedCrdColumn('Scope', ({ spec }) => spec.scope),
+    gatedCrdColumn('Versions', formatServedVersions),
     createdColumn,
-    definitionColumn('Group', ({ spec }) => spec.group, wide),
-    definitionColumn('Kind', ({ spec }) => spec.names.kind, wide),
-    definitionColumn('ShortNames', ({ spec }) => spec.names.shortNames?.join(',') ?? '', wide),
-    definitionColumn('Established', isEstablished, { ...wide, ...booleanType }),
+    gatedCrdColumn('Group', ({ spec }) => spec.group, wide),
+    gatedCrdColumn('Kind', ({ spec }) => spec.names.kind, wide),
+    gatedCrdColumn('ShortNames', ({ spec }) => spec.names.shortNames?.join(',') ?? '', wide),
+    gatedCrdColumn('Established', isEstablished, { ...wide, ...booleanType }),
   ],
 };
 

@@ -50,8 +50,8 @@ export const node: BuiltInKind = {
     column<Node>('Internal-IP', (object) => nodeAddress(object, 'InternalIP'), wide),
     column<Node>('External-IP', (object) => nodeAddress(object, 'ExternalIP'), wide),
     column<Node>('OS-Image', (object) => object.status?.nodeInfo?.osImage || '<unknown>', wide),
-    column<Node>('Kernel-Version', kernelVersion, { ...wide, feature: 'PlainKernelVersionColumn' }),
-    column<Node>('Kernel-Version', kernelAndArchitecture, { ...wide, feature: 'NodeArchitectureColumn' }),
+    column<Node>('Kernel-Version', kernelVersion, { ...wide, featureGate: 'PlainKernelVersionColumn' }),
+    column<Node>('Kernel-Version', kernelAndArchitecture, { ...wide, featureGate: 'NodeArchitectureColumn' }),
     column<Node>(
       'Container-Runtime',
       (object) => object.status?.nodeInfo?.containerRuntimeVersion || '<unknown>',

@@ -1,8 +1,8 @@
 import { deepEqual, getField, isObject, type JsonObject } from '../json/json.js';
-import { deducedType, type Field, type FieldType } from '../schema.js';
+import { schemalessType, type Field, type FieldType } from '../schema.js';
 import {
-  elementOf,
-  elementsOf,
+  pathElementOf,
+  pathElementsOf,
   emptySet,
   type FieldSet,
   fieldSetOf,
@@ -63,8 +63,8 @@ class Comparison implements Changes {
   readonly removed: Record<string, FieldSet> = {};
 
   compareFields(type: FieldType, before: JsonObject, after: JsonObject): void {
-    const fields = type.is === 'object' ? elementsOf(type.name) : undefined;
-    const defaultType = type.is === 'map' ? type.of : deducedType;
+    const fields = type.is === 'object' ? pathElementsOf(type.name) : undefined;
+    const defaultType = type.is === 'map' ? type.of : schemalessType;
     const compare = (name: string, oldValue: unknown, newValue: unknown) => {
       if (oldValue === newValue) return;
       const declaredField = fields?.get(name);
@@ -139,7 +139,7 @@ class Comparison implements Changes {
 function itemsByElement(field: Field, list: unknown): Map<string, unknown[]> {
   const groups = new Map<string, unknown[]>();
   for (const item of Array.isArray(list) ? list : []) {
-    const element = elementOf(field, item);
+    const element = pathElementOf(field, item);
     const group = groups.get(element);
     if (group === undefined) groups.set(element, [item]);
     else group.push(item);

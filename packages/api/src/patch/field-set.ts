@@ -1,7 +1,7 @@
 import { jsonText, parseExact } from '../json/exact-json.js';
 import { internString } from '../json/intern-string.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
-import { deducedType, type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
+import { schemalessType, type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
 
 /**
@@ -63,7 +63,7 @@ interface NamedField {
 const elementsByType = new WeakMap<ObjectType, ReadonlyMap<string, NamedField>>();
 
 /** Caches the path element of each field of a type, because a look-up is faster than concatenation. */
-export function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
+export function pathElementsOf(typeName: string): ReadonlyMap<string, NamedField> {
   const fields = objectType(typeName);
   const cachedElements = elementsByType.get(fields);
   if (cachedElements !== undefined) return cachedElements;
@@ -81,13 +81,13 @@ function addObjectFields(
   selection: PathSelection,
   set: Record<string, FieldSet>,
 ): Record<string, FieldSet> {
-  const fields = elementsOf(typeName);
+  const fields = pathElementsOf(typeName);
   for (const name in object) {
     const value = object[name];
     if (value === undefined) continue;
     const declaredField = fields.get(name);
     const childSet = fieldSetOf(
-      declaredField?.field.type ?? deducedType,
+      declaredField?.field.type ?? schemalessType,
       declaredField?.field,
       value,
       selection,
@@ -124,7 +124,7 @@ export function fieldSetOf(
   if (type.is === 'list' && field !== undefined && Array.isArray(value)) {
     const itemType = field.listType === 'set' ? anyType : type.of;
     for (const item of value) {
-      const element = elementOf(field, item);
+      const element = pathElementOf(field, item);
       // Items with the same key are owned together.
       set[element] =
         set[element] !== undefined
@@ -147,7 +147,7 @@ function hasChildren(set: FieldSet): boolean {
 }
 
 /** Returns the path element of an item of a map list or set. */
-export function elementOf(field: Field, item: unknown): string {
+export function pathElementOf(field: Field, item: unknown): string {
   return field.listType === 'map' && isObject(item) ? itemKey(field, item) : `v:${jsonText(item)}`;
 }
 

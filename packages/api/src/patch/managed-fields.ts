@@ -7,7 +7,7 @@ import { deepClone, deepEqual, isObject, type JsonObject } from '../json/json.js
 import { groupVersionOf } from '../kinds.js';
 import { normalize } from '../normalize/normalize.js';
 import { withNulls } from '../normalize/nulls.js';
-import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
+import { schemalessType, type Field, type FieldType, objectType } from '../schema.js';
 import { apiError } from '../status-errors.js';
 import { timestamp } from '../values/names-and-times.js';
 import { isAtomicItem } from './atomic.js';
@@ -15,7 +15,7 @@ import { compareObjects, isEmptyContainer } from './compare.js';
 import { type Entry, managedFieldsError, readEntries, writeEntries } from './entries.js';
 import {
   difference,
-  elementOf,
+  pathElementOf,
   emptySet,
   type FieldSet,
   fieldsOf,
@@ -400,7 +400,7 @@ function findDuplicateIn(
   if (!Array.isArray(value) || type.is !== 'list' || field?.listType === undefined) return undefined;
   const seenElements = new Set<string>();
   for (const item of value) {
-    const element = elementOf(field, item);
+    const element = pathElementOf(field, item);
     if (seenElements.has(element))
       return `${pathText(path)}: duplicate entries for key ${pathText([element])}`;
     seenElements.add(element);
@@ -436,7 +436,7 @@ function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, in
       const result: JsonObject = { ...live };
       for (const [key, value] of Object.entries(intent)) {
         const childField = fields?.get(key);
-        const childType: FieldType = type.is === 'map' ? type.of : (childField?.type ?? deducedType);
+        const childType: FieldType = type.is === 'map' ? type.of : (childField?.type ?? schemalessType);
         result[key] = mergeTyped(childType, childField, result[key], value);
       }
       return result;
@@ -456,7 +456,7 @@ function mergeTypedList(
 ): unknown {
   if (!Array.isArray(live) || !Array.isArray(intent)) return intent;
   if (field?.listType !== 'map' && field?.listType !== 'set') return intent;
-  const keyOf = (item: unknown) => elementOf(field, item);
+  const keyOf = (item: unknown) => pathElementOf(field, item);
   const keys = live.map(keyOf);
   // If several items have the same key, the first item wins.
   const liveItemsByKey = new Map(live.map((item, at) => [keys[at], item] as const).reverse());

@@ -1,5 +1,5 @@
 import { isObject } from '../json/json.js';
-import { deducedType, type Field, type FieldType, objectType, type ScalarType } from '../schema.js';
+import { schemalessType, type Field, type FieldType, objectType, type ScalarType } from '../schema.js';
 import { itemKey, pathText } from './field-set.js';
 import { goText } from './go-text.js';
 
@@ -20,7 +20,7 @@ function findTypeMismatches(
   value: unknown,
   path: string,
 ): string[] {
-  if (value === null || type === deducedType) return [];
+  if (value === null || type === schemalessType) return [];
   if (type.is === 'scalar') {
     const text = scalarMismatch(type.scalar, value);
     return text === undefined ? [] : [`${path}: ${text}`];

@@ -1,6 +1,6 @@
 import { parseExact } from '../json/exact-json.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
-import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
+import { schemalessType, type Field, type FieldType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
 import { type FieldSet, type ItemCache, itemAt, memberPaths, subtree, union } from './field-set.js';
 
@@ -52,7 +52,7 @@ export function removePaths(
 function isMapEntry(type: FieldType, [element = '', ...rest]: readonly string[]): boolean {
   const field = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
   if (rest.length === 0) return field === undefined;
-  return isMapEntry(type.is === 'map' || type.is === 'list' ? type.of : (field?.type ?? deducedType), rest);
+  return isMapEntry(type.is === 'map' || type.is === 'list' ? type.of : (field?.type ?? schemalessType), rest);
 }
 
 function isKeyOfOwnedItem(owned: FieldSet, path: readonly string[]): boolean {

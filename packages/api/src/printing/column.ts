@@ -17,7 +17,7 @@ export interface Column {
   /** Rows have the cell, but the table does not define the column, so kubectl does not show it. */
   readonly isUnlisted?: true;
   /** The table has the column only while this feature is enabled. */
-  readonly feature?: FeatureName;
+  readonly featureGate?: FeatureName;
   readonly cell: (object: KubeObject, nowMs: number) => Cell;
 }
 

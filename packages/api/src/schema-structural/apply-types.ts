@@ -1,5 +1,5 @@
 import {
-  deducedType,
+  schemalessType,
   defineType,
   type Field,
   type FieldType,
@@ -41,9 +41,9 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
       !isAtomic &&
       (preservesUnknown(subschema) || subschema.additionalProperties === true)
     )
-      return deducedType;
+      return schemalessType;
     if (subschema.type !== 'object')
-      return subschema.type === undefined ? deducedType : scalarTypeOf(subschema);
+      return subschema.type === undefined ? schemalessType : scalarTypeOf(subschema);
     defineObject(subschema, typeName, isEmbedded(subschema));
     return { is: 'object', name: typeName, isAtomic };
   };

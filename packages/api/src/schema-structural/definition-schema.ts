@@ -14,10 +14,10 @@ import { schemaValueErrors } from './value.js';
  * and extensions (Kubernetes' documentation, "Specifying a structural schema"). `path` is the schema's
  * position in the definition.
  */
-export function definitionSchemaErrors(schema: Schema, path: string, hasStatus = false): FieldError[] {
+export function definitionSchemaErrors(schema: Schema, path: string, hasStatusSubresource = false): FieldError[] {
   const subschemas = allSchemas(schema);
   const errors = [
-    ...(hasStatus ? statusRootErrors(schema, path) : []),
+    ...(hasStatusSubresource ? statusRootErrors(schema, path) : []),
     ...(schema.nullable
       ? [fieldErrors.forbidden(`${path}.nullable`, 'nullable cannot be true at the root')]
       : []),

@@ -49,11 +49,11 @@ export function versionSchemas(versions: readonly Version[]): { schema: Schema; 
 export function versionFieldErrors(
   versionFields: VersionFields,
   path: string,
-  hasStatus: boolean,
+  hasStatusSubresource: boolean,
 ): FieldError[] {
   const schema = versionFields.schema?.openAPIV3Schema;
   return [
-    ...(schema === undefined ? [] : definitionSchemaErrors(schema, schemaPath(path), hasStatus)),
+    ...(schema === undefined ? [] : definitionSchemaErrors(schema, schemaPath(path), hasStatusSubresource)),
     ...scaleErrors(versionFields, `${path}.subresources.scale`),
     ...columnErrors(versionFields, `${path}.additionalPrinterColumns`),
     ...selectableFieldErrors(versionFields, `${path}.selectableFields`),

@@ -2,7 +2,7 @@ import type { FieldError } from '../contract.js';
 import type { CustomResourceDefinition } from '../generated/types.js';
 import { fieldErrors } from '../status-errors.js';
 import { immutableErrors } from '../validate/common.js';
-import { dns1035Label, dnsSubdomain } from '../validate/formats.js';
+import { validateDns1035Label, validateDnsSubdomain } from '../validate/formats.js';
 import { approvalErrors } from './definition-approval.js';
 import { conversionErrors } from './definition-conversion.js';
 import {
@@ -73,7 +73,7 @@ function schemasOf(spec: Spec | undefined): Schema[] {
 function groupErrors({ group }: Spec): FieldError[] {
   if (!group) return [fieldErrors.required('spec.group')];
   const detail =
-    dnsSubdomain(group).join(',') || (group.includes('.') ? '' : 'should be a domain with at least one dot');
+    validateDnsSubdomain(group).join(',') || (group.includes('.') ? '' : 'should be a domain with at least one dot');
   return detail === '' ? [] : [fieldErrors.invalid('spec.group', group, detail)];
 }
 
@@ -116,7 +116,7 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
 }
 
 function dnsLabelErrors(field: string, name: string): FieldError[] {
-  const detail = dns1035Label(name).join(',');
+  const detail = validateDns1035Label(name).join(',');
   return detail === '' ? [] : [fieldErrors.invalid(field, name, detail)];
 }
 

@@ -3,7 +3,7 @@ import { decodeAs } from '../decode.js';
 import { isObject, type JsonObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { FieldCursor } from '../validate/cursor.js';
-import { dns1035Label, dnsLabel, pathSegment } from '../validate/formats.js';
+import { validateDns1035Label, validateDnsLabel, pathSegment } from '../validate/formats.js';
 import { checkMetadata } from '../validate/metadata.js';
 import { additionalPropertiesOf, isEmbedded, itemsOf, propertyOf, type Schema } from './model.js';
 
@@ -24,7 +24,7 @@ export function embeddedTypeErrors(schema: Schema, value: unknown, path: string)
 }
 
 export function kindErrors(field: string, kind: string): FieldError[] {
-  const detail = dns1035Label(kind.toLowerCase()).join(',');
+  const detail = validateDns1035Label(kind.toLowerCase()).join(',');
   return detail === ''
     ? []
     : [fieldErrors.invalid(field, kind, `may have mixed case, but should otherwise match: ${detail}`)];
@@ -82,7 +82,7 @@ function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
     );
   if (kind) yield* kindErrors(`${path}.kind`, String(kind));
   const metadata = new FieldCursor(decodeMetadata(object), metadataType).reportedAt(`${path}.metadata`);
-  metadata.ifSet('namespace')?.checkFormat(dnsLabel);
+  metadata.ifSet('namespace')?.checkFormat(validateDnsLabel);
   checkMetadata(metadata, pathSegment);
   yield* metadata.errors;
 }

@@ -1,6 +1,6 @@
 import type { FieldError } from '../contract.js';
 import { fieldErrors } from '../status-errors.js';
-import { dnsSubdomain } from './formats.js';
+import { validateDnsSubdomain } from './formats.js';
 
 /** The address of a webhook, as in the configurations of webhooks and in CustomResourceDefinitions. */
 interface ClientConfig {
@@ -79,7 +79,7 @@ function serviceErrors(service: ClientConfig['service'], field: string): FieldEr
   for (const [at, segment] of path.slice(1).replace(/\/$/, '').split('/').entries())
     if (errors.length >= errorsMax) break;
     else if (segment === '') reportInvalidPath(`segment[${at}] may not be empty`);
-    else for (const detail of dnsSubdomain(segment)) reportInvalidPath(`segment[${at}]: ${detail}`);
+    else for (const detail of validateDnsSubdomain(segment)) reportInvalidPath(`segment[${at}]: ${detail}`);
   return errors;
 }
 

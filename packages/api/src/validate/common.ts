@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import { fieldErrors } from '../status-errors.js';
 import { FieldCursor } from './cursor.js';
-import { dns1035Label, dnsLabel, dnsSubdomain, pathSegment } from './formats.js';
+import { validateDns1035Label, validateDnsLabel, validateDnsSubdomain, pathSegment } from './formats.js';
 import { checkAnnotations, checkLabels } from './metadata.js';
 
 /*
@@ -9,7 +9,7 @@ import { checkAnnotations, checkLabels } from './metadata.js';
  * `FieldCursor`.
  */
 
-const nameFormats = { subdomain: dnsSubdomain, label: dnsLabel, dns1035: dns1035Label, path: pathSegment };
+const nameFormats = { subdomain: validateDnsSubdomain, label: validateDnsLabel, dns1035: validateDns1035Label, path: pathSegment };
 export type NameRule = keyof typeof nameFormats;
 
 /** Runs a check on a value that is not part of a built-in object. */

@@ -22,7 +22,7 @@ const noItems: readonly never[] = [];
  * A field of an object, with its path and value. Validators navigate from the root object to each field, and
  * report errors on that field's cursor:
  *
- *     port.ifSet('name')?.checkFormat(dnsLabel);   // only if it is set
+ *     port.ifSet('name')?.checkFormat(validateDnsLabel);   // only if it is set
  *     port.requireField('protocol')?.checkEnum(protocols); // "Required value" if it is not
  *
  * Paths and types are computed only when an error is reported, so validating a correct object is fast.

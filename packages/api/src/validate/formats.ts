@@ -30,7 +30,7 @@ function tooLongText(lengthMax: number): string {
 
 export const acceptAnyText: Format = () => [];
 
-export const dnsSubdomain = regexFormat(
+export const validateDnsSubdomain = regexFormat(
   subdomainPattern,
   `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', ${alphanumericEndsText}`,
   ['example.com'],
@@ -45,13 +45,13 @@ const undottedLabel = regexFormat(
 );
 const subdomainRegex = new RegExp(`^${subdomainPattern}$`);
 
-export const dnsLabel: Format = (text) => {
+export const validateDnsLabel: Format = (text) => {
   const details = undottedLabel(text);
   if (details.length === 0 || !text.includes('.') || !subdomainRegex.test(text)) return details;
   return [...details.slice(0, -1), 'must not contain dots'];
 };
 
-export const dns1035Label = regexFormat(
+export const validateDns1035Label = regexFormat(
   '[a-z]([-a-z0-9]*[a-z0-9])?',
   "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, " +
     'and end with an alphanumeric character',
@@ -98,7 +98,7 @@ export const qualifiedName: Format = (key) => {
   const slash = key.indexOf('/');
   const name = key.slice(slash + 1);
   const nameErrors = namePartFormat(name);
-  const prefixErrors = slash < 0 ? [] : dnsSubdomain(key.slice(0, slash));
+  const prefixErrors = slash < 0 ? [] : validateDnsSubdomain(key.slice(0, slash));
   if (nameErrors.length + prefixErrors.length === 0) return nameErrors;
   if (name.includes('/'))
     return [
@@ -143,7 +143,7 @@ export const withoutBacksteps: Format = (path) =>
   /(^|\/)\.\.(\/|$)/.test(path) ? ["must not contain '..'"] : [];
 
 /** Requires a relative path without `..` segments. */
-export const descendingPath: Format = (path) =>
+export const validateDescendingPath: Format = (path) =>
   path.startsWith('/') ? ['must be a relative path', ...withoutBacksteps(path)] : withoutBacksteps(path);
 
 export function caseInsensitive(format: Format): Format {

@@ -4,7 +4,7 @@ import { toStored } from '../convert.js';
 import { knownKind } from '../kinds.js';
 import type { Versioned } from '../version.js';
 import { FieldCursor } from './cursor.js';
-import { dnsSubdomain } from './formats.js';
+import { validateDnsSubdomain } from './formats.js';
 import { checkMetadata, qualifiedFinalizer } from './metadata.js';
 
 /**
@@ -63,7 +63,7 @@ function builtInErrors(
     storedAs === undefined ? versionedObject : toStored(kind, versionedObject);
   const root = FieldCursor.root(toStoredVersion(object), schema, cluster);
   const metadata = new FieldCursor(object.metadata, metadataType, undefined, root.errors).reportedAt('metadata');
-  checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? dnsSubdomain);
+  checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? validateDnsSubdomain);
   if (validator.strictFinalizers)
     for (const name of metadata.itemsAt('finalizers')) name.checkFormat(qualifiedFinalizer);
   if (old === undefined) validator.check?.(root, undefined);

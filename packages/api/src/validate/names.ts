@@ -1,5 +1,5 @@
 import type { FieldCursor } from './cursor.js';
-import { caseInsensitive, dnsSubdomain, type Format, regexFormat } from './formats.js';
+import { caseInsensitive, validateDnsSubdomain, type Format, regexFormat } from './formats.js';
 
 const urlPathFormat = regexFormat("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
 
@@ -9,7 +9,7 @@ export function checkDomainPath(name: FieldCursor<string>): void {
   if (name.text === '') name.required();
   else if (domain === undefined) name.invalid('must be a domain-prefixed path (such as "acme.io/foo")');
   else {
-    name.withValue(domain).checkFormat(dnsSubdomain);
+    name.withValue(domain).checkFormat(validateDnsSubdomain);
     name.withValue(path).checkFormat(urlPathFormat);
   }
 }
@@ -18,7 +18,7 @@ export function checkDomainPath(name: FieldCursor<string>): void {
 export function checkDriverName(name: FieldCursor<string>): void {
   if (name.text === '') name.required();
   name.maxBytes(63);
-  name.checkFormat(caseInsensitive(dnsSubdomain));
+  name.checkFormat(caseInsensitive(validateDnsSubdomain));
 }
 
 /**

@@ -60,18 +60,18 @@ function nanosOf(amount: string): bigint {
 }
 
 export const resourceNameFormat: Format = (name) => {
-  const details = qualifiedName(name);
-  if (details.length > 0 || name.includes('/') || name === 'storage' || isQuotaResource(name)) return details;
+  const errors = qualifiedName(name);
+  if (errors.length > 0 || name.includes('/') || name === 'storage' || isQuotaResource(name)) return errors;
   return ['must be a standard resource type or fully qualified'];
 };
 
 export const containerResourceFormat: Format = (name) => {
   if (containerResourceNames.includes(name)) return [];
-  const details = resourceNameFormat(name);
-  if (!name.includes('/') && !isHugePage(name)) details.push('must be a standard resource for containers');
+  const errors = resourceNameFormat(name);
+  if (!name.includes('/') && !isHugePage(name)) errors.push('must be a standard resource for containers');
   if (!isNativeResource(name) && !isExtendedResource(name))
-    details.push("doesn't follow extended resource name standard");
-  return details;
+    errors.push("doesn't follow extended resource name standard");
+  return errors;
 };
 
 export const nonNegativeAmount: Format = (amount) =>

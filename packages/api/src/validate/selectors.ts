@@ -8,7 +8,7 @@ import type {
   NodeSelectorTerm,
 } from '../generated/types.js';
 import type { FieldCursor } from './cursor.js';
-import { dnsSubdomain, type Format, labelValue, qualifiedName } from './formats.js';
+import { validateDnsSubdomain, type Format, labelValue, qualifiedName } from './formats.js';
 import { checkLabels } from './metadata.js';
 
 export const invalidOperatorMessage = 'not a valid selector operator';
@@ -57,6 +57,6 @@ export function checkNodeTerm(term: FieldCursor<NodeSelectorTerm>, valueFormat: 
       values.required("must be only one value when `operator` is 'In' or 'NotIn' for node field selector");
     if (requirement.fields.key !== 'metadata.name')
       requirement.at('key').invalid('not a valid field selector key');
-    else for (const value of values.items()) value.checkFormat(dnsSubdomain);
+    else for (const value of values.items()) value.checkFormat(validateDnsSubdomain);
   }
 }

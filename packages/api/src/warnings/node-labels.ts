@@ -23,6 +23,6 @@ export function* nodeTermWarnings(term: FieldCursor<NodeSelectorTerm>): Iterable
   for (const requirement of term.itemsAt('matchExpressions')) {
     yield* deprecatedLabelWarnings(requirement.at('key'));
     for (const value of requirement.itemsAt('values'))
-      for (const detail of labelValue(value.text)) yield `${value.path}: ${value.text} is invalid, ${detail}`;
+      for (const formatError of labelValue(value.text)) yield `${value.path}: ${value.text} is invalid, ${formatError}`;
   }
 }

@@ -4,7 +4,7 @@ import type { KubeObject } from '../contract.js';
 import type { CronJob, Pod, PodTemplate, PodTemplateSpec, StatefulSet } from '../generated/types.js';
 import { deepEqual } from '../json/json.js';
 import type { FieldCursor } from '../validate/cursor.js';
-import { dnsLabel } from '../validate/formats.js';
+import { validateDnsLabel } from '../validate/formats.js';
 import type { Warner } from './contract.js';
 import { ipWarnings } from './network.js';
 import { podWarnings } from './pod.js';
@@ -13,11 +13,11 @@ import { claimWarnings } from './storage.js';
 type Workload = KubeObject & { spec?: { template?: PodTemplateSpec } };
 
 function nameWarnings(object: FieldCursor<KubeObject>, usedIn = 'Pod names and hostnames'): string[] {
-  const details = dnsLabel(object.at('metadata').at('name').text).join(' ');
-  return details === ''
+  const dnsLabelErrors = validateDnsLabel(object.at('metadata').at('name').text).join(' ');
+  return dnsLabelErrors === ''
     ? []
     : [
-        `metadata.name: this is used in ${usedIn}, which can result in surprising behavior; a DNS label is recommended: [${details}]`,
+        `metadata.name: this is used in ${usedIn}, which can result in surprising behavior; a DNS label is recommended: [${dnsLabelErrors}]`,
       ];
 }
 

@@ -212,9 +212,9 @@ t.test('for an invalid value, the error names the problem', async (t) => {
   ];
   const target = { spec: { containers: namedItems('a') } };
   for (const [spec, expectedError] of rows) {
-    const errorText = patchError({ spec }, target);
-    t.match(errorText, /^400 |^500 .* declared merge key/, JSON.stringify(spec));
-    t.match(errorText, expectedError);
+    const statusAndMessage = patchError({ spec }, target);
+    t.match(statusAndMessage, /^400 |^500 .* declared merge key/, JSON.stringify(spec));
+    t.match(statusAndMessage, expectedError);
   }
 });
 

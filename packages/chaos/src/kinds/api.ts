@@ -8,7 +8,7 @@ import {
 } from '../api-fault.js';
 import { ArgumentError, canonicalName, toKebabCase } from '../arguments.js';
 import type { FaultType } from '../fault-type.js';
-import { FaultError, type FieldReader, faultLimits, formatValue, namespacePattern } from '../fields.js';
+import { FaultError, type FieldReader, faultLimits, formatForError, namespacePattern } from '../fields.js';
 import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { arraySchema, booleanSchema, integerSchema, stringSchema } from '../schema.js';
@@ -100,7 +100,7 @@ export const apiFaultType: FaultType<ApiFault> = {
       return { effect, ...otherOptions, name: objectName };
     },
   },
-  form: {
+  dashboardForm: {
     title: 'API',
     description:
       'Disrupts matching API requests. An empty field matches all requests, including those from the control plane.',
@@ -217,7 +217,7 @@ function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault,
     const cause = effect.code === undefined ? `the effect ${effect.effect}` : `the code ${effect.code}`;
     throw new FaultError(
       fields.pathOf('verbs'),
-      `${cause} is possible for ${allowedVerbs.join(', ')}, not for ${formatValue(givenVerb)}`,
+      `${cause} is possible for ${allowedVerbs.join(', ')}, not for ${formatForError(givenVerb)}`,
     );
   });
   return verbs === undefined ? {} : { verbs };

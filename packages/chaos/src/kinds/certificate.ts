@@ -27,7 +27,7 @@ export const certificateFaultType: FaultType<CertificateFault> = {
     // silently ignoring it.
     toFields: (positionals, { wholeNode }) => ({ target: positionals.join(' '), wholeNode }),
   },
-  form: {
+  dashboardForm: {
     title: 'Certificate',
     description: 'The certificate has expired, so other components reject this component’s connections.',
     fields: [formField.target('apiserver-0')],

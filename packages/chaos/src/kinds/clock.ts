@@ -55,7 +55,7 @@ export const clockFaultType: FaultType<ClockFault> = {
     examples: ['clock etcd-raft-1 --skew -10s'],
     toFields: (positionals, { skew }) => ({ target: positionals.join(' '), skew }),
   },
-  form: {
+  dashboardForm: {
     title: 'Clock',
     description: 'The component’s clock is skewed.',
     fields: [formField.target('etcd-raft-1'), formField.number('skewMs', 'Ahead by', 'ms', '10000')],

@@ -53,7 +53,7 @@ export const diskFaultType: FaultType<DiskFault> = {
     examples: ['disk leader --fsync-delay 1s'],
     toFields: (positionals, { fsyncDelay, full }) => ({ target: positionals.join(' '), fsyncDelay, full }),
   },
-  form: {
+  dashboardForm: {
     title: 'Disk',
     description: 'Each fsync takes longer, or the disk is full.',
     fields: [

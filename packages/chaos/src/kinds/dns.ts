@@ -2,7 +2,7 @@ import { parseCommaList } from '../arguments.js';
 import { kindOf } from '../components.js';
 import { type DnsDisturbance, dnsAnswers } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
-import { FaultError, faultLimits, formatValue } from '../fields.js';
+import { FaultError, faultLimits, formatForError } from '../fields.js';
 import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { arraySchema } from '../schema.js';
@@ -41,7 +41,7 @@ export const dnsFaultType: FaultType<DnsFault> = {
     if (answerText !== undefined && answer === undefined)
       throw new FaultError(
         fields.pathOf('answer'),
-        `must be one of ${dnsAnswers.join(', ')}, not ${formatValue(answerText)}`,
+        `must be one of ${dnsAnswers.join(', ')}, not ${formatForError(answerText)}`,
       );
     if (answer === undefined && delay.delayMs === undefined)
       throw new FaultError(
@@ -93,7 +93,7 @@ export const dnsFaultType: FaultType<DnsFault> = {
       names,
     }),
   },
-  form: {
+  dashboardForm: {
     title: 'DNS',
     description: 'DNS responses are delayed, dropped or wrong.',
     fields: [

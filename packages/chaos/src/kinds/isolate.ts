@@ -58,7 +58,7 @@ export const isolateFaultType: FaultType<IsolateFault> = {
     examples: ['isolate node-1', 'isolate role=primary --from api'],
     toFields: (positionals, { from, oneWay }) => ({ target: positionals.join(' '), from, oneWay }),
   },
-  form: {
+  dashboardForm: {
     title: 'Isolate',
     description: 'The node or pod keeps running, but no traffic enters or leaves it.',
     fields: [

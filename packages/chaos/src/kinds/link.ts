@@ -120,7 +120,7 @@ export const linkFaultType: FaultType<LinkFault> = {
       return { from, to, delay, jitter, bandwidth, ...rates, messages: drop ?? messages, blocked };
     },
   },
-  form: {
+  dashboardForm: {
     title: 'Link',
     description: 'Messages from one component to another are dropped, delayed or throttled.',
     fields: [

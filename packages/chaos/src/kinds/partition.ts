@@ -29,9 +29,9 @@ export const partitionFaultType: FaultType<PartitionFault> = {
   parse(fields) {
     const path = fields.pathOf('groups');
     const groups = fields.readRaw('groups');
-    const formatError = `must be 2 to ${faultLimits.groupsMax} lists of components: [[etcd-raft-0], [etcd-raft-1, etcd-raft-2]]`;
+    const groupsFormatMessage = `must be 2 to ${faultLimits.groupsMax} lists of components: [[etcd-raft-0], [etcd-raft-1, etcd-raft-2]]`;
     if (!Array.isArray(groups) || groups.length < 2 || groups.length > faultLimits.groupsMax)
-      throw new FaultError(path, formatError);
+      throw new FaultError(path, groupsFormatMessage);
     const parsedGroups = groups.map((group: unknown, index) => {
       if (!Array.isArray(group) || group.length === 0 || group.length > faultLimits.namesMax)
         throw new FaultError(`${path}[${index}]`, `must have 1 to ${faultLimits.namesMax} components`);
@@ -122,7 +122,7 @@ export const partitionFaultType: FaultType<PartitionFault> = {
       wholeNode,
     }),
   },
-  form: {
+  dashboardForm: {
     title: 'Partition',
     description: 'No messages pass between the groups.',
     fields: [

@@ -72,7 +72,7 @@ export const podKillFaultType: FaultType<PodKillFault> = {
       };
     },
   },
-  form: {
+  dashboardForm: {
     title: 'Pods',
     description: 'Deletes pods without a grace period.',
     fields: [

@@ -44,7 +44,7 @@ export const podPartition: FaultType<PodNetworkFault> = {
     examples: ['pod-partition db-0 app=db --duration 30s'],
     toFields: (positionals, options) => argumentsToFields('pod-partition', positionals, options),
   },
-  form: {
+  dashboardForm: {
     title: 'Pod partition',
     description: 'Nothing passes between two sets of pods. Name a pod, or select pods by their labels.',
     fields: [...podSetInputs, formField.flag('oneWay', 'Only connections from the first')],
@@ -78,7 +78,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
       };
     },
   },
-  form: {
+  dashboardForm: {
     title: 'Pod delay',
     description: 'Data between two sets of pods arrives late, in each direction.',
     fields: [
@@ -131,7 +131,7 @@ export const podLinkFaultType: FaultType<PodNetworkFault> = {
         options,
       ),
   },
-  form: {
+  dashboardForm: {
     title: 'Pod link',
     description:
       'Packets between two sets of pods are dropped, delayed or throttled, or their connections are reset.',

@@ -62,7 +62,7 @@ export const powerOffFaultType: FaultType<PowerOffFault> = {
     examples: ['power-off node-of/role=primary --duration 1m', 'power-off zone=a'],
     toFields: (positionals) => ({ target: positionals.join(' ') }),
   },
-  form: {
+  dashboardForm: {
     title: 'Power off',
     description:
       'The node stops responding without closing its connections, and its pods die. Healing the fault boots it again.',

@@ -72,9 +72,9 @@ export function mergeEventHistory(
       value: value ?? '',
       revision,
     });
-  const fullWatches = watches.filter((watch) => watch.options.coversAllKeys);
+  const watchesOfAllKeys = watches.filter((watch) => watch.options.coversAllKeys);
   return {
     events: [...events.values()].sort((a, b) => a.revision - b.revision),
-    completeTo: Math.max(0, ...fullWatches.map((watch) => watch.completeRevision)),
+    completeTo: Math.max(0, ...watchesOfAllKeys.map((watch) => watch.completeRevision)),
   };
 }

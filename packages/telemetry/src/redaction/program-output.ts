@@ -1,7 +1,7 @@
 import { hiddenValue, type Range, redactFreeText } from './credentials.js';
 import { listAt, type OutputSource, podContainers, podCredentials } from './pod-secrets.js';
 import { ValueIndex } from './value-index.js';
-import { findValues } from './value-search.js';
+import { findSecretRanges } from './value-search.js';
 
 /**
  * Beyond these sizes, output is not searched for credentials. Everything except `systemPhrases` is hidden
@@ -68,7 +68,7 @@ function createCredentialFinder(
   if (credentials === undefined || credentials.join('').length > credentialsLengthMax) return () => undefined;
   if (credentials.length === 0) return () => [];
   const index = new ValueIndex(credentials);
-  return (text) => findValues(text, index);
+  return (text) => findSecretRanges(text, index);
 }
 
 function keepSystemPhrases(output: string, pod: unknown): string {

@@ -23,7 +23,7 @@ interface Decoding {
 }
 
 /** Returns the ranges to mask, or undefined if the text is too ambiguous to search. */
-export function findValues(text: string, index: ValueIndex): Range[] | undefined {
+export function findSecretRanges(text: string, index: ValueIndex): Range[] | undefined {
   const search = new SecretSearch(index, text.length * stepsPerCharacterMax);
   const ranges = decodeLayers(text).flatMap((layer) => {
     const secretBlocks = [...findEncodedBlocks(layer.text)].filter(

@@ -21,6 +21,6 @@ export const chaos = defineComponent({
     supervisor: context.settings.supervisor,
     'data-dir': context.dataDirectory,
   }),
-  container: { ipLastByte: 60, firstMachine: 3, hasDataVolume: true },
+  container: { ipLastByte: 60, firstSwarmMachine: 3, hasDataVolume: true },
   appearance: { zone: 'others', task: 'injects faults' },
 });

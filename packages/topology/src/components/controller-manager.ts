@@ -28,6 +28,6 @@ export const controllerManager = defineComponent({
     ...programFlags(context),
   }),
   process: { semiSpaceMiB: 4, heapGrowthPercent: 50 },
-  container: { ipLastByte: 40, firstMachine: 2 },
+  container: { ipLastByte: 40, firstSwarmMachine: 2 },
   appearance: { zone: 'controllers', task: 'runs controllers', colour: 'magenta' },
 });

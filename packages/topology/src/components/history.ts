@@ -30,7 +30,7 @@ export const history = defineComponent({
   process: { semiSpaceMiB: 2, needsPublicCas: true },
   container: {
     ipLastByte: 65,
-    firstMachine: 2,
+    firstSwarmMachine: 2,
     hasDataVolume: true,
     envVariables: [
       'OTEL_EXPORTER_OTLP_LOGS_ENDPOINT',

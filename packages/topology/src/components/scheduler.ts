@@ -24,6 +24,6 @@ export const scheduler = defineComponent({
     ...programFlags(context),
   }),
   process: { semiSpaceMiB: 4, heapGrowthPercent: 50 },
-  container: { ipLastByte: 50, firstMachine: 3 },
+  container: { ipLastByte: 50, firstSwarmMachine: 3 },
   appearance: { zone: 'schedulers', task: 'chooses nodes', colour: 'green' },
 });

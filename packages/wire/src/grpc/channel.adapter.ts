@@ -10,7 +10,7 @@ import {
   grpcCode,
   messageBytesMax,
 } from './contract.js';
-import type { Exchange } from './methods.js';
+import type { GrpcTransport } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
 type Target = string | (Address & { readonly localAddress?: string | undefined });
@@ -40,7 +40,7 @@ export class GrpcChannel {
   }
 
   /** Returns the transport function that `createGrpcClient` takes. */
-  createTransport(timeoutMs: number): Exchange {
+  createTransport(timeoutMs: number): GrpcTransport {
     return (path, request) => this.#send(path, request, timeoutMs);
   }
 

@@ -8,5 +8,5 @@ export {
   grpcErrorText,
   requireFields,
 } from './contract.js';
-export { createDispatcher, createGrpcClient, type Exchange } from './methods.js';
+export { createDispatcher, createGrpcClient, type GrpcTransport } from './methods.js';
 export { serveGrpc } from './server.adapter.js';

@@ -8,7 +8,7 @@ import {
 } from './contract.js';
 
 /** Handles an encoded request to the method at `path`. Rejects with GrpcError. */
-export type Exchange = (path: string, request: Uint8Array) => Promise<Uint8Array>;
+export type GrpcTransport = (path: string, request: Uint8Array) => Promise<Uint8Array>;
 
 /**
  * Builds the server side of a gRPC service: a function that decodes a request, runs its handler and encodes
@@ -17,7 +17,7 @@ export type Exchange = (path: string, request: Uint8Array) => Promise<Uint8Array
 export function createDispatcher<C extends ServiceDefinition>(
   service: C,
   handlers: GrpcHandlers<C>,
-): Exchange {
+): GrpcTransport {
   const methodsByPath = new Map(
     Object.entries(service).map(([name, method]) => [method.path, { name, ...method }]),
   );
@@ -35,15 +35,15 @@ export function createDispatcher<C extends ServiceDefinition>(
   };
 }
 
-/** Builds a typed gRPC client whose methods send their encoded requests through `exchange`. */
-export function createGrpcClient<C extends ServiceDefinition>(service: C, exchange: Exchange): GrpcClient<C>;
+/** Builds a typed gRPC client whose methods send their encoded requests through `transport`. */
+export function createGrpcClient<C extends ServiceDefinition>(service: C, transport: GrpcTransport): GrpcClient<C>;
 export function createGrpcClient(
   service: ServiceDefinition,
-  exchange: Exchange,
+  transport: GrpcTransport,
 ): GrpcClient<ServiceDefinition> {
   const methods = Object.entries(service).map(([name, { path, request, response }]) => [
     name,
-    async (value: unknown) => response.decode(await exchange(path, request.encode(value))),
+    async (value: unknown) => response.decode(await transport(path, request.encode(value))),
   ]);
   return Object.fromEntries(methods);
 }

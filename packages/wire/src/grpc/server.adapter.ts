@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import { frameHeaderBytes, frameMessage, GrpcError, grpcCode, messageBytesMax } from './contract.js';
-import type { Exchange } from './methods.js';
+import type { GrpcTransport } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
 /** Serves unary gRPC calls on a Unix socket, and replaces a socket that an exited process left there. */
-export async function serveGrpc(path: string, exchange: Exchange): Promise<{ close(): Promise<void> }> {
+export async function serveGrpc(path: string, handleCall: GrpcTransport): Promise<{ close(): Promise<void> }> {
   const server = createServer();
   const sessions = new Set<ServerHttp2Session>();
   server.on('session', (session) => {
@@ -27,7 +27,7 @@ export async function serveGrpc(path: string, exchange: Exchange): Promise<{ clo
       if (receivedBytes > messageBytesMax)
         respondWithError(stream, new GrpcError(grpcCode.resourceExhausted, tooLargeMessage));
       else
-        exchange(method, Buffer.concat(parts).subarray(frameHeaderBytes)).then(
+        handleCall(method, Buffer.concat(parts).subarray(frameHeaderBytes)).then(
           (response) => respond(stream, response),
           (error) => respondWithError(stream, error),
         );

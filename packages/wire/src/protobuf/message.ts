@@ -188,7 +188,7 @@ const idKind: ValueCodec<number | bigint> = {
 };
 
 const hexZero = '0'.repeat(16);
-const hexKind: ValueCodec<string> = {
+const hexCodec: ValueCodec<string> = {
   wire: varint,
   zero: hexZero,
   isZero: (value) => value === '' || value === hexZero,
@@ -283,7 +283,7 @@ export const int64 = (id: number) => plainField(id, int64Kind);
 /** An int64 that is usually small and must be exact: a number, or a bigint beyond 2^53. */
 export const exactId = (id: number) => plainField(id, idKind);
 /** A uint64 that serves as an id, as 16 hex digits. */
-export const hex = (id: number) => plainField(id, hexKind);
+export const hex = (id: number) => plainField(id, hexCodec);
 /** An enum. `names` are in the order of their numbers, from 0. */
 export const enumField = <const Names extends readonly string[]>(
   id: number,

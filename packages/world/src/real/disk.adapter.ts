@@ -199,11 +199,11 @@ export const realDisk: Disk = {
         await open(path, constants.O_RDWR | createFlag | truncateFlag, options?.mode ?? 0o600),
       );
     }),
-  readFile: (path, enoughBytes) =>
+  readFile: (path, bytesMax) =>
     withDiskErrors(path, async () => {
-      const { buffer, byteOffset, byteLength } = await (enoughBytes === undefined
+      const { buffer, byteOffset, byteLength } = await (bytesMax === undefined
         ? readFile(path)
-        : readFirstBytes(path, enoughBytes));
+        : readFirstBytes(path, bytesMax));
       return new Uint8Array(buffer, byteOffset, byteLength);
     }),
   fileSize: (path) =>

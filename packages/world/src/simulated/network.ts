@@ -64,7 +64,7 @@ export class SimulatedNetwork {
   #nextPort = 40_000;
 
   /** Called for each message that is sent. */
-  onSend: ((flight: InFlightMessage) => void) | undefined;
+  onSend: ((message: InFlightMessage) => void) | undefined;
   /** Returns the generator for the delays and losses of a link. */
   readonly randomOf: (from: string, to: string) => Random;
 

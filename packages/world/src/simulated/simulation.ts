@@ -63,7 +63,7 @@ export class Simulation {
     return this.#nowMs;
   }
 
-  get events(): number {
+  get eventCount(): number {
     return this.#eventCount;
   }
 

@@ -32,7 +32,7 @@ export class Extension {
   documents: ExtensionDocuments | undefined;
   #documentsReadAtMs: number | undefined;
   #resourcesText = '';
-  #documentsText = '';
+  #lastOpenApiBodies = '';
 
   constructor(apiService: APIService, server: ExtensionServer) {
     this.apiService = apiService;
@@ -79,8 +79,8 @@ export class Extension {
       const v3 = await this.#httpGet(`/openapi/v3${this.path}`);
       this.#documentsReadAtMs = nowMs;
       const text = v2.text + v3.text;
-      if (text === this.#documentsText) return false;
-      this.#documentsText = text;
+      if (text === this.#lastOpenApiBodies) return false;
+      this.#lastOpenApiBodies = text;
       this.documents = parseExtensionDocuments(this.path, tryParseJson(v2.text), tryParseJson(v3.text));
       return true;
     } catch {

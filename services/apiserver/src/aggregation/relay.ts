@@ -78,5 +78,5 @@ export async function relayToExtension(
   const length = Number(response.headers['content-length'] ?? Number.POSITIVE_INFINITY);
   if (length <= bufferedBytesMax || call.method === 'HEAD')
     return { code, headers, body: await collectBody(body) };
-  return { code, headers, body, finite: true };
+  return { code, headers, body, isFiniteStream: true };
 }

@@ -25,7 +25,7 @@ import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
 import { buildServedVersion, type RuleTimer, type ServedVersion } from './custom-kind.js';
-import { decideNames, hasTrueCondition } from './names.js';
+import { computeCrdStatus, hasTrueCondition } from './names.js';
 import { OpenApiDocumentCache } from './openapi-cache.js';
 import type { ScalePaths } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
@@ -299,7 +299,7 @@ export class CustomResources {
 
   async #updateStatus(definition: CustomResourceDefinition): Promise<void> {
     const { clock } = this.#world;
-    const desiredStatus = decideNames(definition, this.#listDefinitions(), clock.nowMs());
+    const desiredStatus = computeCrdStatus(definition, this.#listDefinitions(), clock.nowMs());
     const tracksGeneration = hasFeature(this.#world, 'CRDObservedGenerationTracking');
     const isObserved =
       !tracksGeneration || definition.status?.observedGeneration === definition.metadata.generation;
@@ -309,7 +309,7 @@ export class CustomResources {
     const { name } = definition.metadata;
     const ref = { kind: crdKind, namespace: '', name };
     await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
-      const status = decideNames(object as CustomResourceDefinition, this.#listDefinitions(), clock.nowMs());
+      const status = computeCrdStatus(object as CustomResourceDefinition, this.#listDefinitions(), clock.nowMs());
       const generationField = tracksGeneration ? { observedGeneration: object.metadata.generation } : {};
       const conditions = status.conditions?.map((condition) => ({ ...condition, ...generationField }));
       object.status = { ...status, conditions, ...generationField };

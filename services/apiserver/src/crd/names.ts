@@ -15,7 +15,7 @@ export function hasTrueCondition(definition: CustomResourceDefinition, type: str
  * controllers of apiextensions-apiserver. A name that another definition of the group uses is not accepted.
  * Without conflicts and with a valid caBundle, the definition is established, and it stays so.
  */
-export function decideNames(
+export function computeCrdStatus(
   definition: CustomResourceDefinition,
   allDefinitions: readonly CustomResourceDefinition[],
   nowMs: number,

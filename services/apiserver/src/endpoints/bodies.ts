@@ -131,8 +131,8 @@ export function readPatch(request: BodyRequest, parentKind = request.kind): Patc
   checkPatchShape(type, value);
   const bodyProblems = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
   const onUnknownFields = (fields: readonly string[], patchedObject: unknown) => {
-    const findings = [...bodyProblems, ...fields.map((field) => `unknown field "${field}"`)];
-    validatePatchFields(call, findings, scope, () =>
+    const problems = [...bodyProblems, ...fields.map((field) => `unknown field "${field}"`)];
+    validatePatchFields(call, problems, scope, () =>
       type === 'strategic' ? value : jsonText(patchedObject),
     );
   };
@@ -189,5 +189,5 @@ function operationFindings(operations: readonly unknown[], duplicates: readonly 
       throw wrongTypeError(value, `struct field jsonPatchOp.${name} of type string`);
     });
   });
-  return [...duplicates, ...unknownFieldFindings].map((finding) => `json patch ${finding}`);
+  return [...duplicates, ...unknownFieldFindings].map((problem) => `json patch ${problem}`);
 }

@@ -45,16 +45,16 @@ export class EventEncoder {
     this.#form = form;
     this.#includeObject = includeObject;
     this.#world = world;
-    this.#isPlainJson = form.form === 'object' && form.type !== protobufType;
+    this.#isPlainJson = form.representation === 'object' && form.type !== protobufType;
   }
 
   encodeChange(type: 'ADDED' | 'MODIFIED', stored: StoredObject): Uint8Array {
     if (this.#isPlainJson)
       return stored.encodedEvent(type, () => Buffer.concat([eventPrefixes[type], stored.json, eventSuffix]));
-    const { form } = this.#form;
-    if (form === 'object')
+    const { representation } = this.#form;
+    if (representation === 'object')
       return stored.encodedEvent(this.#cacheKey(type), () => this.#encodeProtobufFrame(type, stored));
-    if (form === 'partial')
+    if (representation === 'partial')
       return stored.encodedEvent(this.#cacheKey(type), () =>
         this.#encode(type, this.#toRequestedForm(stored.object)),
       );
@@ -70,14 +70,14 @@ export class EventEncoder {
       const metadata = { ...object.metadata, resourceVersion: String(revision) };
       return this.#encode('DELETED', this.#toRequestedForm({ ...object, metadata }));
     };
-    return this.#form.form === 'table' ? encode() : previous.encodedEvent(this.#cacheKey('DELETED'), encode);
+    return this.#form.representation === 'table' ? encode() : previous.encodedEvent(this.#cacheKey('DELETED'), encode);
   }
 
   encodeBookmark(revision: number, annotations?: Readonly<Record<string, string>>): Uint8Array {
-    const { form, version } = this.#form;
+    const { representation, version } = this.#form;
     const resourceVersion = String(revision);
     const annotationsField = annotations === undefined ? {} : { annotations };
-    if (form === 'table') {
+    if (representation === 'table') {
       const head = { kind: 'Table', apiVersion: `meta.k8s.io/${version}`, columnDefinitions: [] };
       // Tables have no annotations, so a row without cells carries them.
       const object = {
@@ -89,7 +89,7 @@ export class EventEncoder {
     }
     const metadata = { resourceVersion, ...annotationsField };
     const head =
-      form === 'partial'
+      representation === 'partial'
         ? { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}` }
         : this.#typeMeta();
     return this.#encode('BOOKMARK', { ...head, metadata });
@@ -101,8 +101,8 @@ export class EventEncoder {
 
   /** The key under which an encoded event is cached for other watchers that want the same form. */
   #cacheKey(event: string): string {
-    const { form, version, type } = this.#form;
-    return `${event} ${form} ${version}${type === protobufType ? ' protobuf' : ''}`;
+    const { representation, version, type } = this.#form;
+    return `${event} ${representation} ${version}${type === protobufType ? ' protobuf' : ''}`;
   }
 
   #encodeProtobufFrame(type: string, stored: StoredObject): Uint8Array {
@@ -120,9 +120,9 @@ export class EventEncoder {
   }
 
   #toRequestedForm(object: StoredObject['object']): object {
-    const { form, version } = this.#form;
-    if (form === 'object') return this.#form.type === protobufType ? object : servedForm(this.#kind, object);
-    if (form === 'partial') return partialMetadata(object, version);
+    const { representation, version } = this.#form;
+    if (representation === 'object') return this.#form.type === protobufType ? object : servedForm(this.#kind, object);
+    if (representation === 'partial') return partialMetadata(object, version);
     const table = tableForKind(this.#kind, [object], {
       nowMs: this.#world.clock.nowMs(),
       kubernetesVersion: this.#world.kubernetesVersion,

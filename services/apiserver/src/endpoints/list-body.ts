@@ -8,10 +8,10 @@ import { type ListContext, listChunkBytes } from './list-context.js';
 import { includeObjectOf, jsonForm, protobufType, wantsPretty } from './negotiate.js';
 import { protobufListReply } from './protobuf-list.js';
 
-const encoder = new TextEncoder();
-const comma = encoder.encode(',');
-const openBrace = encoder.encode('{');
-const commaOpenBrace = encoder.encode(',{');
+const textEncoder = new TextEncoder();
+const comma = textEncoder.encode(',');
+const openBrace = textEncoder.encode('{');
+const commaOpenBrace = textEncoder.encode(',{');
 
 interface ListHead {
   readonly apiVersion: string;
@@ -47,7 +47,7 @@ const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => 
 
 function encodeWhole(writer: ListWriter, page: readonly StoredObject[]): Buffer {
   const encodedItems = page.flatMap((stored, at) => writer.item(stored, at === 0));
-  return Buffer.concat([encoder.encode(writer.head), ...encodedItems, encoder.encode(writer.tail)]);
+  return Buffer.concat([textEncoder.encode(writer.head), ...encodedItems, textEncoder.encode(writer.tail)]);
 }
 
 async function encodeList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
@@ -55,7 +55,7 @@ async function encodeList(context: ListContext, page: readonly StoredObject[]): 
   const headers = { 'content-type': context.form.type };
   const writer = createListEncoder(context, page.length === 0);
   if (bytesOf(page) > listChunkBytes)
-    return { code: 200, headers, body: encodeChunks(writer, page, context), finite: true };
+    return { code: 200, headers, body: encodeChunks(writer, page, context), isFiniteStream: true };
   return { code: 200, headers, body: new Uint8Array(encodeWhole(writer, page)) };
 }
 
@@ -64,7 +64,7 @@ async function* encodeChunks(
   page: readonly StoredObject[],
   context: ListContext,
 ): AsyncGenerator<StreamChunk> {
-  let bufferedParts: Uint8Array[] = [encoder.encode(writer.head)];
+  let bufferedParts: Uint8Array[] = [textEncoder.encode(writer.head)];
   let bufferedBytes = 0;
   // Forms that take long to encode (YAML, tables) are sent in smaller pieces.
   const timeSlice = new TimeSlice(context);
@@ -81,20 +81,20 @@ async function* encodeChunks(
     bufferedBytes = 0;
     await timeSlice.pause();
   }
-  bufferedParts.push(encoder.encode(writer.tail));
+  bufferedParts.push(textEncoder.encode(writer.tail));
   yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }
 
 function createListEncoder(context: ListContext, isEmpty: boolean): ListWriter {
   const { form, kind, metadata, call, nowMs, kubernetesVersion } = context;
-  if (form.form === 'table') {
+  if (form.representation === 'table') {
     const includeObject = includeObjectOf(call);
     const head = tableHead(kind, { metadata, version: form.version, kubernetesVersion });
     return jsonWriter(call, head, 'rows', isEmpty, (stored) =>
       tableRow(kind, stored.object, { nowMs, includeObject, version: form.version, kubernetesVersion }),
     );
   }
-  if (form.form === 'partial') {
+  if (form.representation === 'partial') {
     const head = { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata };
     return jsonWriter(call, head, 'items', isEmpty, ({ object }) => partialMetadata(object, form.version));
   }
@@ -142,14 +142,14 @@ function jsonWriter(
   if (!wantsPretty(call)) {
     return {
       head: `${JSON.stringify(head).slice(0, -1)},"${key}":[`,
-      item: (stored, isFirst) => [encoder.encode(`${isFirst ? '' : ','}${jsonText(toItem(stored))}`)],
+      item: (stored, isFirst) => [textEncoder.encode(`${isFirst ? '' : ','}${jsonText(toItem(stored))}`)],
       tail: ']}\n',
     };
   }
   const indentedJsonOf = (stored: StoredObject) => jsonText(toItem(stored), 2).replaceAll('\n', '\n    ');
   return {
     head: `${JSON.stringify(head, null, 2).slice(0, -2)},\n  "${key}": [`,
-    item: (stored, isFirst) => [encoder.encode(`${isFirst ? '' : ','}\n    ${indentedJsonOf(stored)}`)],
+    item: (stored, isFirst) => [textEncoder.encode(`${isFirst ? '' : ','}\n    ${indentedJsonOf(stored)}`)],
     tail: isEmpty ? ']\n}\n' : '\n  ]\n}\n',
   };
 }
@@ -158,7 +158,7 @@ function jsonWriter(
 function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, isEmpty: boolean): ListWriter {
   return {
     head: `${yamlText({ apiVersion })}items:${isEmpty ? ' []' : ''}\n`,
-    item: (stored) => [encoder.encode(yamlText([itemOf(kind, stored)]))],
+    item: (stored) => [textEncoder.encode(yamlText([itemOf(kind, stored)]))],
     tail: yamlText(rest),
   };
 }

@@ -39,7 +39,7 @@ export const patchTypes = {
 /** The response format that was negotiated from the Accept header. */
 export interface AcceptedForm {
   /** Whether the client wants the full object, a Table, or only PartialObjectMetadata. */
-  readonly form: 'object' | 'table' | 'partial';
+  readonly representation: 'object' | 'table' | 'partial';
   readonly type: typeof jsonType | typeof yamlType | typeof protobufType;
   /** Version of Table and PartialObjectMetadata. */
   readonly version: MetaVersion;
@@ -64,9 +64,9 @@ export function negotiateForm(accept: string | undefined, kind?: KindInfo, hasTa
     if (as === '' && type === protobufType && kind?.custom !== undefined) continue;
     if (as === '') return { ...jsonForm, type };
     if (g !== 'meta.k8s.io' || (v !== 'v1' && v !== 'v1beta1')) continue;
-    if (as === 'Table' && type === jsonType && hasTable) return { form: 'table', type, version: v };
+    if (as === 'Table' && type === jsonType && hasTable) return { representation: 'table', type, version: v };
     if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList')
-      return { form: 'partial', type, version: v, partialOf: as.endsWith('List') ? 'list' : 'object' };
+      return { representation: 'partial', type, version: v, partialOf: as.endsWith('List') ? 'list' : 'object' };
   }
   if (kind?.custom !== undefined) throw statusErrors.notAcceptable(textMediaTypes);
   const types = [...textMediaTypes, protobufType];
@@ -97,7 +97,7 @@ export function checkPartialForm(
 /** The form of an error's Status. It falls back to JSON if no accepted form can be served. */
 export function errorForm(accept: string | undefined): AcceptedForm {
   try {
-    return { ...negotiateForm(accept), form: 'object' };
+    return { ...negotiateForm(accept), representation: 'object' };
   } catch {
     return jsonForm;
   }
@@ -255,7 +255,7 @@ export function textReply(
   };
 }
 
-export const jsonForm: AcceptedForm = { form: 'object', type: jsonType, version: 'v1' };
+export const jsonForm: AcceptedForm = { representation: 'object', type: jsonType, version: 'v1' };
 
 /** Rejects protobuf bodies for custom kinds, because they have no protobuf message. */
 export function assertBodyType(call: ApiCall, kind: KindInfo): void {

@@ -37,8 +37,8 @@ import {
   parseOptionalBody,
   reply,
 } from './negotiate.js';
-import { approvalMergeRule, finalizeAspect } from './subresources/object-aspects.js';
-import { ephemeralAspect, resizeAspect } from './subresources/pod-aspects.js';
+import { approvalMergeRule, finalizeMergeRule } from './subresources/object-aspects.js';
+import { ephemeralContainersMergeRule, resizeAspect } from './subresources/pod-aspects.js';
 
 const lineFeed = Buffer.from('\n');
 const deleteOptionsType = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions';
@@ -209,9 +209,9 @@ function objectRefOf({ kind, namespace, name }: ObjectCall): ObjectRef {
 /** Returns the rule that decides which fields a write to the requested subresource may change. */
 function mergeRuleOf({ subresource }: ObjectCall): MergeRule {
   if (subresource === 'status') return statusAspect;
-  if (subresource === 'finalize') return finalizeAspect;
+  if (subresource === 'finalize') return finalizeMergeRule;
   if (subresource === 'approval') return approvalMergeRule;
-  if (subresource === 'ephemeralcontainers') return ephemeralAspect;
+  if (subresource === 'ephemeralcontainers') return ephemeralContainersMergeRule;
   if (subresource === 'resize') return resizeAspect;
   return mainAspect;
 }
@@ -283,10 +283,10 @@ function objectReply(request: ObjectCall, code: number, object: KubeObject): Api
 
 function replyInForm(request: ObjectCall, code: number, read: ReadObject): ApiReply {
   const { call, form, kind, world } = request;
-  if (form.form === 'object') return kindReply(call, code, { kind, read }, form);
+  if (form.representation === 'object') return kindReply(call, code, { kind, read }, form);
   const object = read.object();
   checkPartialForm(form, kind, 'object');
-  if (form.form === 'partial') return reply(call, code, partialMetadata(object, form.version), form);
+  if (form.representation === 'partial') return reply(call, code, partialMetadata(object, form.version), form);
   const includeObject = includeObjectOf(call);
   const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' };
   return reply(

@@ -17,7 +17,7 @@ export async function protobufListReply(
   page: readonly StoredObject[],
 ): Promise<ApiReply> {
   const { kind, form, metadata } = context;
-  const isMetadataOnly = form.form === 'partial';
+  const isMetadataOnly = form.representation === 'partial';
   const listHead = isMetadataOnly
     ? { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata }
     : { kind: kind.listKind, apiVersion: groupVersionOf(kind), metadata };
@@ -36,7 +36,7 @@ export async function protobufListReply(
   const { head, tail } = encodeListFrame(listHead, itemsBytes);
   const headers = { 'content-type': form.type };
   if (itemsBytes > listChunkBytes)
-    return { code: 200, headers, body: streamChunks(context, [head, ...items, tail]), finite: true };
+    return { code: 200, headers, body: streamChunks(context, [head, ...items, tail]), isFiniteStream: true };
   return { code: 200, headers, body: new Uint8Array(Buffer.concat([head, ...items, tail])) };
 }
 

@@ -1,6 +1,6 @@
 import { type KindInfo, namespaceKind } from '@kubelab/api';
 import { type ApiFault, apiFaultMethods, type DesiredFault, type FaultActivity } from '@kubelab/chaos';
-import { type FaultList, faultService } from '@kubelab/component';
+import { type FaultList, trafficFaultService } from '@kubelab/component';
 import type { WireContext, WireService } from '@kubelab/wire';
 import type { Timer } from '@kubelab/world';
 import type { CustomResources } from '../crd/custom-resources.js';
@@ -78,7 +78,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   service(): WireService {
-    return faultService(apiFaultMethods, (fault) => fault.kind === 'api', this);
+    return trafficFaultService(apiFaultMethods, (fault) => fault.kind === 'api', this);
   }
 
   /** Heals all faults, so that delayed requests continue and the server can complete its responses. */

@@ -1,6 +1,6 @@
 import { type PriorityLevelConfiguration, statusErrors } from '@kubelab/api';
 import type { Timer, World } from '@kubelab/world';
-import { dealHand } from './shuffle-sharding.js';
+import { shuffleShard } from './shuffle-sharding.js';
 
 /**
  * A request waits at most this long for a seat: a quarter of the time that a request
@@ -11,7 +11,7 @@ const waitMsMax = 15_000;
  * The duration that is charged to a queue when a request starts. The charge is corrected when the request
  * finishes.
  */
-const estimatedMs = 3;
+const estimatedRequestMs = 3;
 /** The minimum duration charged per request, so that queues take turns even with very short requests. */
 const chargedMsMin = 1;
 
@@ -117,7 +117,7 @@ export class PriorityLevel {
     const startedAtMs = queue === undefined ? 0 : this.#world.clock.monotonicMs();
     if (queue !== undefined) {
       queue.executingCount += 1;
-      queue.usedSeatMs += seats * estimatedMs;
+      queue.usedSeatMs += seats * estimatedRequestMs;
     }
     let occupiesSeats = true;
     return () => {
@@ -127,7 +127,7 @@ export class PriorityLevel {
       if (queue !== undefined) {
         queue.executingCount -= 1;
         const tookMs = Math.max(chargedMsMin, this.#world.clock.monotonicMs() - startedAtMs);
-        queue.usedSeatMs += seats * (tookMs - estimatedMs);
+        queue.usedSeatMs += seats * (tookMs - estimatedRequestMs);
       }
       if (this.#waitingSeats > 0) this.dispatch();
     };
@@ -140,7 +140,7 @@ export class PriorityLevel {
     const { type, queuing } = this.config.spec?.limited?.limitResponse ?? {};
     if (type !== 'Queue') throw this.#rejectionError(schema, 'concurrency-limit');
     const { queues = 64, handSize = 8, queueLengthLimit = 50 } = queuing ?? {};
-    const queue = this.#shortestQueue(dealHand(schema, distinguisher(), queues, handSize));
+    const queue = this.#shortestQueue(shuffleShard(schema, distinguisher(), queues, handSize));
     if (queue.waitingRequests.length >= queueLengthLimit) throw this.#rejectionError(schema, 'queue-full');
     const queuedAtMs = this.#world.clock.monotonicMs();
     return new Promise((resolve, reject) => {

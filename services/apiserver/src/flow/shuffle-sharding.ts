@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
  * rarely get the same set, so if one flow fills its queues, every other flow most likely still has a free
  * queue (https://kubernetes.io/docs/concepts/cluster-administration/flow-control/#queuing).
  */
-export function dealHand(
+export function shuffleShard(
   schema: string,
   distinguisher: string,
   queueCount: number,

@@ -50,7 +50,7 @@ const initializerWaitMs = 2_000;
 const initializerPollMs = 20;
 /** For this long after startup, components' requests may be delayed until the default RBAC roles exist. */
 const rolesWaitMs = 5_000;
-const heartbeatMs = 5_000;
+const heartbeatIntervalMs = 5_000;
 const eventTtlMs = 3_600_000;
 const pruneEveryMs = 60_000;
 
@@ -134,7 +134,7 @@ export class Bootstrap {
     });
     this.#timers.push(this.#dependencies.world.timers.setTimeout(this.#endReadyWait, rolesWaitMs));
     void this.#initialize();
-    this.#runEvery(heartbeatMs, () => this.#endpoints.heartbeat().then(() => this.#restoreDeleted()));
+    this.#runEvery(heartbeatIntervalMs, () => this.#endpoints.heartbeat().then(() => this.#restoreDeleted()));
     this.#runEvery(pruneEveryMs, () => this.#pruneEvents());
     const { world, apiObjects, compactionIntervalMs } = this.#dependencies;
     if (compactionIntervalMs > 0) {

@@ -69,7 +69,7 @@ export class ObjectPreparer {
     if (dropsStatus && kind.custom === undefined) delete object.status;
     applyDefaults(kind, object, { keepsNulls: keepsManagedFields });
     normalizeObject(kind, object);
-    this.#strategyOf(kind).defaultCreate?.(object);
+    this.#strategyOf(kind).applyCreateDefaults?.(object);
     if (keepsManagedFields !== true) trackCreate(scope, kind, object);
     const attributes = creationAttributes(scope, kind, object);
     const initialStatus = kind.custom === undefined ? object.status : undefined;
@@ -115,7 +115,7 @@ export class ObjectPreparer {
     let next = mergeRule.merge(kind, old, sentObject);
     let metadataErrors = identityErrors(next, old);
     restoreIdentity(kind, next, old);
-    if (mergeRule.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
+    if (mergeRule.subresource === 'status') this.#strategyOf(kind).applyStatusDefaults?.(next);
     else if (mergeRule.subresource === '' && kind.custom === undefined) applyDefaults(kind, next);
     const { subresource } = mergeRule;
     normalizeObject(kind, next);

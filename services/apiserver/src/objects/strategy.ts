@@ -17,9 +17,9 @@ export interface Strategy {
   /** The status is kept when an object is created. */
   readonly keepsStatus?: true;
   /** Sets fields of a new object, in place. As with defaults, the creator becomes their field manager. */
-  defaultCreate?(object: KubeObject): void;
+  applyCreateDefaults?(object: KubeObject): void;
   /** Applies defaults to a status that a client sends, in place. */
-  defaultStatus?(object: KubeObject): void;
+  applyStatusDefaults?(object: KubeObject): void;
   /** Sets fields that clients cannot set, in place. */
   prepareCreate?(object: KubeObject, user: UserInfo): void;
   /** Checks rules that the validation in packages/api does not cover. `old` is undefined for a creation. */

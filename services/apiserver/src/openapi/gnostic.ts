@@ -64,8 +64,8 @@ const fieldNumberByMethod: Readonly<Record<string, number>> = {
 function encodePathItem(item: unknown): EncodedField[] {
   if (!isObject(item)) return [];
   const operations = Object.entries(fieldNumberByMethod).flatMap(([method, fieldNumber]) => {
-    const found = item[method];
-    return isObject(found) ? [messageField(fieldNumber, encodeOperation(found))] : [];
+    const operation = item[method];
+    return isObject(operation) ? [messageField(fieldNumber, encodeOperation(operation))] : [];
   });
   return [
     ...operations,

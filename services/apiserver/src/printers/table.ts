@@ -101,6 +101,6 @@ function cellsOf(columns: readonly Column[], object: KubeObject, nowMs: number):
 
 export function columnsOf(kind: KindInfo, cluster: Versioned = {}): readonly Column[] {
   const allColumns = getCustomColumns(kind) ?? builtInOf(kind)?.columns ?? [nameColumn, createdColumn];
-  const isShown = ({ feature }: Column) => feature === undefined || hasFeature(cluster, feature);
+  const isShown = ({ featureGate }: Column) => featureGate === undefined || hasFeature(cluster, featureGate);
   return allColumns.every(isShown) ? allColumns : allColumns.filter(isShown);
 }

@@ -83,7 +83,7 @@ export interface ApiReply {
    * The streamed body is one response that ends by itself, such as a long list.
    * Transports without streams collect it.
    */
-  readonly finite?: true;
+  readonly isFiniteStream?: true;
   /**
    * Set if a fault drops the response. The transport then breaks the connection or stream without sending
    * anything.

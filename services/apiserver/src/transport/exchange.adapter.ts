@@ -208,7 +208,7 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
   const gzipHeaders = { 'content-encoding': 'gzip', vary: varyWithEncoding(reply.headers.vary) };
   const { body } = reply;
   if (!(body instanceof Uint8Array))
-    return shouldGzip && reply.finite === true
+    return shouldGzip && reply.isFiniteStream === true
       ? { headers: { ...allHeaders, ...gzipHeaders }, body: gzipStream(body, gzipLevel) }
       : { headers: allHeaders, body };
   allHeaders['content-length'] = body.byteLength;
@@ -227,11 +227,11 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
 export async function writeStreamedBody(
   options: HttpsOptions,
   destination: Writable,
-  { body, finite, setChunkSink, served }: ApiReply & { readonly body: AsyncIterable<StreamChunk> },
+  { body, isFiniteStream, setChunkSink, served }: ApiReply & { readonly body: AsyncIterable<StreamChunk> },
   frame = (bytes: Uint8Array) => bytes,
 ): Promise<void> {
   const write = ({ bytes, trace }: StreamChunk): boolean => {
-    if (finite !== true)
+    if (isFiniteStream !== true)
       recordMessage(
         options,
         { direction: 'send', kind: 'watch event', trace, bytes: bytes.byteLength },

@@ -221,7 +221,7 @@ async function sendReply(
     return;
   }
   // HTTP/1.0 has no chunks: the body ends with the connection.
-  const isChunked = reply.finite !== true && response.chunkedEncoding;
+  const isChunked = reply.isFiniteStream !== true && response.chunkedEncoding;
   if (isChunked) useManualChunking(response);
   // Write to the socket directly: a ServerResponse holds its writes back until the next tick, so no watcher
   // would get an event before it is queued for all of them. A pipelined response has no socket yet.

@@ -32,11 +32,11 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
   });
   return {
     request: async (request) => {
-      const { code, headers, body, finite } = await handler(
+      const { code, headers, body, isFiniteStream } = await handler(
         toApiCall(request, linkedAbortController(request.signal).signal),
       );
       if (body instanceof Uint8Array) return { code, headers, body } satisfies ApiResponse;
-      return { code, headers, body: await collectBody(body, finite === true ? undefined : streamedBytesMax) };
+      return { code, headers, body: await collectBody(body, isFiniteStream === true ? undefined : streamedBytesMax) };
     },
     stream: async (request) => {
       const controller = linkedAbortController(request.signal);

@@ -51,12 +51,12 @@ export function createWireService(
         const controller = new AbortController();
         context.signal.addEventListener('abort', () => controller.abort(), { once: true });
         const call = toApiCall(options, request, context);
-        const { code, headers, body, finite, lost, served } = await handler({
+        const { code, headers, body, isFiniteStream, lost, served } = await handler({
           ...call,
           signal: controller.signal,
         });
         if (lost === true) dropResponse(controller);
-        if (!(body instanceof Uint8Array) && finite === true)
+        if (!(body instanceof Uint8Array) && isFiniteStream === true)
           return { head: { code, headers }, payload: await collectBody(body) };
         if (!(body instanceof Uint8Array)) {
           controller.abort();

@@ -25,12 +25,12 @@ t.test('after a key rotation, an apiserver still accepts tokens signed with the 
   const newKeyServer = await startReadyServer(store, 'apiserver-1', rotatedConfig);
   t.teardown(() => newKeyServer.stop());
   await createServiceAccount(oldKeyServer, 'robot');
-  const [firstToken, secondToken] = [
+  const [oldKeyToken, secondToken] = [
     await requestToken(oldKeyServer, 'robot'),
     await requestToken(newKeyServer, 'robot'),
   ];
   // `whoami` creates a SelfSubjectReview, so 201 means that the token was accepted.
-  t.equal((await whoami(newKeyServer, firstToken)).code, 201, 'a token of the previous key is accepted');
+  t.equal((await whoami(newKeyServer, oldKeyToken)).code, 201, 'a token of the previous key is accepted');
   t.equal((await whoami(newKeyServer, secondToken)).code, 201);
   t.equal((await whoami(oldKeyServer, secondToken)).code, 401, 'an apiserver without the new key rejects it');
 });

@@ -7,10 +7,10 @@ import { admin, startReadyServer } from '../harness.js';
 
 t.test('authentication attempts are counted by their result', async (t) => {
   const metrics = new Metrics();
-  const gateMetrics = new AccessMetrics({ clock: { nowMs: () => 0, monotonicMs: () => 0 } }, metrics);
-  t.equal(await gateMetrics.countAuthentication(Promise.resolve(admin)), admin);
-  t.equal(await gateMetrics.countAuthentication(Promise.resolve(undefined)), undefined);
-  await t.rejects(gateMetrics.countAuthentication(Promise.reject(new Error('away'))), /away/);
+  const accessMetrics = new AccessMetrics({ clock: { nowMs: () => 0, monotonicMs: () => 0 } }, metrics);
+  t.equal(await accessMetrics.countAuthentication(Promise.resolve(admin)), admin);
+  t.equal(await accessMetrics.countAuthentication(Promise.resolve(undefined)), undefined);
+  await t.rejects(accessMetrics.countAuthentication(Promise.reject(new Error('away'))), /away/);
   for (const result of ['success', 'failure', 'error'])
     t.match(metrics.text(), `authentication_attempts{result="${result}"} 1\n`);
 });

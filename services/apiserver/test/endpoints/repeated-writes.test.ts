@@ -2,7 +2,7 @@ import t from 'tap';
 import { startReadyServer } from '../harness.js';
 
 const namespacePath = '/api/v1/namespaces/default';
-const headers = { 'content-type': 'application/apply-patch+yaml' };
+const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 
 t.test('repeated and concurrent writes', async (t) => {
   const server = await startReadyServer();
@@ -10,7 +10,7 @@ t.test('repeated and concurrent writes', async (t) => {
   const { call } = server;
   const apply = (fieldManager: string, collectionPath: string, object: object) =>
     call('PATCH', `${collectionPath}/a`, {
-      headers,
+      headers: applyHeaders,
       query: { fieldManager },
       body: { apiVersion: 'v1', metadata: { name: 'a' }, ...object },
     });

@@ -95,10 +95,10 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
         const body = isObject(getResponse.json) ? getResponse.json : {};
         return [getResponse, await sendAndCheck(server, { method: 'PUT', path: samplePath, body })] as const;
       };
-      let [got, putResponse] = await readAndWriteBack();
+      let [firstGet, putResponse] = await readAndWriteBack();
       // The server writes the status of some new objects, such as CustomResourceDefinitions.
       for (let attempt = 0; putResponse.code === 409 && attempt < 10; attempt += 1)
-        [got, putResponse] = await readAndWriteBack();
+        [firstGet, putResponse] = await readAndWriteBack();
       const secondGet = await sendAndCheck(server, { method: 'GET', path: samplePath });
       await sendAndCheck(server, { method: 'DELETE', path: samplePath, body: { gracePeriodSeconds: 0 } });
       // Defaults replace zero values.
@@ -108,7 +108,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       // The stringData of a Secret replaces its data with the same keys.
       const replacedFields = Object.keys(decodedObject.stringData ?? {}).map((key) => `data.${key}:`);
       const ignoredFields = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replacedFields];
-      for (const response of [createResponse, got, putResponse, secondGet]) {
+      for (const response of [createResponse, firstGet, putResponse, secondGet]) {
         const losses = lostFields(fields, response.json, '').filter(
           (loss) => !isDefaulted(loss) && !ignoredFields.some((field) => loss.startsWith(field)),
         );

@@ -2,7 +2,7 @@ import type { ExerciseCheck } from '@kubelab/chaos';
 import { Client } from '@kubelab/client';
 import { type ScenarioDependencies, StepFailure } from '../scenario/dependencies.js';
 import { StepRunner } from '../scenario/steps.js';
-import { faultReason, type Goal } from './exercise.js';
+import { exerciseFaultReason, type Goal } from './exercise.js';
 
 /**
  * The timeout for each API request. It is short, because a check must finish even while the cluster is
@@ -20,7 +20,7 @@ export async function checkGoals(
 ): Promise<ExerciseCheck> {
   const runner = new StepRunner(
     { ...dependencies, client: withShortDeadline(dependencies.client) },
-    faultReason,
+    exerciseFaultReason,
   );
   const { signal } = new AbortController();
   const results = await Promise.all(

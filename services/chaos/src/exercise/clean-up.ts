@@ -7,7 +7,7 @@ import { withShortDeadline } from './check.js';
 import {
   type Exercise,
   type ExerciseDependencies,
-  faultReason,
+  exerciseFaultReason,
   isExerciseNamespace,
   namespaceLabel,
 } from './exercise.js';
@@ -30,10 +30,10 @@ export async function cleanUp(
 ): Promise<void> {
   const stoppedProcesses = exercise.steps.flatMap((step) => processesStoppedBy(step, calls.componentNames));
   await Promise.all(stoppedProcesses.map((request) => processes.ensureRunning(request)));
-  await healFaults(engine, faultReason);
+  await healFaults(engine, exerciseFaultReason);
   const client = withShortDeadline(cluster.client);
   for (const node of savedNodes) await withRetry(world, () => restoreNode(client, node));
-  const runner = new StepRunner(cluster, faultReason);
+  const runner = new StepRunner(cluster, exerciseFaultReason);
   for (const step of exercise.cleanUpSteps)
     await runner.run(step, new AbortController().signal).catch(ignoreIfDeleted);
   await deleteNamespaces(cluster);

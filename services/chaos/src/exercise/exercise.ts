@@ -61,7 +61,7 @@ export interface ExerciseDependencies {
 /** Namespaces with this label are deleted when the exercise ends. */
 export const namespaceLabel = 'kubelab.dev/exercise';
 /** Faults with this reason are healed when the exercise ends. */
-export const faultReason = 'the set-up of an exercise';
+export const exerciseFaultReason = 'the set-up of an exercise';
 
 export function isExerciseNamespace(name: string): boolean {
   return /^exercise(-[a-z0-9-]+)?$/.test(name);

@@ -16,7 +16,7 @@ import { checkGoals } from './check.js';
 import {
   type Exercise,
   type ExerciseDependencies,
-  faultReason,
+  exerciseFaultReason,
   namespaceLabel,
   type SetUpStep,
 } from './exercise.js';
@@ -66,7 +66,7 @@ export async function setUp(
   caller: ExerciseCaller,
 ): Promise<void> {
   const { client } = cluster;
-  const runner = new StepRunner(cluster, faultReason);
+  const runner = new StepRunner(cluster, exerciseFaultReason);
   const applyObjects = async (objects: readonly KubeObject[]) => {
     for (const object of objects) {
       const path = objectPath(builtInKindOf(object), object.metadata.namespace, object.metadata.name);

@@ -2,7 +2,7 @@
  * Describes a scenario condition in English, for the outline of a lab (a guided failure scenario for
  * learners). The result completes the sentence "The lab checks that", as in "etcd elects a new leader".
  */
-import { describeMetric } from './condition.js';
+import { formatMetricValue } from './condition.js';
 import type { Comparison, Condition, FieldTest, Metric, ObjectName } from './scenario.js';
 
 const comparisonWords: Readonly<Record<Comparison, string>> = {
@@ -83,7 +83,7 @@ export function describeCondition(condition: Condition): string {
       return `the fault has had ${comparisonWords[condition.comparison]}${formatCount(condition.value, 'hit')}`;
     case 'report': {
       const { metric, comparison, value } = condition;
-      return `${metricNames[metric]} is ${comparisonWords[comparison]}${describeMetric(metric, value)}`;
+      return `${metricNames[metric]} is ${comparisonWords[comparison]}${formatMetricValue(metric, value)}`;
     }
     case 'object':
       return describeFieldCondition(condition);

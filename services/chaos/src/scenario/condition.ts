@@ -249,7 +249,7 @@ export function parseCondition(text: string, defaultNamespace = 'default'): Pars
 
 const durationMetrics: readonly Metric[] = ['leaderless', 'watchResumeGap', 'reschedule', 'longestSilence'];
 
-export function describeMetric(metric: Metric, value: number): string {
+export function formatMetricValue(metric: Metric, value: number): string {
   return durationMetrics.includes(metric) ? formatDuration(value) : `${value}`;
 }
 

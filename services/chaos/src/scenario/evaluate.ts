@@ -11,7 +11,7 @@ import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos'
 import type { Client } from '@kubelab/client';
 import { controllerUidOf, isReady } from '../verdict/convergence.js';
 import { checkServiceAccount, checkPolicies } from './access.js';
-import { describeMetric, satisfiesComparison } from './condition.js';
+import { formatMetricValue, satisfiesComparison } from './condition.js';
 import { formatCount } from './condition-clause.js';
 import { kindInfoOf, type ScenarioDependencies } from './dependencies.js';
 import { checkDeployment, checkServiceSelector, checkVariable } from './deployments.js';
@@ -298,7 +298,7 @@ export function checkReport(
   }
   const holds = satisfiesComparison(value, comparison, threshold);
   const subject = metricSubjects[metric] ?? '';
-  return { holds, observation: `${metric} was ${describeMetric(metric, value)}${subject}`, isFinal: true };
+  return { holds, observation: `${metric} was ${formatMetricValue(metric, value)}${subject}`, isFinal: true };
 }
 
 async function checkObject(

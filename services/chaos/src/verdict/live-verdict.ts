@@ -271,14 +271,14 @@ export class LiveVerdict {
     await this.#poller.close();
   }
 
-  #hasRecovered(fromMs: number, healedMs: number, desiredPods: ReadonlyMap<string, number>): boolean {
+  #hasRecovered(fromMs: number, healedAtMs: number, desiredPods: ReadonlyMap<string, number>): boolean {
     const { leaderHistory, watchGaps, readiness } = this.#measurements;
     if (leaderHistory.leader === undefined) return false;
     if (this.#checkers === undefined) return true;
     const arePodsRecovered = readiness
       .findLosses(fromMs, desiredPods)
       .every(({ recoveredAtMs }) => recoveredAtMs < Number.POSITIVE_INFINITY);
-    return this.wroteAfter(healedMs) && !watchGaps.hasOpenGap() && arePodsRecovered;
+    return this.wroteAfter(healedAtMs) && !watchGaps.hasOpenGap() && arePodsRecovered;
   }
 
   #buildReport({ store, watch, controllers, services, startedAtMs }: RunningCheckers): VerdictReport {

@@ -194,11 +194,11 @@ export class ServiceVerdict {
   }
 
   #nextTarget(): { host: string; port: number; path: string } | undefined {
-    const { nodeAddresses, getService: findService, namespace } = this.#dependencies;
+    const { nodeAddresses, getService: getService, namespace } = this.#dependencies;
     const hosts = nodeAddresses();
     this.#nodeIndex += 1;
     const host = hosts[this.#nodeIndex % Math.max(1, hosts.length)];
-    const port = findService(`${namespace}/${appName}`)?.spec?.ports?.[0]?.nodePort;
+    const port = getService(`${namespace}/${appName}`)?.spec?.ports?.[0]?.nodePort;
     return host === undefined || port === undefined ? undefined : { host, port, path: '/healthz' };
   }
 }

@@ -21,7 +21,7 @@ export interface LedgerCounts {
   /** A description of the first problem. */
   readonly example: string | undefined;
   /** The number of watches that fell too far behind to be checked completely. */
-  readonly forgotten: number;
+  readonly laggingWatches: number;
 }
 
 interface StoredEvent {
@@ -159,7 +159,7 @@ export class WatchLedger {
       duplicates: this.#duplicateCount,
       backwards: this.#outOfOrderCount,
       example: this.#firstProblem,
-      forgotten: this.#laggingWatchCount,
+      laggingWatches: this.#laggingWatchCount,
     };
   }
 

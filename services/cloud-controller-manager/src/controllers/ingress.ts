@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
 import type { CloudContext, CloudController } from '../controller.js';
-import type { FrontOptions, IngressFront } from '../ingress/front.js';
+import type { IngressProxyOptions, IngressFront } from '../ingress/front.js';
 import {
   ingressClassAnnotation,
   ingressClassKind,
@@ -31,7 +31,7 @@ const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class';
 /** Changes within this time are applied together. */
 const debounceMs = 20;
 
-export interface IngressOptions extends FrontOptions {
+export interface IngressOptions extends IngressProxyOptions {
   readonly nodePorts?: IngressNodePorts | undefined;
   /** Called when this instance starts or stops serving requests. */
   readonly onServingChanged?: (isServing: boolean) => void;
@@ -75,7 +75,7 @@ class IngressReconciler {
   readonly #context: CloudContext;
   readonly #options: IngressOptions;
   readonly #reconcileSoon: () => void;
-  #activeProxy: { readonly front: IngressFront; readonly address: ServerAddress } | undefined;
+  #activeProxy: { readonly proxy: IngressFront; readonly address: ServerAddress } | undefined;
   /** Whether the class was created or found. From then on it is not recreated if a user deletes it. */
   #wasClassEnsured = false;
   /** The missing Secrets that already have an Event, as `INGRESS-UID/NAME`. */
@@ -100,8 +100,8 @@ class IngressReconciler {
     } else {
       this.#activeProxy ??= await this.#startProxy();
       if (this.#activeProxy === undefined) return;
-      this.#activeProxy.front.setIngresses(servedIngresses);
-      this.#reportMissingSecrets(this.#activeProxy.front, servedIngresses, callContext);
+      this.#activeProxy.proxy.setIngresses(servedIngresses);
+      this.#reportMissingSecrets(this.#activeProxy.proxy, servedIngresses, callContext);
       await ensureIngressService(client, service, this.#activeProxy.address, callContext);
       if (service !== undefined) await this.#ensureNodePorts(service, callContext);
     }
@@ -118,15 +118,15 @@ class IngressReconciler {
   }
 
   stop(): void {
-    this.#activeProxy?.front.stop();
+    this.#activeProxy?.proxy.stop();
     this.#activeProxy = undefined;
     this.#options.onServingChanged?.(false);
   }
 
-  #reportMissingSecrets(front: IngressFront, ingresses: readonly Ingress[], { trace }: CallContext): void {
+  #reportMissingSecrets(proxy: IngressFront, ingresses: readonly Ingress[], { trace }: CallContext): void {
     const missingSecretKeys = new Set<string>();
     for (const ingress of ingresses) {
-      for (const name of front.missingSecrets(ingress)) {
+      for (const name of proxy.missingSecrets(ingress)) {
         const key = `${ingress.metadata.uid}/${name}`;
         missingSecretKeys.add(key);
         if (this.#reportedSecrets.has(key)) continue;
@@ -156,14 +156,14 @@ class IngressReconciler {
 
   /** Returns undefined if the controllers were stopped meanwhile. */
   async #startProxy(): Promise<
-    { readonly front: IngressFront; readonly address: ServerAddress } | undefined
+    { readonly proxy: IngressFront; readonly address: ServerAddress } | undefined
   > {
     const { IngressFront } = await import('../ingress/front.js');
-    const front = new IngressFront(this.#context, {
+    const proxy = new IngressFront(this.#context, {
       ...this.#options,
       onSecretsChanged: this.#reconcileSoon,
     });
-    const address = await front.start();
+    const address = await proxy.start();
     if (address === undefined) return undefined;
     // Watch the proxy's EndpointSlice, because a former leader that was paused may write its own address once
     // more.
@@ -173,7 +173,7 @@ class IngressReconciler {
       .informer<EndpointSlice>(endpointSliceKind)
       .addHandlers({ changed: onSliceChanged, deleted: onSliceChanged });
     this.#options.onServingChanged?.(true);
-    return { front, address };
+    return { proxy, address };
   }
 
   async #publishAddress(

@@ -23,7 +23,7 @@ import { RouteTable } from './routes.js';
 import { IngressServer } from './server.adapter.js';
 import type { ServerAddress } from './service.js';
 
-export interface FrontOptions {
+export interface IngressProxyOptions {
   /** The address at which the servers listen, and at which kube-proxies reach them. */
   readonly host: string;
   /** The default certificate, for hosts that have no TLS Secret. */
@@ -40,7 +40,7 @@ export interface FrontOptions {
  */
 export class IngressFront {
   readonly #context: ControllerDependencies & ControllerRunContext;
-  readonly #options: FrontOptions;
+  readonly #options: IngressProxyOptions;
   readonly #reports: RequestReports;
   readonly #server: IngressServer;
   readonly #slices: Informer<EndpointSlice>;
@@ -54,7 +54,7 @@ export class IngressFront {
   #routes = new RouteTable([]);
   #certificates: ReadonlyMap<string, Certificate> | undefined;
 
-  constructor(context: ControllerDependencies & ControllerRunContext, options: FrontOptions) {
+  constructor(context: ControllerDependencies & ControllerRunContext, options: IngressProxyOptions) {
     const { client, world, log } = context;
     this.#context = context;
     this.#options = options;

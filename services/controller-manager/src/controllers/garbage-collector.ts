@@ -13,7 +13,7 @@ import { ignoringNotFound } from '../common/claim.js';
 import type { Controller, ControllerContext } from '../controller.js';
 import { findCustomKind, watchCustomKinds } from '../custom-kinds.js';
 
-const foreground = 'foregroundDeletion';
+const foregroundFinalizer = 'foregroundDeletion';
 const orphanFinalizer = 'orphan';
 /** Events are left out: they have no owners or dependents, and there are many. */
 const collectedKinds = kinds.filter(({ kind }) => kind !== 'Event');
@@ -33,7 +33,7 @@ const finalizersOf = ({ metadata }: KubeObject): readonly string[] => metadata.f
 const ownersOf = ({ metadata }: KubeObject): readonly OwnerReference[] => metadata.ownerReferences ?? [];
 const isBeingDeleted = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined;
 const waitsForDependents = (object: KubeObject): boolean =>
-  isBeingDeleted(object) && finalizersOf(object).includes(foreground);
+  isBeingDeleted(object) && finalizersOf(object).includes(foregroundFinalizer);
 
 /**
  * Implements cascading deletion. Dependents are deleted after all their owners (background), are deleted
@@ -170,14 +170,14 @@ async function processFinalizers(
 ): Promise<void> {
   const uid = object.metadata.uid ?? '';
   if (finalizersOf(object).includes(orphanFinalizer)) {
-    for (const dependent of dependents) await dropOwners(context, dependent, [uid], callContext);
+    for (const dependent of dependents) await removeOwnerReferences(context, dependent, [uid], callContext);
     await removeFinalizer(context, { kind, object }, orphanFinalizer, callContext);
-  } else if (finalizersOf(object).includes(foreground)) {
+  } else if (finalizersOf(object).includes(foregroundFinalizer)) {
     const blocksOwner = (dependent: GraphNode) =>
       ownersOf(dependent.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
     const blockingDependents = dependents.filter(blocksOwner);
     if (blockingDependents.length === 0)
-      await removeFinalizer(context, { kind, object }, foreground, callContext);
+      await removeFinalizer(context, { kind, object }, foregroundFinalizer, callContext);
     // Queue the dependents instead of deleting them here: one that has another owner must stay.
     else
       for (const dependent of blockingDependents)
@@ -203,7 +203,7 @@ async function collectIfUnowned(
   if (owners.length === 0 || has('unknown')) return;
   if (has('solid')) {
     const staleOwnerUids = [...states].flatMap(([uid, state]) => (state === 'solid' ? [] : [uid]));
-    if (staleOwnerUids.length > 0) await dropOwners(context, node, staleOwnerUids, callContext);
+    if (staleOwnerUids.length > 0) await removeOwnerReferences(context, node, staleOwnerUids, callContext);
     return;
   }
   const dependents = graph.dependents(node.object.metadata.uid ?? '');
@@ -226,7 +226,7 @@ async function collectIfUnowned(
 /** Derives the deletion propagation policy from the finalizers that the object already has. */
 function propagationPolicyOf(object: KubeObject): string {
   if (finalizersOf(object).includes(orphanFinalizer)) return 'Orphan';
-  return finalizersOf(object).includes(foreground) ? 'Foreground' : 'Background';
+  return finalizersOf(object).includes(foregroundFinalizer) ? 'Foreground' : 'Background';
 }
 
 async function lookUpOwnerState(
@@ -257,12 +257,12 @@ async function lookUpOwnerState(
   if (ownerKind.namespaced && !kind.namespaced) return 'unknown';
   // Ask the apiserver before anything is deleted, because the watch may be behind.
   const ownerNamespace = ownerKind.namespaced ? namespace : undefined;
-  const found =
+  const ownerObject =
     ownerNode?.kind === ownerKind && ownerNode.object.metadata.name === owner.name
       ? ownerNode.object
       : await ignoringNotFound(context.client.for(ownerKind).get(ownerNamespace, owner.name, callContext));
-  if (found === undefined || found.metadata.uid !== owner.uid) return 'absent';
-  return waitsForDependents(found) ? 'waiting' : 'solid';
+  if (ownerObject === undefined || ownerObject.metadata.uid !== owner.uid) return 'absent';
+  return waitsForDependents(ownerObject) ? 'waiting' : 'solid';
 }
 
 function resolveOwnerKind(
@@ -289,7 +289,7 @@ async function remove(
   await ignoringNotFound(context.client.for(kind).delete({ namespace, name }, options, callContext));
 }
 
-function dropOwners(
+function removeOwnerReferences(
   context: ControllerContext,
   node: GraphNode,
   uids: readonly string[],

@@ -20,12 +20,12 @@ const animationSpeedRange = { min: 0.2, max: 2 };
  * The value of each clock at the last `setClusterClock` call. Current times are extrapolated from these
  * values.
  */
-let lastSync = { nowMs: Date.now(), browserMs: Date.now(), animationMs: 0, frameMs: 0 };
+let lastSync = { nowMs: Date.now(), browserMs: Date.now(), animationMs: 0, performanceNowMs: 0 };
 
 export const clockSpeed = signal(1);
 
 export function setClusterClock({ nowMs, speed }: ClockReading): void {
-  lastSync = { nowMs, browserMs: Date.now(), animationMs: animationNowMs(), frameMs: performance.now() };
+  lastSync = { nowMs, browserMs: Date.now(), animationMs: animationNowMs(), performanceNowMs: performance.now() };
   clockSpeed.value = speed;
 }
 
@@ -38,5 +38,5 @@ export function animationNowMs(): number {
   const speed = clockSpeed.peek();
   const animationSpeed =
     speed === 0 ? 0 : Math.min(animationSpeedRange.max, Math.max(animationSpeedRange.min, speed));
-  return lastSync.animationMs + (performance.now() - lastSync.frameMs) * animationSpeed;
+  return lastSync.animationMs + (performance.now() - lastSync.performanceNowMs) * animationSpeed;
 }

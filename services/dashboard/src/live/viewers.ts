@@ -30,7 +30,7 @@ interface Viewer {
    */
   hasNameTables: boolean;
   /** The link whose messages the browser shows, in both directions. */
-  edge: readonly [string, string] | undefined;
+  selectedEdge: readonly [string, string] | undefined;
   messages: MessageRecord[];
   wantsContents: boolean;
 }
@@ -68,7 +68,7 @@ export class Viewers {
       onOpen: (send, close) => {
         if (this.#viewers.size >= viewersMax)
           return close(`the limit of ${viewersMax} open dashboards is reached`);
-        viewer = { send, hasNameTables: false, edge: undefined, messages: [], wantsContents: false };
+        viewer = { send, hasNameTables: false, selectedEdge: undefined, messages: [], wantsContents: false };
         this.#startStreams();
         send(
           JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }),
@@ -105,15 +105,15 @@ export class Viewers {
     this.#updateCapture();
     const [from, to] = Array.isArray(value.edge) ? value.edge.map(String) : [];
     if (from === undefined || to === undefined) {
-      viewer.edge = undefined;
+      viewer.selectedEdge = undefined;
       return;
     }
-    viewer.edge = [from, to];
+    viewer.selectedEdge = [from, to];
     viewer.messages = [];
     viewer.send(
       JSON.stringify({
         messages: {
-          edge: viewer.edge,
+          edge: viewer.selectedEdge,
           records: this.#feed.archive
             .select((record) => isOnEdge([from, to], record))
             .slice(-backlogMessagesMax),
@@ -148,8 +148,8 @@ export class Viewers {
   }
 
   #bufferMessage(record: MessageRecord): void {
-    for (const { edge, messages } of this.#viewers)
-      if (edge !== undefined && isOnEdge(edge, record) && messages.length < edgeMessagesMax)
+    for (const { selectedEdge, messages } of this.#viewers)
+      if (selectedEdge !== undefined && isOnEdge(selectedEdge, record) && messages.length < edgeMessagesMax)
         messages.push(record);
   }
 
@@ -158,8 +158,8 @@ export class Viewers {
     const connections = this.#feed.connections.takeAssembled();
     if (connections.length > 0) this.#broadcast({ connections });
     for (const viewer of this.#viewers) {
-      if (viewer.edge === undefined || viewer.messages.length === 0) continue;
-      viewer.send(JSON.stringify({ messages: { edge: viewer.edge, records: viewer.messages } }));
+      if (viewer.selectedEdge === undefined || viewer.messages.length === 0) continue;
+      viewer.send(JSON.stringify({ messages: { edge: viewer.selectedEdge, records: viewer.messages } }));
       viewer.messages = [];
     }
   }

@@ -5,7 +5,7 @@ import type { UpstreamResponse } from '../wire/upstream-response.js';
 export type Transport = 'udp' | 'tcp';
 
 /** Sends DNS queries for names outside the cluster to an upstream DNS server. */
-export interface Exchange {
+export interface UpstreamClient {
   /**
    * Resolves with the server's response, whatever its status. Packets that do not match this query are
    * ignored. Rejects if the server cannot be reached or does not respond in time.

@@ -5,13 +5,13 @@ import { encodeFrame, FrameDecoder } from '../wire/frames.js';
 import type { Query } from '../wire/query.js';
 import { writeQuery } from '../wire/response.js';
 import { readUpstreamResponse, type UpstreamResponse } from '../wire/upstream-response.js';
-import type { Exchange, Transport } from './contract.js';
+import type { UpstreamClient, Transport } from './contract.js';
 
 /** Clients' resolvers wait 5 s for a response, so two servers can be queried before they give up. */
 const timeoutMs = 2_000;
 const connectHeaderBytesMax = 4_096;
 
-export interface ExchangeOptions {
+export interface UpstreamClientOptions {
   /**
    * The Unix socket of an HTTP CONNECT proxy that can reach outside networks. All queries are tunnelled
    * through it, and reach the server by UDP or TCP as requested. Undefined: connect directly.
@@ -23,11 +23,11 @@ export interface ExchangeOptions {
  * Queries upstream servers over the network. Each query has a random id and source port, to defend against
  * spoofed responses.
  */
-export class NetworkExchange implements Exchange {
+export class NetworkExchange implements UpstreamClient {
   readonly #world: World;
   readonly #egressSocket: string | undefined;
 
-  constructor(world: World, { egressSocket }: ExchangeOptions) {
+  constructor(world: World, { egressSocket }: UpstreamClientOptions) {
     this.#world = world;
     this.#egressSocket = egressSocket;
   }

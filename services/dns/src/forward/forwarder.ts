@@ -2,7 +2,7 @@ import type { Address, Clock } from '@kubelab/world';
 import type { Query } from '../wire/query.js';
 import type { UpstreamResponse } from '../wire/upstream-response.js';
 import { ResponseCache } from './cache.js';
-import type { Exchange, Transport } from './contract.js';
+import type { UpstreamClient, Transport } from './contract.js';
 
 /** Limit of concurrent upstream queries. Further ones fail at once. */
 const inFlightMax = 1_000;
@@ -11,7 +11,7 @@ const serversMax = 3;
 
 export interface ForwarderOptions {
   readonly clock: Clock;
-  readonly exchange: Exchange;
+  readonly upstreamClient: UpstreamClient;
   /** The servers in the order in which they are queried, read again for each query. */
   readonly getServers: () => Promise<readonly Address[]>;
 }
@@ -54,11 +54,11 @@ export class Forwarder {
   }
 
   async #queryInOrder(query: Query, transport: Transport): Promise<UpstreamResponse> {
-    const { exchange, getServers } = this.#options;
+    const { upstreamClient, getServers } = this.#options;
     let lastError = new Error('there is no other server to ask');
     for (const server of (await getServers()).slice(0, serversMax)) {
       try {
-        const answer = await exchange.query(server, query, transport);
+        const answer = await upstreamClient.query(server, query, transport);
         // NOERROR (0) and NXDOMAIN (3) are final. After any other code, such as SERVFAIL or REFUSED, try the
         // next server.
         if (answer.rcode === 0 || answer.rcode === 3) return answer;

@@ -1,7 +1,7 @@
 import type { Step } from '@kubelab/telemetry';
 
 /** The role that an etcd member reports during a restore, while it waits for its data to be replaced. */
-export const fencedRole = 'restoring';
+export const restoringRole = 'restoring';
 
 /** The role of a member whose data is missing or damaged. It does not vote, and only serves a restore. */
 export const lostRole = 'lost';

@@ -4,7 +4,7 @@
 import { varintBytes } from '@kubelab/wire';
 import * as protobuf from '@kubelab/wire/protobuf';
 import {
-  fieldBytes,
+  lengthPrefixedSize,
   keyValueBytes,
   type RevisionKey,
   revisionBytes,
@@ -52,7 +52,7 @@ export function readRevisionKey(key: Buffer): RevisionKey {
 
 export function tracedKeyValueBytes(version: Version): number {
   const { traceLength } = version;
-  const traceBytes = traceLength === 0 ? 0 : varintBytes(traceTag) + fieldBytes(traceLength);
+  const traceBytes = traceLength === 0 ? 0 : varintBytes(traceTag) + lengthPrefixedSize(traceLength);
   return keyValueBytes(version) + traceBytes;
 }
 

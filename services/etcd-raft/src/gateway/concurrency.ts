@@ -25,7 +25,7 @@ const { electionMethods, lockMethods, observeMethod } = etcdServices;
  * Time to live, in seconds, of the lease that is created for a request without a lease. That lease is never
  * renewed.
  */
-const defaultTtl = 60;
+const defaultTtlSeconds = 60;
 
 interface Candidate {
   readonly key: Uint8Array;
@@ -129,7 +129,7 @@ async function acquire(
   caller: Caller,
 ): Promise<Candidate & { readonly lease: LeaseId }> {
   const hasLease = request.lease !== 0n;
-  const lease = hasLease ? request.lease : (await server.leaseGrant({ id: 0n, ttl: defaultTtl }, caller)).id;
+  const lease = hasLease ? request.lease : (await server.leaseGrant({ id: 0n, ttl: defaultTtlSeconds }, caller)).id;
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
   const candidate = await createCandidate(server, { key, lease, value }, caller);

@@ -46,11 +46,11 @@ const fieldTags = {
 
 export function keyValueBytes(version: Version): number {
   const { name, valueLength, createRevision, main, lease } = version;
-  const keyBytes = 1 + fieldBytes(name.length);
+  const keyBytes = 1 + lengthPrefixedSize(name.length);
   if (version.deleted) return keyBytes;
   // Each of the three numeric fields has a one-byte tag.
   const numberBytes = 3 + varintBytes(createRevision) + varintBytes(main) + varintBytes(version.version);
-  const valueBytes = valueLength === 0 ? 0 : 1 + fieldBytes(valueLength);
+  const valueBytes = valueLength === 0 ? 0 : 1 + lengthPrefixedSize(valueLength);
   return keyBytes + numberBytes + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(toUnsigned(lease)));
 }
 
@@ -71,7 +71,7 @@ export function writeKeyValue(target: Buffer, start: number, version: Version, b
 }
 
 /** The encoded size of a length prefix plus `length` bytes. */
-export function fieldBytes(length: number): number {
+export function lengthPrefixedSize(length: number): number {
   return varintBytes(length) + length;
 }
 

@@ -280,7 +280,7 @@ export class MvccStore {
       segments: this.#versionLog.segments(),
     };
     const chunks = writeSnapshot(parts, readBody, options);
-    return this.#readers.holdWhileIterating(chunks);
+    return this.#readers.trackIterator(chunks);
   }
 
   /**
@@ -290,7 +290,7 @@ export class MvccStore {
   openView(): StoreView {
     this.#throwIfRestoring();
     const { generation } = this.#readers;
-    const release = this.#readers.hold();
+    const release = this.#readers.registerReader();
     const readBody = (version: Version) => {
       if (generation !== this.#readers.generation) throw storeError('unavailable');
       return this.#readBody(version);

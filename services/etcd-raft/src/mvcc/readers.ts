@@ -34,7 +34,7 @@ export class ReaderTracker {
    * Prevents compaction from freeing versions until the returned function is called. Calling that function
    * again has no effect.
    */
-  hold(): () => void {
+  registerReader(): () => void {
     let isRegistered = true;
     this.#readerCount += 1;
     return () => {
@@ -57,7 +57,7 @@ export class ReaderTracker {
    */
   async runInSteps<T>(work: Generator<void, T, undefined>): Promise<T> {
     const generation = this.#generation;
-    const release = this.hold();
+    const release = this.registerReader();
     try {
       for (;;) {
         const step = work.next();
@@ -71,9 +71,9 @@ export class ReaderTracker {
   }
 
   /** Wraps an iterator so that it counts as a reader until it is exhausted or return() is called. */
-  holdWhileIterating(chunks: Iterator<Uint8Array, void, undefined>): IterableIterator<Uint8Array> {
+  trackIterator(chunks: Iterator<Uint8Array, void, undefined>): IterableIterator<Uint8Array> {
     const generation = this.#generation;
-    const release = this.hold();
+    const release = this.registerReader();
     let isFinished = false;
     const finish = () => {
       isFinished = true;

@@ -63,24 +63,24 @@ export function* writeSnapshot(
   ]);
   for (const [key, value] of meta) yield buildFrame(frameKinds.meta, encodeMeta(key, value));
   let versionCount = 0;
-  let framed = Buffer.alloc(0);
+  let versionsFrame = Buffer.alloc(0);
   let usedBytes = frameHeaderBytes;
   for (const segment of segments)
     for (const version of segment) {
       if (version.isCompactedAt(compactRevision)) continue;
       const bytes = recordBytes(version);
-      if (usedBytes + 4 + bytes > framed.byteLength) {
-        if (usedBytes > frameHeaderBytes) yield sealFrame(frameKinds.versions, framed.subarray(0, usedBytes));
+      if (usedBytes + 4 + bytes > versionsFrame.byteLength) {
+        if (usedBytes > frameHeaderBytes) yield sealFrame(frameKinds.versions, versionsFrame.subarray(0, usedBytes));
         const size = frameHeaderBytes + Math.max(chunkBytes, 4 + bytes);
-        if (!reusesMemory || size !== framed.byteLength) framed = Buffer.allocUnsafeSlow(size);
+        if (!reusesMemory || size !== versionsFrame.byteLength) versionsFrame = Buffer.allocUnsafeSlow(size);
         usedBytes = frameHeaderBytes;
       }
-      framed.writeUInt32BE(bytes, usedBytes);
-      writeRecord(framed, usedBytes + 4, version, readBody(version));
+      versionsFrame.writeUInt32BE(bytes, usedBytes);
+      writeRecord(versionsFrame, usedBytes + 4, version, readBody(version));
       usedBytes += 4 + bytes;
       versionCount += 1;
     }
-  if (usedBytes > frameHeaderBytes) yield sealFrame(frameKinds.versions, framed.subarray(0, usedBytes));
+  if (usedBytes > frameHeaderBytes) yield sealFrame(frameKinds.versions, versionsFrame.subarray(0, usedBytes));
   const crcBytes = Buffer.alloc(4);
   crcBytes.writeUInt32BE(crc);
   yield buildFrame(frameKinds.end, Buffer.concat([encodeDoubles(meta.length, versionCount), crcBytes]));

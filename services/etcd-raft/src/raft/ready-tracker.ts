@@ -66,7 +66,7 @@ export class ReadyTracker {
 
   /** Whether the next Ready would have nothing to persist or apply. */
   isEmpty(hardState: HardState, isDiskIdle: boolean): boolean {
-    const mustPersist = this.#writingIndex < this.#log.lastIndex || this.#hasChanged(hardState);
+    const mustPersist = this.#writingIndex < this.#log.lastIndex || this.#mustPersistHardState(hardState);
     return !(isDiskIdle && mustPersist) && this.#maxAppliableIndex() <= this.#applyingIndex;
   }
 
@@ -75,11 +75,11 @@ export class ReadyTracker {
       ? []
       : this.#log.entriesBetween(this.#writingIndex + 1, this.#log.lastIndex);
     // A new commit index alone is not worth a sync; it is written with the next entries.
-    const hasChanged = entries.length > 0 || this.#hasChanged(hardState);
+    const mustPersistHardState = entries.length > 0 || this.#mustPersistHardState(hardState);
     this.#hardState = hardState;
     this.#mustPersistCommit = false;
     this.#writingIndex = this.#log.lastIndex;
-    return { hardState: hasChanged ? hardState : undefined, entries };
+    return { hardState: mustPersistHardState ? hardState : undefined, entries };
   }
 
   takeCommitted(): Ready['committed'] {
@@ -89,7 +89,7 @@ export class ReadyTracker {
     return committed;
   }
 
-  #hasChanged({ term, votedFor }: HardState): boolean {
+  #mustPersistHardState({ term, votedFor }: HardState): boolean {
     return this.#mustPersistCommit || term !== this.#hardState.term || votedFor !== this.#hardState.votedFor;
   }
 

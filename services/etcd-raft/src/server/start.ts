@@ -160,9 +160,9 @@ export async function startMember(
     fingerprint: () => state.fingerprint(),
   });
   registerRaftMetrics(telemetry.metrics, node);
-  const debugRaft = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peers) });
+  const debugService = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peers) });
   /** Additional services for the member's listener. */
-  const extraServices = [debugRaft, ...services];
+  const extraServices = [debugService, ...services];
   return serveMember({
     context,
     config,

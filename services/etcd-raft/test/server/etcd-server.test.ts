@@ -325,9 +325,9 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
         const { log } = silentTelemetry(world, 'etcd-raft', name);
         await world.disk.writeFileAtomic('/saved', snapshotBytes);
         const options = { snapshotPath: '/saved', dataDirectory: '/data', name, initialCluster, log };
-        const { revision, foreignPasswords } = await restoreSnapshot(world, options);
+        const { revision, usersNeedingPassword } = await restoreSnapshot(world, options);
         t.equal(revision, header.revision);
-        t.strictSame(foreignPasswords, []);
+        t.strictSame(usersNeedingPassword, []);
         await t.rejects(restoreSnapshot(world, options), /has a member in it already/);
         await world.disk.writeFileAtomic('/cut', snapshotBytes.subarray(0, 400));
         const truncatedOptions = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };

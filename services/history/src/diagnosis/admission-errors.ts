@@ -5,7 +5,7 @@
 import type { ValidatingWebhook } from '@kubelab/api';
 import { findSuspectedChanges, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange, Ref } from './contract.js';
-import { get } from './findings.js';
+import { getObject } from './findings.js';
 import { referenceTo } from './missing.js';
 import { isNotScaleDown } from './placement.js';
 import { selects } from './workload-state.js';
@@ -115,7 +115,7 @@ async function blameUnreachableWebhook(evidence: Evidence, webhookName: string):
   const serviceRef = findWebhook((await evidence.edits(configChange)).at(-1)?.after, webhookName)
     ?.clientConfig.service;
   if (serviceRef === undefined) return [configChange];
-  const service = await get(evidence, 'Service', serviceRef);
+  const service = await getObject(evidence, 'Service', serviceRef);
   const laterEditFilter = {
     namespace: serviceRef.namespace,
     fields: /^spec/,

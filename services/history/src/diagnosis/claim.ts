@@ -2,7 +2,7 @@ import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { claimChainsOf, claimNamesOf, describeClaimAttachment } from '@kubelab/api/pod-claims';
 import { findSuspectedChanges, deletionOf } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { createFinding, get, latestWarning, mostSevere, prependSymptom, refOf } from './findings.js';
+import { createFinding, getObject, latestWarning, mostSevere, prependSymptom, refOf } from './findings.js';
 import { kubectlArgsOf } from './formatting.js';
 import { diagnoseMissing, referenceTo } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
@@ -53,7 +53,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
     return createFinding('works', ref, `is bound to the volume ${volumeName}`);
   const kind = volumeName === '' ? 'StorageClass' : 'PersistentVolume';
   const dependencyRef = { kind, namespace: '', name: volumeName || storageClassName };
-  const classOrVolume = await get(evidence, kind, dependencyRef);
+  const classOrVolume = await getObject(evidence, kind, dependencyRef);
   if (dependencyRef.name !== '' && classOrVolume === undefined)
     return prependSymptom(ref, 'is not bound', await diagnoseMissing(evidence, dependencyRef, ref));
   const warning = await latestWarning(evidence, claim, /Failed|Mismatch/);
@@ -85,7 +85,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
  * Returns the most severe problem with a pod's PVCs, or undefined if no PVC blocks the pod. `specOwner` is the
  * workload that defines the pod's spec, or the pod itself.
  */
-export async function diagnoseClaims(
+export async function diagnosePodClaims(
   evidence: Evidence,
   pod: Pod,
   specOwner: Ref,

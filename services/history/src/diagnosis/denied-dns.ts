@@ -6,7 +6,7 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import type { Evidence, FailedConnection, Finding } from './contract.js';
 import { appendProbableCause, createFinding, prependSymptom, refOf, timeOf } from './findings.js';
 import { getSocketSample, timingToleranceMs, trafficAgeMaxMs } from './observed-traffic.js';
-import { diagnoseDenial } from './policies.js';
+import { diagnosePolicyDenial } from './policies.js';
 
 /** Limit of the pods that are examined at a time. One NetworkPolicy often blocks many pods. */
 const clientsMax = 5;
@@ -37,7 +37,7 @@ export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<F
   const dnsService = (await evidence.list('Service', 'kube-system')).find(
     (candidate) => keyOf(candidate) === deniedQuery.service,
   );
-  const denial = dnsService && (await diagnoseDenial(evidence, pod, dnsService));
+  const denial = dnsService && (await diagnosePolicyDenial(evidence, pod, dnsService));
   const change = denial?.changes.at(-1);
   if (denial === undefined || change === undefined) return undefined;
   const podPredatesChange = timeOf(pod.metadata.creationTimestamp) + timingToleranceMs < change.timeMs;
@@ -58,7 +58,7 @@ export async function diagnoseNameLookup(
   const dnsService = (await evidence.list('Service', 'kube-system')).find(
     (candidate) => keyOf(candidate) === systemServices.dns,
   );
-  const denial = dnsService && (await diagnoseDenial(evidence, pod, dnsService));
+  const denial = dnsService && (await diagnosePolicyDenial(evidence, pod, dnsService));
   if (denial === undefined) return undefined;
   const isRecent = (timeMs = 0) => evidence.nowMs - timeMs < trafficAgeMaxMs;
   const sendsQueries = (await evidence.failedConnections()).some(
@@ -76,7 +76,7 @@ export async function diagnoseNameLookup(
 }
 
 /** Looks for a pod that lost DNS at the moment when connections to the Service stopped. */
-export async function diagnoseLostClients(
+export async function diagnoseClientsWithoutDns(
   evidence: Evidence,
   service: Service,
 ): Promise<Finding | undefined> {

@@ -7,7 +7,7 @@ import { countReadyEndpoints } from './endpoints.js';
 import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
 import { kubectlArgsOf, nameOf } from './formatting.js';
 import { getSocketSample, timingToleranceMs } from './observed-traffic.js';
-import { diagnoseDenial } from './policies.js';
+import { diagnosePolicyDenial } from './policies.js';
 import { isKind, selects } from './workload-state.js';
 
 const dependenciesMax = 10;
@@ -52,7 +52,7 @@ export async function diagnoseDependencies(
     const service = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === key);
     if (service === undefined || selects(service, pod)) continue;
     const cause =
-      (await diagnoseDenial(evidence, pod, service)) ?? (await diagnoseNoEndpoints(evidence, pod, service));
+      (await diagnosePolicyDenial(evidence, pod, service)) ?? (await diagnoseNoEndpoints(evidence, pod, service));
     if (cause !== undefined) return cause;
     const attempt = failedConnections.find(
       (candidate) => candidate.service === key && candidate.backend?.result !== 'denied',
@@ -60,7 +60,7 @@ export async function diagnoseDependencies(
     if (attempt === undefined) continue;
     return {
       ...createFinding('broken', refOf(pod), `could not connect to Service ${key}: ${attempt.reason}`),
-      remedy: followUpAdvice(service),
+      remedy: serviceDiagnosisAdvice(service),
     };
   }
   return diagnoseDeletedService(client, hosts);
@@ -144,10 +144,10 @@ async function diagnoseNoEndpoints(
       `uses Service ${keyOf(service)}, which has no ready endpoint`,
       changes,
     ),
-    remedy: changes.length === 0 ? followUpAdvice(service) : undefined,
+    remedy: changes.length === 0 ? serviceDiagnosisAdvice(service) : undefined,
   };
 }
 
-function followUpAdvice(service: Service): string {
+function serviceDiagnosisAdvice(service: Service): string {
   return `To diagnose that Service, run 'kubelab why ${kubectlArgsOf(refOf(service))}'.`;
 }

@@ -3,7 +3,7 @@ import { findSuspectedChanges } from './blame.js';
 import { diagnoseClaim } from './claim.js';
 import type { Evidence, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDeniedDns } from './denied-dns.js';
-import { get } from './findings.js';
+import { getObject } from './findings.js';
 import { diagnoseIngress } from './ingress.js';
 import { diagnoseMissing } from './missing.js';
 import { diagnoseNode } from './node.js';
@@ -35,7 +35,7 @@ export async function diagnose(
   target: Target,
   usedPort?: ServicePort,
 ): Promise<Finding[]> {
-  const object: KubeObject | undefined = await get(evidence, target.kind, target);
+  const object: KubeObject | undefined = await getObject(evidence, target.kind, target);
   if (isKind('Service', object)) return diagnoseService(evidence, object, usedPort);
   if (isKind('Ingress', object)) return diagnoseIngress(evidence, object);
   if (isKind('Pod', object)) return diagnosePodAndDns(evidence, object);

@@ -1,7 +1,7 @@
 import type { Service } from '@kubelab/api';
 import { findSuspectedChanges, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { createFinding, get, prependSymptom, refOf } from './findings.js';
+import { createFinding, getObject, prependSymptom, refOf } from './findings.js';
 
 /**
  * Diagnoses a Service of type ExternalName. If it points to another Service in the cluster, checks that the
@@ -14,7 +14,7 @@ export async function diagnoseExternalName(evidence: Evidence, service: Service)
   const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.?$/.exec(externalName) ?? [];
   if (name === undefined || namespace === undefined) return createFinding('works', ref, text);
   const target = { kind: 'Service', namespace, name };
-  if ((await get(evidence, 'Service', target)) !== undefined) return createFinding('works', ref, text);
+  if ((await getObject(evidence, 'Service', target)) !== undefined) return createFinding('works', ref, text);
   // The cause is either the deletion of the target, or an update (not the creation) of this Service.
   const changes = await findSuspectedChanges(evidence, deletionOf(target), {
     ...ref,

@@ -86,7 +86,7 @@ export function mostSevere(findings: readonly Finding[]): Finding | undefined {
   )[0];
 }
 
-export async function get<Kind extends keyof ObjectsByKind>(
+export async function getObject<Kind extends keyof ObjectsByKind>(
   evidence: Evidence,
   kind: Kind,
   { namespace, name }: Omit<Ref, 'kind'>,

@@ -10,7 +10,7 @@ import { podCountsOf, type Workload } from './workload-state.js';
  * Explains a rollout whose pods are all ready, but which the OnDelete strategy or a partition keeps from
  * finishing. The finding's state is `off`, which means stopped on purpose.
  */
-export function diagnoseStrategy(workload: Workload): Finding | undefined {
+export function diagnoseUpdateStrategy(workload: Workload): Finding | undefined {
   const { type, rollingUpdate: { partition = 0 } = {} } = workload.spec?.updateStrategy ?? {};
   const { wanted, ready, updated } = podCountsOf(workload);
   const isOnDelete = type === 'OnDelete';

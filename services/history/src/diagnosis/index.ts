@@ -12,7 +12,7 @@ export type {
   Ref,
   Traffic,
 } from './contract.js';
-export { diagnoseLostClients, diagnoseNameLookup } from './denied-dns.js';
+export { diagnoseClientsWithoutDns, diagnoseNameLookup } from './denied-dns.js';
 export { servicesNamedBy } from './dependencies.js';
 export { diagnose, diagnosedKinds, findLastChange, type Target } from './diagnose.js';
 export { countReadyEndpoints, serviceKeyOf } from './endpoints.js';
@@ -20,7 +20,7 @@ export { gatherEvidence, type RecordedEvidence } from './evidence.js';
 export {
   appendProbableCause,
   createFinding,
-  get,
+  getObject,
   isProblem,
   mostSevere,
   prependSymptom,
@@ -36,7 +36,7 @@ export {
 } from './formatting.js';
 export { backendsOf, findBackendPort, hasOtherController } from './ingress-backends.js';
 export { checkListening } from './listening.js';
-export { diagnoseNotReady } from './node.js';
+export { diagnoseNotReadyNode } from './node.js';
 export {
   acceptsConnections,
   getSocketSample,
@@ -44,7 +44,7 @@ export {
   trafficAgeMaxMs,
   trafficOfPort,
 } from './observed-traffic.js';
-export { diagnoseDenial } from './policies.js';
+export { diagnosePolicyDenial } from './policies.js';
 export { hasOldValue } from './program-failure.js';
 export { withStrandedClients } from './stranded-clients.js';
 export { controllerOf, findSpecOwner, isKind, selects } from './workload-state.js';

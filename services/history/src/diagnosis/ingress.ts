@@ -1,7 +1,7 @@
 import type { Ingress, IngressServiceBackend } from '@kubelab/api';
 import { findSuspectedChanges } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { createFinding, get, prependSymptom, refOf } from './findings.js';
+import { createFinding, getObject, prependSymptom, refOf } from './findings.js';
 import { backendsOf, findBackendPort, hasOtherController, hasPort } from './ingress-backends.js';
 import { diagnoseMissing } from './missing.js';
 import { diagnoseService } from './service.js';
@@ -40,7 +40,7 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
   const classSuspect = { ...ref, fields: /ingressClassName/ };
   if (!name) return createFinding('broken', ref, 'has no ingress class', await findSuspectedChanges(evidence, classSuspect));
   const classRef = { kind: 'IngressClass', namespace: '', name };
-  const ingressClass = await get(evidence, 'IngressClass', classRef);
+  const ingressClass = await getObject(evidence, 'IngressClass', classRef);
   if (ingressClass === undefined) return diagnoseMissing(evidence, classRef, ref);
   const { controller = '' } = ingressClass.spec ?? {};
   if (controller.startsWith('kubelab.dev/')) return undefined;
@@ -76,7 +76,7 @@ async function diagnoseBackend(
   backend: IngressServiceBackend,
 ): Promise<Finding[]> {
   const ref = { ...ingress, kind: 'Service', name: backend.name };
-  const service = await get(evidence, 'Service', ref);
+  const service = await getObject(evidence, 'Service', ref);
   if (service === undefined)
     return [{ ...(await diagnoseMissing(evidence, ref, ingress)), symptom: 'noRoute' }];
   if (hasPort(service, backend)) return diagnoseService(evidence, service, findBackendPort(service, backend));

@@ -1,7 +1,7 @@
 import { isKubeObject, type Service } from '@kubelab/api';
 import type { Evidence, Finding, ObjectChange } from './contract.js';
-import { conditionOf, createFinding, get, prependSymptom, refOf, timeOf } from './findings.js';
-import { diagnoseNotReady } from './node.js';
+import { conditionOf, createFinding, getObject, prependSymptom, refOf, timeOf } from './findings.js';
+import { diagnoseNotReadyNode } from './node.js';
 import { diagnosePod } from './pod.js';
 import { controllerOf, isKind, selects } from './workload-state.js';
 
@@ -36,8 +36,8 @@ export async function diagnoseLostPod(
   if (edit === undefined || !isKubeObject(pod) || !isKind('Pod', pod)) return undefined;
   const ref = refOf(pod);
   const nodeName = pod.spec?.nodeName ?? '';
-  const node = await get(evidence, 'Node', { namespace: '', name: nodeName });
-  const failure = node && diagnoseNotReady(node);
+  const node = await getObject(evidence, 'Node', { namespace: '', name: nodeName });
+  const nodeFinding = node && diagnoseNotReadyNode(node);
   const disruption = conditionOf(pod, 'DisruptionTarget');
   const isBarePod = controllerOf(pod) === undefined;
   if (disruption?.status === 'True') {
@@ -46,8 +46,8 @@ export async function diagnoseLostPod(
     // Treat an eviction from a failed node as a cluster fault, which the node's incident report covers, even
     // after the node has recovered.
     const isFault = disruption.reason === 'DeletionByPodGC' || undefined;
-    return failure
-      ? prependSymptom(ref, text, failure)
+    return nodeFinding
+      ? prependSymptom(ref, text, nodeFinding)
       : { ...createFinding(isBarePod ? 'broken' : 'waiting', ref, text), remedy, isFault };
   }
   if (isBarePod) return undefined;

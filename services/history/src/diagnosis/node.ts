@@ -7,7 +7,7 @@ import { conditionOf, createFinding, refOf } from './findings.js';
  * Returns the finding for a NotReady node, or undefined if the node is Ready. `isFault` marks the cause as a
  * failure of the cluster rather than a user's change.
  */
-export function diagnoseNotReady(node: Node): Finding | undefined {
+export function diagnoseNotReadyNode(node: Node): Finding | undefined {
   const { status, message = 'its kubelet has never reported' } = conditionOf(node, 'Ready') ?? {};
   if (status === 'True') return undefined;
   const remedy =
@@ -29,7 +29,7 @@ export function customTaints({ spec }: Node) {
  */
 export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Finding> {
   const ref = refOf(node);
-  const failure = diagnoseNotReady(node);
+  const failure = diagnoseNotReadyNode(node);
   if (failure !== undefined) return failure;
   const pressure = node.status?.conditions?.find(
     ({ type, status }) => /Pressure$|Unavailable$/.test(type) && status === 'True',

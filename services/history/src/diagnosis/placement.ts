@@ -2,7 +2,7 @@ import { compileRequiredAffinity, type KubeObject, type Pod, tolerates } from '@
 import { becameTrue, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { conditionOf, createFinding, markExpected, prependSymptom, refOf } from './findings.js';
-import { customTaints, diagnoseNotReady } from './node.js';
+import { customTaints, diagnoseNotReadyNode } from './node.js';
 import { isRecentlyCreated } from './on-time.js';
 import { isKind } from './workload-state.js';
 
@@ -29,7 +29,7 @@ export const isNotScaleDown: NonNullable<Suspect['matchesField']> = (change) =>
  * Explains why a pod is not scheduled. `specOwner` is the workload that defines the pod's spec, or the pod
  * itself.
  */
-export async function diagnosePlacement(evidence: Evidence, pod: Pod, specOwner: Ref): Promise<Finding> {
+export async function diagnoseScheduling(evidence: Evidence, pod: Pod, specOwner: Ref): Promise<Finding> {
   const ref = refOf(pod);
   const { reason, message = '' } = conditionOf(pod, 'PodScheduled') ?? {};
   if (reason !== 'Unschedulable') {
@@ -61,7 +61,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, specOwner:
       pod.spec?.tolerations?.some((toleration) => tolerates(toleration, taint)),
     );
   const nodes = await evidence.list('Node');
-  const [nodeFinding] = nodes.filter(isEligibleNode).flatMap((node) => diagnoseNotReady(node) ?? []);
+  const [nodeFinding] = nodes.filter(isEligibleNode).flatMap((node) => diagnoseNotReadyNode(node) ?? []);
   // The pod might fit on the node that has failed, so no change is blamed.
   if (nodeFinding !== undefined) return prependSymptom(ref, text, nodeFinding);
   const fieldPattern = fieldsByReason

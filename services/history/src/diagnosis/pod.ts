@@ -1,11 +1,11 @@
 import type { Pod } from '@kubelab/api';
-import { diagnoseClaims } from './claim.js';
+import { diagnosePodClaims } from './claim.js';
 import { diagnoseContainer } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import {
   conditionOf,
   createFinding,
-  get,
+  getObject,
   latestWarning,
   markExpected,
   mostSevere,
@@ -13,16 +13,16 @@ import {
   refOf,
 } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
-import { diagnoseNotReady } from './node.js';
+import { diagnoseNotReadyNode } from './node.js';
 import { isRecentlyCreated, isTerminatingOnTime } from './on-time.js';
-import { diagnosePlacement } from './placement.js';
+import { diagnoseScheduling } from './placement.js';
 import { controllerOf, findSpecOwner, isReady } from './workload-state.js';
 
 /** Limit of the pods that are examined for one workload or Service. */
 const podsMax = 5;
 
 /** Returns the worst finding about the newest pods that are not ready. */
-export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
+export async function diagnoseUnreadyPods(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
   const sortKey = ({ metadata }: Pod) => (metadata.deletionTimestamp ? '' : `${metadata.creationTimestamp}`);
   const unreadyPods = pods
     .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
@@ -45,9 +45,9 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   const specOwner = refOf(await findSpecOwner(evidence, pod));
   if (spec?.nodeName) {
     const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
-    const node = await get(evidence, 'Node', nodeRef);
+    const node = await getObject(evidence, 'Node', nodeRef);
     const nodeFinding =
-      node === undefined ? await diagnoseMissing(evidence, nodeRef, specOwner) : diagnoseNotReady(node);
+      node === undefined ? await diagnoseMissing(evidence, nodeRef, specOwner) : diagnoseNotReadyNode(node);
     // A missing or failed node is a failure of the cluster (`isFault`), unless an edit gave the pod a wrong
     // nodeName.
     const hasWrongNodeName = nodeFinding?.changes.some(({ kind }) => kind !== 'Node');
@@ -71,7 +71,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
       : 'No controller replaces this pod. Fix the cause, then delete the pod and create it again.';
     return { ...createFinding('broken', ref, `${text}: ${status.message ?? ''}`), remedy };
   }
-  const pvcFinding = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, specOwner) : undefined;
+  const pvcFinding = status.phase === 'Pending' ? await diagnosePodClaims(evidence, pod, specOwner) : undefined;
   const isBlockedByPvc =
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
   if (pvcFinding !== undefined && (pvcFinding.state === 'broken' || isBlockedByPvc))
@@ -80,11 +80,11 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
       pvcFinding.state === 'waiting' && isRecentlyCreated(pod, evidence.nowMs),
     );
   return spec?.nodeName
-    ? diagnoseOnNode(evidence, pod, specOwner)
-    : diagnosePlacement(evidence, pod, specOwner);
+    ? diagnoseScheduledPod(evidence, pod, specOwner)
+    : diagnoseScheduling(evidence, pod, specOwner);
 }
 
-async function diagnoseOnNode(evidence: Evidence, pod: Pod, specOwner: Ref): Promise<Finding> {
+async function diagnoseScheduledPod(evidence: Evidence, pod: Pod, specOwner: Ref): Promise<Finding> {
   const ref = refOf(pod);
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   const findings: Finding[] = [];

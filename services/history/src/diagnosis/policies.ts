@@ -181,7 +181,7 @@ async function namespaceLabelSuspects(
 }
 
 /** Returns undefined unless NetworkPolicies deny the pod all connections to the Service. */
-export async function diagnoseDenial(
+export async function diagnosePolicyDenial(
   evidence: Evidence,
   pod: Pod,
   service: Service,

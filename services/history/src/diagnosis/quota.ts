@@ -1,6 +1,6 @@
 import { addQuantities, compareQuantities, parseQuantity } from '@kubelab/api';
 import type { Evidence } from './contract.js';
-import { get } from './findings.js';
+import { getObject } from './findings.js';
 
 /**
  * Whether a quota would still reject the request in an admission error, such as
@@ -13,7 +13,7 @@ export async function stillExceedsQuota(
   const [, name, requestedAmounts = ''] =
     /exceeded quota: ([^,]+), requested: (\S+), used/.exec(message) ?? [];
   if (name === undefined) return false;
-  const { hard = {}, used = {} } = (await get(evidence, 'ResourceQuota', { namespace, name }))?.status ?? {};
+  const { hard = {}, used = {} } = (await getObject(evidence, 'ResourceQuota', { namespace, name }))?.status ?? {};
   return requestedAmounts.split(',').some((pair) => {
     const [resource = '', amount = ''] = pair.split('=');
     const limit = hard[resource];

@@ -4,7 +4,7 @@ import { becameTrue, findSuspectedChanges, type Suspect } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { createFinding, markExpected, mostSevere, refOf } from './findings.js';
 import { diagnoseLostPod } from './lost-pods.js';
-import { diagnosePods } from './pod.js';
+import { diagnoseUnreadyPods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
 import { controllerOf, isWorkload, labelsOf, selects, workloadKinds } from './workload-state.js';
 
@@ -12,7 +12,7 @@ import { controllerOf, isWorkload, labelsOf, selects, workloadKinds } from './wo
  * Explains why a Service has no ready pod. The first finding is the direct cause. Any others are separate
  * problems that would remain after it is fixed.
  */
-export async function diagnoseSelection(evidence: Evidence, service: Service): Promise<Finding[]> {
+export async function diagnoseNoReadyPods(evidence: Evidence, service: Service): Promise<Finding[]> {
   const ref = refOf(service);
   const workloadLists = await Promise.all(workloadKinds.map((kind) => evidence.list(kind, ref.namespace)));
   const workloads = workloadLists.flat().filter((workload) => controllerOf(workload)?.kind !== 'Deployment');
@@ -23,7 +23,7 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
   const backendFinding =
     mostSevere(
       await Promise.all(workloads.filter(isSelected).map((workload) => diagnoseWorkload(evidence, workload))),
-    ) ?? (await diagnosePods(evidence, pods.filter(isSelected)));
+    ) ?? (await diagnoseUnreadyPods(evidence, pods.filter(isSelected)));
   if (backendFinding !== undefined && backendFinding.state !== 'works') return [backendFinding];
   // The first link names the object that the finding is about. A healthy Job is reported as `off`: not
   // serving, but not failing.
@@ -41,13 +41,13 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
         waitsFor: 'controller-manager',
       },
     ];
-  return diagnoseSelector(evidence, service, [...workloads, ...pods]);
+  return diagnoseUnmatchedSelector(evidence, service, [...workloads, ...pods]);
 }
 
 /**
  * Explains why the Service's selector matches none of `candidates`, the workloads and pods in its namespace.
  */
-async function diagnoseSelector(
+async function diagnoseUnmatchedSelector(
   evidence: Evidence,
   service: Service,
   candidates: readonly KubeObject[],

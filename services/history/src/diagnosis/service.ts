@@ -18,7 +18,7 @@ import {
 } from './observed-traffic.js';
 import { diagnosePolicies } from './policies.js';
 import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './ports.js';
-import { diagnoseSelection } from './selection.js';
+import { diagnoseNoReadyPods } from './selection.js';
 import { controllerOf, isKind, isReady, selects } from './workload-state.js';
 
 /**
@@ -64,7 +64,7 @@ export async function diagnoseService(
   const policyFinding = await diagnosePolicies(evidence, service, pods, traffic);
   if (readyEndpointCount === 0) {
     const wrongPort = portFindings.find((portFinding) => portFinding?.state === 'broken');
-    const causes = wrongPort ? [wrongPort] : await diagnoseSelection(evidence, service);
+    const causes = wrongPort ? [wrongPort] : await diagnoseNoReadyPods(evidence, service);
     return [
       ...causes.map(withNoPodSymptom),
       ...(policyFinding ? [await withConnectionSymptom(serviceCase, policyFinding)] : []),

@@ -3,7 +3,7 @@ import { keyOf } from '@kubelab/client';
 import type { Evidence, Finding } from './contract.js';
 import type { Target } from './diagnose.js';
 import { countReadyEndpoints } from './endpoints.js';
-import { get, markExpected, prependSymptom, refOf, timeOf } from './findings.js';
+import { getObject, markExpected, prependSymptom, refOf, timeOf } from './findings.js';
 import { trafficAgeMaxMs } from './observed-traffic.js';
 import { selects } from './workload-state.js';
 
@@ -17,7 +17,7 @@ export async function withStrandedClients(
   { target, pods }: { readonly target: Target; readonly pods: readonly Pod[] },
 ): Promise<Finding> {
   if (!diagnosis.isExpected || diagnosis.symptom === 'noPod') return diagnosis;
-  const object = await get(evidence, target.kind, target);
+  const object = await getObject(evidence, target.kind, target);
   const slices = await evidence.list('EndpointSlice', target.namespace);
   const sinceMs = Math.min(
     diagnosis.changes.at(-1)?.timeMs ?? evidence.nowMs,

@@ -2,7 +2,7 @@
 
 import { type KubeObject, matchesSelector, type Pod, type PodTemplateSpec } from '@kubelab/api';
 import type { Evidence, ObjectsByKind } from './contract.js';
-import { conditionOf, get } from './findings.js';
+import { conditionOf, getObject } from './findings.js';
 
 export const workloadKinds = [
   'Deployment',
@@ -102,7 +102,7 @@ export async function findSpecOwner(
   const { kind: ownerKind, name = '' } = controllerOf(object) ?? {};
   const kind = [...workloadKinds, 'CronJob' as const].find((candidate) => candidate === ownerKind);
   const owner =
-    kind && depthMax > 0 && (await get(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
+    kind && depthMax > 0 && (await getObject(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
   return owner ? findSpecOwner(evidence, owner, depthMax - 1) : object;
 }
 

@@ -11,9 +11,9 @@ import {
   refOf,
   timeOf,
 } from './findings.js';
-import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
+import { diagnoseUpdateStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isRecentlyCreated } from './on-time.js';
-import { diagnosePods } from './pod.js';
+import { diagnoseUnreadyPods } from './pod.js';
 import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
 import {
   controllerOf,
@@ -45,7 +45,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     return createFinding('works', ref, 'has completed');
   if (workload.spec?.suspend === true) return offFinding('is suspended', /^spec.suspend/);
   if (workload.spec?.replicas === 0)
-    return (await diagnoseAutoscaled(evidence, workload)) ?? offFinding('is scaled to 0', /^spec.replicas/);
+    return (await diagnoseAutoscaledToZero(evidence, workload)) ?? offFinding('is scaled to 0', /^spec.replicas/);
   const controllerWaitFinding = (text: string, isOnTime = true): Finding => ({
     ...markExpected(createFinding('waiting', ref, text), isOnTime),
     waitsFor: 'controller-manager',
@@ -69,7 +69,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     return rejection
       ? prependSymptom(ref, 'is running fewer pods than its parallelism allows', rejection)
       : createFinding('works', ref, 'is running');
-  const podFinding = await diagnosePods(evidence, pods);
+  const podFinding = await diagnoseUnreadyPods(evidence, pods);
   const directCause =
     rejection?.state === 'doubtful' && podFinding?.state === 'broken'
       ? podFinding
@@ -79,7 +79,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
       ? directCause
       : ((await diagnoseEvictions(evidence, ownedPods)) ?? directCause);
   if (cause === undefined && workload.spec?.paused === true) return offFinding('is paused', /^spec.paused/);
-  const strategyFinding = cause === undefined ? diagnoseStrategy(workload) : undefined;
+  const strategyFinding = cause === undefined ? diagnoseUpdateStrategy(workload) : undefined;
   if (strategyFinding !== undefined) return strategyFinding;
   const failedCondition = conditionOf(workload, 'Failed');
   const jobText =
@@ -107,7 +107,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     : diagnosis;
 }
 
-async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
+async function diagnoseAutoscaledToZero(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
   const ref = refOf(workload);
   const autoscaler = (await evidence.list('HorizontalPodAutoscaler', ref.namespace)).find(
     ({ spec }) =>
@@ -142,7 +142,7 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
   const isRepeated = evictedPods.some(
     (pod) => timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= lastCreatedAtMs,
   );
-  const diagnosis = await diagnosePods(evidence, evictedPods);
+  const diagnosis = await diagnoseUnreadyPods(evidence, evictedPods);
   return diagnosis && (isRepeated && evictedPods.length > 1 ? diagnosis : { ...diagnosis, state: 'waiting' });
 }
 

@@ -38,7 +38,7 @@ export interface Analysis extends Pick<Incidents, 'ownerOf'> {
 }
 
 /** Returns the incidents in the evidence, sorted by start time. */
-export function explain(evidence: Evidence): readonly ExplainedIncident[] {
+export function explainIncidents(evidence: Evidence): readonly ExplainedIncident[] {
   return analyze(evidence, (rawMeasurements) => rawMeasurements).incidents;
 }
 

@@ -58,7 +58,7 @@ export async function recordIncidents(
   const summaries = archive.entries().map(({ summary }) => summary);
   const watcher = await watchSources(context, {
     store: (record) => updater.record(record),
-    earlierRun: (source) => earlierRuns.get(source),
+    previousRunIdOf: (source) => earlierRuns.get(source),
     // An expired incident lists a component as down forever, so also check that the component has not
     // restarted since.
     isExitKnown: (source) =>

@@ -28,7 +28,7 @@ interface WatcherDependencies {
    * Returns the run ID (the process start time) that was last stored for a component before history-0
    * restarted, if any.
    */
-  readonly earlierRun: (source: string) => number | string | undefined;
+  readonly previousRunIdOf: (source: string) => number | string | undefined;
   /** The subjects of the incidents that are open at the start. */
   readonly openSubjects: readonly string[];
   /** Whether an incident already records the exit of the component's previous process. */
@@ -51,7 +51,7 @@ interface Watcher {
  */
 export async function watchSources(
   context: RecorderContext,
-  { store, earlierRun, openSubjects, isExitKnown }: WatcherDependencies,
+  { store, previousRunIdOf, openSubjects, isExitKnown }: WatcherDependencies,
 ): Promise<Watcher> {
   const { world, telemetry, sources } = context;
   const { instance: ownName, tracer } = telemetry;
@@ -80,7 +80,7 @@ export async function watchSources(
     world.timers.setTimeout(() => {
       if (!downtime.hasClusterKeptRunning && afterMs < missingAfterMs.starting) return;
       for (const watch of initialWatches) {
-        if (!watches.has(watch) || earlierRun(watch.name) === undefined || !watch.isMissing) continue;
+        if (!watches.has(watch) || previousRunIdOf(watch.name) === undefined || !watch.isMissing) continue;
         if (watch.isRefusing && downtime.hasClusterKeptRunning)
           watch.recordUnobservedExit(downtime.inferExit(watch.name));
         else if (afterMs > missingAfterMs.refusing) watch.recordMissing();
@@ -92,7 +92,7 @@ export async function watchSources(
     onJournalOpened: (name, startedAtMs) => {
       const isAlreadyKnown = downtime.hasClusterKeptRunning && isExitKnown(name);
       if (!runBySource.has(name) && name !== ownName && !isAlreadyKnown)
-        downtime.onJournalOpened(name, startedAtMs, earlierRun(name));
+        downtime.onJournalOpened(name, startedAtMs, previousRunIdOf(name));
       if (runBySource.has(name) && runBySource.get(name) !== startedAtMs)
         for (const watch of watches) if (watch.name === name) watch.onRestarted(startedAtMs);
       runBySource.set(name, startedAtMs);
@@ -124,7 +124,7 @@ class SourceWatch {
   #lostAtMs = 0;
   #isExitRecorded = true;
   /** An exit was recorded for the process whose journal was read last. */
-  #hasExited = false;
+  #hasLastKnownProcessExited = false;
   #deadMachine: string | undefined;
   isRefusing = false;
   #isUnresponsiveRecorded = false;
@@ -172,10 +172,10 @@ class SourceWatch {
    */
   onRestarted(startedAtMs: number): void {
     // An etcd member without data reopens its port while it starts. That is not a second exit.
-    const wasStarting = this.#hasExited && this.#lostAtMs > startedAtMs;
+    const wasStarting = this.#hasLastKnownProcessExited && this.#lostAtMs > startedAtMs;
     if (!this.#isExitRecorded && !wasStarting)
       this.#recordExit('goes down: its connection is lost, and it has restarted', this.#lostAtMs);
-    this.#hasExited = false;
+    this.#hasLastKnownProcessExited = false;
   }
 
   recordMissing(): void {
@@ -254,7 +254,7 @@ class SourceWatch {
 
   #recordExit(text: string, timeMs: number | undefined): void {
     this.#isExitRecorded = true;
-    this.#hasExited = true;
+    this.#hasLastKnownProcessExited = true;
     // With `otherwise`, a cause counts only if none of the causes before it is found.
     const reportedCauses = (['component.failed', 'component.stopping'] as const).map(
       (kind): StepCause => ({ kind, subject: this.#subject, otherwise: true }),

@@ -37,7 +37,7 @@ export async function readLinesAfter(
   const offsets = () => endOffsets.map((endOffset, index) => nextBlocks[index]?.offset ?? endOffset);
   let bytes = 0;
   for (;;) {
-    const arrivalOrders = nextBlocks.map((head) => head?.block.head.order ?? Number.POSITIVE_INFINITY);
+    const arrivalOrders = nextBlocks.map((next) => next?.block.head.order ?? Number.POSITIVE_INFINITY);
     const index = arrivalOrders.indexOf(Math.min(...arrivalOrders));
     const earliestBlock = nextBlocks[index];
     if (earliestBlock === undefined) return { lines, offsets: offsets() };

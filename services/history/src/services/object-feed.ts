@@ -66,11 +66,11 @@ export class ObjectFeed {
     this.#listTimer?.cancel();
   }
 
-  handleChange(foundChange: StoredChange): void {
-    const { group, resource, revision, timeMs, type } = foundChange.change;
+  handleChange(storedChange: StoredChange): void {
+    const { group, resource, revision, timeMs, type } = storedChange.change;
     for (const [kind, knownObjects] of this.#knownByKind) {
       if (kind.resource !== resource || kind.group !== group) continue;
-      const { object } = parseFullRecord(foundChange);
+      const { object } = parseFullRecord(storedChange);
       if (!isKubeObject(object)) return;
       const previousVersion = knownObjects.get(keyOf(object));
       // Compare times too: after an etcd restore, a later write can have a lower revision.

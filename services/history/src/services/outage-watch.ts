@@ -2,7 +2,7 @@ import { ApiError } from '@kubelab/api';
 import type { Timer } from '@kubelab/world';
 import type { Evidence, Finding, Ref, Traffic } from '../diagnosis/contract.js';
 import { diagnose, findLastChange, type Target } from '../diagnosis/diagnose.js';
-import { conditionOf, get, refOf } from '../diagnosis/findings.js';
+import { conditionOf, getObject, refOf } from '../diagnosis/findings.js';
 import { acceptsConnections, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
 import {
   controllerOf,
@@ -284,7 +284,7 @@ export class OutageWatch {
     const isService = target.kind === 'Service';
     const service = isService ? `${target.namespace}/${target.name}` : '';
     const findings = await diagnose(evidence, target);
-    const namespace = await get(evidence, 'Namespace', { namespace: '', name: target.namespace });
+    const namespace = await getObject(evidence, 'Namespace', { namespace: '', name: target.namespace });
     const [firstFinding] = findings;
     if (firstFinding === undefined || this.#suspects.get(subjectOf(target)) !== suspect) return;
     const endpointHistory = this.#dependencies.endpoints.historyOf(service);

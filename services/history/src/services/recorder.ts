@@ -96,7 +96,7 @@ export async function recordServices(
     if (isKind('EndpointSlice', object)) backends.updateSlice(object, timeMs, isDeleted);
     handleObjectUpdate(measurements, update);
   });
-  changes.onChange((found) => feed.handleChange(found));
+  changes.onChange((change) => feed.handleChange(change));
   const feedDone = feed.run();
   // `lanes` maps each type of record that components send to the sink that stores it.
   return {

@@ -105,7 +105,7 @@ function keyOf(by: PodGrouping, entry: Entry): string {
 }
 
 function rankingValueOf(top: MetricName, { row, columns, samples }: Entry): number {
-  const value = row[columns.find(({ figure }) => figure === top)?.valueIndex ?? -1];
+  const value = row[columns.find(({ metric }) => metric === top)?.valueIndex ?? -1];
   if (typeof value !== 'number') return 0;
   return usageMetrics[top].merge === 'sum' ? value : value * samples;
 }

@@ -22,7 +22,7 @@ export class MergedSamples {
     this.firstMs = Math.min(this.firstMs, firstMs);
     this.lastMs = Math.max(this.lastMs, lastMs);
     this.sampleCount += sampleCount;
-    for (const { figure: metricName, valueIndex } of columns) {
+    for (const { metric: metricName, valueIndex } of columns) {
       const value = row[valueIndex];
       if (typeof value !== 'number') continue;
       const { merge } = usageMetrics[metricName];

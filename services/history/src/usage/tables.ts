@@ -43,7 +43,7 @@ export interface Entry {
   readonly row: SampleRow;
   readonly node: string;
   /** The metrics of the table, each with its index in the row. */
-  readonly columns: readonly { readonly figure: MetricName; readonly valueIndex: number }[];
+  readonly columns: readonly { readonly metric: MetricName; readonly valueIndex: number }[];
   readonly firstMs: number;
   readonly lastMs: number;
   readonly samples: number;
@@ -55,8 +55,8 @@ const firstValueIndex = 3;
 
 export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Generator<Entry> {
   // `figures` holds the metric names of the table's value columns.
-  const columns = figures.flatMap((figure, index) =>
-    isMetric(figure) ? [{ figure, valueIndex: firstValueIndex + index }] : [],
+  const columns = figures.flatMap((metric, index) =>
+    isMetric(metric) ? [{ metric, valueIndex: firstValueIndex + index }] : [],
   );
   for (const [index, row] of rows.entries()) {
     const [first, last, samples] = spans?.[index] ?? singleSampleSpan;

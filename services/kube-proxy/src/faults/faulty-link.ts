@@ -58,14 +58,14 @@ export class FaultyLink implements Link {
   }
 
   scheduleChunk(direction: TrafficDirection, bytes: number): () => number {
-    const holds = this.#matchFaults(direction)
+    const chunkDelays = this.#matchFaults(direction)
       .filter(({ isBlocking }) => !isBlocking)
       .map((fault) => ({
         fault,
         ...fault.shaper.chunkDelays(this.#dependencies.world, this.#transferOf(direction, bytes)),
       }));
     return () => {
-      const activeDelays = holds.filter(({ fault }) => !fault.isHealed);
+      const activeDelays = chunkDelays.filter(({ fault }) => !fault.isHealed);
       // The faults' bandwidth queues drain in parallel, so only the longest queue time counts.
       const slowestMs = Math.max(0, ...activeDelays.map(({ queueMs }) => queueMs));
       return activeDelays.reduce((sum, { randomMs }) => sum + randomMs, slowestMs);

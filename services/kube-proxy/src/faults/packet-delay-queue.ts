@@ -29,7 +29,7 @@ export class PacketDelayQueue {
   /** Passes a packet through each of the faults in turn, and then delivers it. */
   add(faults: readonly ActivePodFault[], transfer: Transfer, deliver: () => void): void {
     const [fault, ...remainingFaults] = faults.filter(
-      ({ holdsPackets, isHealed }) => holdsPackets && !isHealed,
+      ({ delaysPackets, isHealed }) => delaysPackets && !isHealed,
     );
     if (fault === undefined) {
       deliver();

@@ -52,7 +52,7 @@ export class PacketFaults {
   /** Makes the kernel apply exactly these faults, and updates their hit counts. Calls must not overlap. */
   async apply(faults: readonly ActivePodFault[], localPodAddresses: readonly string[]): Promise<void> {
     const filters = faults.filter(({ filtersPackets }) => filtersPackets);
-    const delays = faults.filter(({ holdsPackets }) => holdsPackets);
+    const delays = faults.filter(({ delaysPackets }) => delaysPackets);
     this.#delayFaults = delays;
     const senders = this.#assignSlots(delays.flatMap(({ from, to }) => [...from.addresses, ...to.addresses]));
     const interfaces = delays.length === 0 ? new Map<string, number>() : await this.#prepareRelay();

@@ -41,7 +41,7 @@ export async function openPacketRelay(
   // Finds a free port for the device. The relay binds its port on all addresses, so that no other program can
   // send from it.
   const probe = await bindFreePort();
-  const device = probe.address().port;
+  const devicePort = probe.address().port;
   const socket = await bindFreePort().finally(() => probe.close());
   let isClosed = false;
   socket.on('error', (error) => log.warn({ error }, 'a delayed packet was lost'));
@@ -54,11 +54,11 @@ export async function openPacketRelay(
     data.writeUInt8(data.readUInt8(sourceMacEnd) ^ 1, sourceMacEnd);
     onPacket(
       { slot, ...transferOf(data.subarray(ipOffset)) },
-      () => isClosed || socket.send(data, device, loopback),
+      () => isClosed || socket.send(data, devicePort, loopback),
     );
   });
   return {
-    ports: { device, relay: socket.address().port },
+    ports: { device: devicePort, relay: socket.address().port },
     close: () => {
       isClosed = true;
       socket.close();

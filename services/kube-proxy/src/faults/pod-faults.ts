@@ -1,7 +1,7 @@
 import type { Node, Pod } from '@kubelab/api';
 import { type DesiredFault, type FaultActivity, type PodNetworkFault, podFaultMethods } from '@kubelab/chaos';
 import type { Informer } from '@kubelab/client';
-import { type FaultList, faultService, type NftablesWatch } from '@kubelab/component';
+import { type FaultList, trafficFaultService, type NftablesWatch } from '@kubelab/component';
 import { addressesOf, hasOwnNetwork, isFinished } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';
@@ -123,7 +123,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   }
 
   service(): WireService {
-    return faultService(
+    return trafficFaultService(
       podFaultMethods,
       (fault) => fault.kind === 'podPartition' || fault.kind === 'podDelay' || fault.kind === 'podLink',
       this,
@@ -252,7 +252,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     };
   }
 
-  #warningsOf({ holdsPackets, from, to }: ActivePodFault): string[] {
+  #warningsOf({ delaysPackets, from, to }: ActivePodFault): string[] {
     const { nodeName, proxyMode } = this.#options;
     if (this.#pods?.synced !== true)
       return [`nothing is affected on ${nodeName} until its kube-proxy can list the pods`];
@@ -262,7 +262,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       proxyMode === 'nftables'
         ? 'nothing is affected'
         : "only connections through Services are affected, not those to a pod's own address (headless Services)";
-    const error = this.#packetError ?? (holdsPackets ? this.#packetFaults?.delayError : undefined);
+    const error = this.#packetError ?? (delaysPackets ? this.#packetFaults?.delayError : undefined);
     if (this.#packetFaults === undefined)
       warnings.add(`${limitationText}: that needs the runtime namespace and nftables`);
     else if (error !== undefined)

@@ -124,7 +124,7 @@ export class ActivePodFault {
   }
 
   /** Whether packets have to be delayed by kube-proxy's packet relay. */
-  get holdsPackets(): boolean {
+  get delaysPackets(): boolean {
     const { delayMs, jitterMs, bandwidthBytesPerSecond } = this.segment;
     return !this.isBlocking && (delayMs + jitterMs > 0 || Number.isFinite(bandwidthBytesPerSecond));
   }

@@ -31,7 +31,7 @@ export interface DataPlaneOptions {
   /** The TCP address through which the kube-proxies of one machine notify each other. */
   readonly meetingAddress: Address | undefined;
   /** Called for a Service whose port this process lacks permission to bind. */
-  readonly denied: (service: string) => void;
+  readonly onDenied: (service: string) => void;
 }
 
 /** The part of `DataPlane` that kube-proxy depends on, so that a simulation can replace the real sockets. */

@@ -57,7 +57,7 @@ export interface TcpProxyOptions {
   /**
    * Called for a Service whose port this process lacks permission to bind. By default, the error is logged.
    */
-  readonly denied?: ((service: string) => void) | undefined;
+  readonly onDenied?: ((service: string) => void) | undefined;
   /**
    * Propagates stalls from one side of a connection to the other. Without it, the proxy acknowledges packets
    * even for a peer that is unreachable.
@@ -210,7 +210,7 @@ class ProxyListener {
   }
 
   #bind(): void {
-    const { world, telemetry, neighbours, denied: onDenied } = this.#options;
+    const { world, telemetry, neighbours, onDenied: onDenied } = this.#options;
     const binding: Binding = new Binding({
       world,
       neighbours,

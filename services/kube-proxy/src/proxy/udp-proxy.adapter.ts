@@ -31,7 +31,7 @@ export interface UdpProxyOptions {
   /**
    * Called for a Service whose port this process lacks permission to bind. By default, the error is logged.
    */
-  readonly denied?: ((service: string) => void) | undefined;
+  readonly onDenied?: ((service: string) => void) | undefined;
   /** Records each proxied flow (hop) for tracing. */
   readonly hops?: HopRecorder;
   readonly counter?: Pick<ConnectionCounter, 'add'>;
@@ -109,7 +109,7 @@ class UdpListener {
     this.#balancer = new Balancer(options.world);
     this.#spec = spec;
     this.#options = options;
-    const { world, telemetry, neighbours, denied: onDenied } = options;
+    const { world, telemetry, neighbours, onDenied: onDenied } = options;
     this.binding = new Binding({
       world,
       neighbours,

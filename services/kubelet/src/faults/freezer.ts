@@ -19,7 +19,7 @@ const scansMax = 20;
  */
 const wholeNodeHolder = 'whole-node';
 
-interface FrozenFile {
+interface FreezeRecord {
   readonly containers: readonly string[];
   /** Ordered by pid, which usually puts parents before their children. */
   readonly processes: readonly ProcessReference[];
@@ -56,7 +56,7 @@ export class Freezer {
   async freeze(holder: string, podUids?: readonly string[]): Promise<readonly string[]> {
     const world = this.#world;
     const path = `${this.#recordsDirectory}/${holder}.json`;
-    const previousRecord = await readRecord<FrozenFile>(world, path);
+    const previousRecord = await readRecord<FreezeRecord>(world, path);
     const containers = previousRecord?.containers ?? (await this.#listContainerIds(podUids));
     const processes = [...(previousRecord?.processes ?? [])];
     await world.disk.makeDirectory(this.#recordsDirectory);
@@ -80,7 +80,7 @@ export class Freezer {
     );
     const releasedFiles = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
     const readProcesses = async (files: readonly string[]) => {
-      const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#recordsDirectory}/${name}`));
+      const records = files.map((name) => readRecord<FreezeRecord>(world, `${this.#recordsDirectory}/${name}`));
       return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
     };
     const stillFrozen = new Set(

@@ -88,7 +88,7 @@ export class NodeFaults implements FaultableNode {
     await this.#serialize(() => this.#partitions.refreshCounters());
     const activityOf = async (fault: NodeFault) => ({
       id: fault.id,
-      hits: this.#partitions.hits(fault.id),
+      hits: this.#partitions.droppedPacketCount(fault.id),
       warnings: await this.#warningsOf(fault),
     });
     return Promise.all((this.#faultFile?.faults ?? []).map(activityOf));
@@ -107,7 +107,7 @@ export class NodeFaults implements FaultableNode {
       sharesNetwork,
       pods: await Promise.all(pods),
       cutProblem: await this.#partitionProblem(),
-      freezeProblem: await this.#freezeProblem(),
+      freezeProblem: await this.#freezeUnsupportedReason(),
     };
   }
 
@@ -171,11 +171,11 @@ export class NodeFaults implements FaultableNode {
     const isIsolated = partitions.some(
       ({ addresses, peers }) => addresses === undefined && peers === undefined,
     );
-    const hosts = new Set(sharesNetwork && isIsolated ? sandboxes.map(({ ip }) => ip) : []);
+    const podIps = new Set(sharesNetwork && isIsolated ? sandboxes.map(({ ip }) => ip) : []);
     // Switch the probes' source address before the isolation begins, and back only after it has ended.
-    if (isIsolated) this.#isolatedHosts = hosts;
+    if (isIsolated) this.#isolatedHosts = podIps;
     await this.#partitions.write(partitions);
-    this.#isolatedHosts = hosts;
+    this.#isolatedHosts = podIps;
   }
 
   async #resetOldConnections(): Promise<void> {
@@ -225,7 +225,7 @@ export class NodeFaults implements FaultableNode {
     return this.#partitions.unsupportedReason();
   }
 
-  async #freezeProblem(): Promise<string | undefined> {
+  async #freezeUnsupportedReason(): Promise<string | undefined> {
     if (this.#options.runtimeKind === 'remote') return remoteProblem;
     return (await this.#options.world.disk.exists('/proc/self/stat')) ? undefined : 'that needs Linux';
   }

@@ -32,7 +32,7 @@ export class PartitionTable {
    * Dropped packets by fault id. Rewriting the table resets its counters, so earlier counts are stored
    * separately.
    */
-  #earlierHits = new Map<string, number>();
+  #earlierDropCounts = new Map<string, number>();
   #currentDropCounts = new Map<string, number>();
   #countedAtMs = 0;
 
@@ -61,12 +61,12 @@ export class PartitionTable {
     if (commands === this.#appliedCommands) return;
     await runNft(this.#world, commands);
     this.#appliedCommands = commands;
-    this.#earlierHits = new Map(partitions.map(({ id }) => [id, this.hits(id)]));
+    this.#earlierDropCounts = new Map(partitions.map(({ id }) => [id, this.droppedPacketCount(id)]));
     this.#currentDropCounts = new Map();
   }
 
-  hits(id: string): number {
-    return (this.#earlierHits.get(id) ?? 0) + (this.#currentDropCounts.get(id) ?? 0);
+  droppedPacketCount(id: string): number {
+    return (this.#earlierDropCounts.get(id) ?? 0) + (this.#currentDropCounts.get(id) ?? 0);
   }
 
   /**
@@ -76,7 +76,7 @@ export class PartitionTable {
   async refreshCounters(): Promise<void> {
     const nowMs = this.#world.clock.monotonicMs();
     const isDue = nowMs - this.#countedAtMs >= counterRefreshMs;
-    if (![...this.#earlierHits.keys()].some((id) => isDue || this.hits(id) === 0)) return;
+    if (![...this.#earlierDropCounts.keys()].some((id) => isDue || this.droppedPacketCount(id) === 0)) return;
     this.#countedAtMs = nowMs;
     try {
       this.#currentDropCounts = parseDropCounts(await runNft(this.#world, `list table ${this.#tableName}\n`));

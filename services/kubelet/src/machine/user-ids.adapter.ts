@@ -6,7 +6,7 @@ let cachedHasSingleUserId: boolean | undefined;
  * Whether this process is limited to one user id, because its user namespace has one id (user_namespaces(7)).
  * That is the case in a rootless cluster whose user has no range in /etc/subuid.
  */
-export function hasSingleId(): boolean {
+export function hasSingleUserId(): boolean {
   cachedHasSingleUserId ??= mapsSingleId(readIdMap());
   return cachedHasSingleUserId;
 }

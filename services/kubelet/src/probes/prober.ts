@@ -26,7 +26,7 @@ const earlyReadinessDelaysMs = [relistDelayMs, 1_000];
 
 interface ProbeState {
   readonly counter: ProbeCounter;
-  dueMs: number;
+  nextAttemptAtMs: number;
   /** Delays for the first few attempts. When they are used up, periodSeconds applies. */
   readonly earlyDelaysMs?: number[];
   isRunning: boolean;
@@ -48,7 +48,7 @@ export function resumeProbes(id: string, container: Container, passingKinds: rea
   const probeStates = new Map<ProbeKind, ProbeState>();
   for (const [kind, probe] of probesOf(container))
     if (passingKinds.includes(kind))
-      probeStates.set(kind, { counter: new ProbeCounter(probe, true), dueMs: 0, isRunning: false });
+      probeStates.set(kind, { counter: new ProbeCounter(probe, true), nextAttemptAtMs: 0, isRunning: false });
   return { id, probeStates };
 }
 
@@ -91,13 +91,13 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
     run.probeStates.set(kind, state);
     if (kind === 'startup' ? state.counter.verdict === true : !hasStartedUp) continue;
     if (kind !== 'readiness' && state.counter.verdict === false) return { failed: kind, probe };
-    if (!state.isRunning && state.dueMs <= nowMs) {
+    if (!state.isRunning && state.nextAttemptAtMs <= nowMs) {
       state.isRunning = true;
       dependencies.lastAttemptTimesMs.set(kind, nowMs);
-      state.dueMs = nowMs + (state.earlyDelaysMs?.shift() ?? periodMsOf(probe));
+      state.nextAttemptAtMs = nowMs + (state.earlyDelaysMs?.shift() ?? periodMsOf(probe));
       void runProbeAttempt(dependencies, kind, probe, target, state);
     }
-    waitMs = Math.min(waitMs, Math.max(checkMinMs, state.dueMs - nowMs));
+    waitMs = Math.min(waitMs, Math.max(checkMinMs, state.nextAttemptAtMs - nowMs));
   }
   return { failed: undefined, waitMs };
 }
@@ -112,7 +112,7 @@ function createProbeState(
 ): ProbeState {
   const sinceLastAttemptMs = nowMs - (lastAttemptTimesMs.get(kind) ?? nowMs);
   const [firstDelayMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe, sinceLastAttemptMs);
-  return { counter: new ProbeCounter(probe), dueMs: nowMs + firstDelayMs, earlyDelaysMs, isRunning: false };
+  return { counter: new ProbeCounter(probe), nextAttemptAtMs: nowMs + firstDelayMs, earlyDelaysMs, isRunning: false };
 }
 
 /**
@@ -150,7 +150,7 @@ async function probeUntilListening(
     const result = await probeOnce(world, runtime, probe, target, probeClient);
     if (!timingsOf(world).repeatsRefusedProbes) return result;
     const hasNoVerdict = state.counter.verdict === undefined;
-    if (result.refused !== true || !hasNoVerdict || world.clock.monotonicMs() + waitMs >= state.dueMs)
+    if (result.refused !== true || !hasNoVerdict || world.clock.monotonicMs() + waitMs >= state.nextAttemptAtMs)
       return result;
     await world.timers.sleep(waitMs);
   }

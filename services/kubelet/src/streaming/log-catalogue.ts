@@ -7,7 +7,7 @@ import { DiskError, type World } from '@kubelab/world';
 import { type ContainerRuntime, type ContainerStatus, RuntimeError } from '../runtime/cri.js';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
 import { withOverrides } from '../runtime/with-overrides.js';
-import { describePod } from './log-origin.js';
+import { labelsAndOwnersOf } from './log-origin.js';
 import { type ContainerLog, originPath, RemovedLogs } from './removed-logs.js';
 
 export interface LogCatalogueOptions {
@@ -181,7 +181,7 @@ export class LogCatalogue {
 
   #withPodMetadata(origin: ContainerOrigin): ContainerOrigin {
     const pod = this.#options.podOf(`${origin.namespace}/${origin.pod}`);
-    return pod?.metadata.uid === origin.uid ? { ...origin, ...describePod(pod) } : origin;
+    return pod?.metadata.uid === origin.uid ? { ...origin, ...labelsAndOwnersOf(pod) } : origin;
   }
 
   #notify(log: ContainerLog): void {

@@ -11,7 +11,7 @@ const labelsLengthMax = 4_096;
  * Returns the pod's labels and owners, which history-0 stores with the pod's logs so that queries can filter
  * on them.
  */
-export function describePod({ metadata }: Pod): Pick<ContainerOrigin, 'labels' | 'owners'> {
+export function labelsAndOwnersOf({ metadata }: Pod): Pick<ContainerOrigin, 'labels' | 'owners'> {
   let totalLength = 0;
   const labels = Object.entries(metadata.labels ?? {}).filter(([key, value]) => {
     totalLength += key.length + value.length;

@@ -10,7 +10,7 @@ import { LineJoiner, lineBytesMax } from '../../src/log/line-joiner.js';
 import { removePart } from '../../src/log/parts.js';
 import { readLogChunk } from '../../src/log/read-chunk.js';
 import { watchOnce } from '../../src/log/watch.adapter.js';
-import { describePod } from '../../src/streaming/log-origin.js';
+import { labelsAndOwnersOf } from '../../src/streaming/log-origin.js';
 import { createLogShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';
 import { type ContainerLog, RemovedLogs } from '../../src/streaming/removed-logs.js';
 import { eventually, log, shellPod, world } from '../cluster.js';
@@ -281,7 +281,7 @@ t.test("a pod's owners include the Deployment of its ReplicaSet", (t) => {
   const ownersOf = (kind: string, labels: Record<string, string>) => {
     const ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'web-7d4f', uid: 'u', controller: true }];
     const pod: Pod = { ...shellPod('web', ''), metadata: { name: 'web', labels, ownerReferences } };
-    return describePod(pod).owners;
+    return labelsAndOwnersOf(pod).owners;
   };
   t.strictSame(ownersOf('ReplicaSet', { 'pod-template-hash': '7d4f' }), [
     'replicaset/web-7d4f',

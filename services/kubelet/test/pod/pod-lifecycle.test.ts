@@ -7,7 +7,7 @@ import { virtualKubelet } from '../virtual-kubelet.js';
 /**
  * Tests the kubelet's rules for a single pod in virtual time: what it starts, stops and reports, and when.
  */
-const hollowAnnotation = (key: string, value: string, container?: string) => ({
+const behaviorAnnotation = (key: string, value: string, container?: string) => ({
   [`${container === undefined ? '' : `${container}.`}hollow.kubelab.dev/${key}`]: value,
 });
 const failedExec = { exitCode: 1, output: 'no', timedOut: false };
@@ -35,8 +35,8 @@ t.test('init containers run in sequence and sidecars keep running; then app cont
     return probeCount > 1 ? { exitCode: 0, output: '', timedOut: false } : failedExec;
   });
   const runDurations = {
-    ...hollowAnnotation('run-duration', '2s', 'one'),
-    ...hollowAnnotation('run-duration', '3s', 'two'),
+    ...behaviorAnnotation('run-duration', '2s', 'one'),
+    ...behaviorAnnotation('run-duration', '3s', 'two'),
   };
   kubelet.addPod('web', { initContainers }, runDurations);
   await kubelet.advanceTime(1_000);
@@ -63,8 +63,8 @@ t.test('a failed init container restarts with back-off; with Never the pod fails
   const kubelet = virtualKubelet();
   const initContainers = [{ name: 'setup', image: 'x' }];
   const failureAnnotations = {
-    ...hollowAnnotation('run-duration', '1s', 'setup'),
-    ...hollowAnnotation('exit-code', '1', 'setup'),
+    ...behaviorAnnotation('run-duration', '1s', 'setup'),
+    ...behaviorAnnotation('exit-code', '1', 'setup'),
   };
   kubelet.addPod('again', { initContainers }, failureAnnotations);
   kubelet.addPod('never', { initContainers, restartPolicy: 'Never' }, failureAnnotations);
@@ -93,7 +93,7 @@ t.test('restartPolicy and the exit code determine the pod phase and the restart 
     kubelet.addPod(
       'p',
       { restartPolicy },
-      { ...hollowAnnotation('run-duration', '2s'), ...hollowAnnotation('exit-code', exitCode) },
+      { ...behaviorAnnotation('run-duration', '2s'), ...behaviorAnnotation('exit-code', exitCode) },
     );
     await kubelet.advanceTime(3_000);
     const name = `${restartPolicy}, exit code ${exitCode}`;
@@ -107,8 +107,8 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
   const kubelet = virtualKubelet();
   const initContainers = ['a', 'b'].map((name) => ({ name, image: 'x', restartPolicy: 'Always' }));
   const stopDelays = {
-    ...hollowAnnotation('stop-delay', '4s', 'main'),
-    ...hollowAnnotation('stop-delay', '3s', 'b'),
+    ...behaviorAnnotation('stop-delay', '4s', 'main'),
+    ...behaviorAnnotation('stop-delay', '3s', 'b'),
   };
   kubelet.addPod('web', { initContainers }, stopDelays);
   await kubelet.advanceTime(2_000);
@@ -144,8 +144,8 @@ t.test('a container crash is traced even if the first status of the pod is alrea
   // Delay the start call, so that the container exits before the first status write.
   kubelet.runtime.StartContainer = (id) => originalStart(id).then(() => kubelet.world.timers.sleep(2_000));
   const exitAnnotations = {
-    ...hollowAnnotation('run-duration', '1s'),
-    ...hollowAnnotation('exit-code', '3'),
+    ...behaviorAnnotation('run-duration', '1s'),
+    ...behaviorAnnotation('exit-code', '3'),
   };
   kubelet.addPod(
     'job',
@@ -164,7 +164,7 @@ t.test('a job with a sidecar is complete when its container has exited', async (
   kubelet.addPod(
     'job',
     { initContainers, restartPolicy: 'Never' },
-    hollowAnnotation('run-duration', '2s', 'main'),
+    behaviorAnnotation('run-duration', '2s', 'main'),
   );
   await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('job')?.status?.phase, 'Succeeded');
@@ -260,7 +260,7 @@ t.test('activeDeadlineSeconds terminates a pod permanently', async (t) => {
 
 t.test('an ephemeral container is added to a running pod, and runs once', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.addPod('web', {}, hollowAnnotation('run-duration', '3s', 'debug'));
+  kubelet.addPod('web', {}, behaviorAnnotation('run-duration', '3s', 'debug'));
   await kubelet.advanceTime(1_000);
   kubelet.updatePod('web', { ephemeralContainers: [{ name: 'debug', image: 'busybox' }] });
   await kubelet.advanceTime(1_000);
@@ -290,7 +290,7 @@ t.test('starting a container records Pulled, Created and Started events in order
 
 t.test('an evicted pod fails immediately with reason Evicted, and is not started again', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.addPod('web', {}, hollowAnnotation('stop-delay', '20s'));
+  kubelet.addPod('web', {}, behaviorAnnotation('stop-delay', '20s'));
   await kubelet.advanceTime(1_000);
   kubelet.evict('web', 'The node was low on resource: memory.');
   await kubelet.advanceTime(30_000);
@@ -350,10 +350,10 @@ t.test('RestartAllContainers restarts containers in order, even across a kubelet
     'job',
     { restartPolicy: 'Never', initContainers: [createContainer({ name: 'init' }), sidecar], containers },
     {
-      ...hollowAnnotation('run-duration', '2s', 'init'),
-      ...hollowAnnotation('failures', '1', 'side'),
-      ...hollowAnnotation('run-duration', '5s', 'main'),
-      ...hollowAnnotation('run-duration', '100ms', 'short'),
+      ...behaviorAnnotation('run-duration', '2s', 'init'),
+      ...behaviorAnnotation('failures', '1', 'side'),
+      ...behaviorAnnotation('run-duration', '5s', 'main'),
+      ...behaviorAnnotation('run-duration', '100ms', 'short'),
     },
   );
   await kubelet.advanceTime(4_000);
@@ -381,7 +381,7 @@ t.test('restarts of all containers have a back-off', async (t) => {
   kubelet.addPod(
     'job',
     { restartPolicy: 'Never', containers: [createContainer(withRestartAllRule('In', 1))] },
-    hollowAnnotation('failures', '99'),
+    behaviorAnnotation('failures', '99'),
   );
   await kubelet.advanceTime(25_000);
   t.match(mainStatus(kubelet.pod('job')), {

@@ -8,7 +8,7 @@ import { buildDefaultProfile, parseProfile } from '../../src/runtime/namespace/s
 const syscallTables = architectures.amd64;
 const [x64, x86] = syscallTables as [SyscallTable, SyscallTable];
 // SECCOMP_RET_ALLOW and SECCOMP_RET_ERRNO. `errno + 1` is EPERM, and `errno + 38` is ENOSYS.
-const [allowAction, errno] = [0x7fff0000, 0x00050000];
+const [allowAction, errnoAction] = [0x7fff0000, 0x00050000];
 
 /** Interprets a BPF filter for a system call, given by name or number, and returns the seccomp action. */
 function runFilter(
@@ -48,33 +48,33 @@ t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability
   for (const name of ['read', 'openat', 'execve', 'futex_waitv', 'seccomp', 'ptrace'])
     assert.equal(runFilter(defaultFilter, name), allowAction, name);
   for (const name of ['mount', 'unshare', 'keyctl', 'bpf', 'chroot', 'io_uring_setup'])
-    assert.equal(runFilter(defaultFilter, name), errno + 1, name);
+    assert.equal(runFilter(defaultFilter, name), errnoAction + 1, name);
   for (const name of ['mount', 'unshare', 'bpf', 'clone3'])
     assert.equal(runFilter(adminFilter, name), allowAction, name);
-  assert.equal(runFilter(adminFilter, 'keyctl'), errno + 1);
-  assert.equal(runFilter(defaultFilter, 'clone3'), errno + 38);
+  assert.equal(runFilter(adminFilter, 'keyctl'), errnoAction + 1);
+  assert.equal(runFilter(defaultFilter, 'clone3'), errnoAction + 38);
   // In the clone flags, 0x11 is SIGCHLD, and 0x10000000 is CLONE_NEWUSER.
   assert.equal(runFilter(defaultFilter, 'clone', [0x11n]), allowAction);
-  assert.equal(runFilter(defaultFilter, 'clone', [0x10000011n]), errno + 1, 'a user namespace');
+  assert.equal(runFilter(defaultFilter, 'clone', [0x10000011n]), errnoAction + 1, 'a user namespace');
   // Address family 2 is AF_INET. AF_ALG (38) and AF_VSOCK (40) are blocked, but the adjacent numbers are not.
   assert.equal(runFilter(defaultFilter, 'socket', [2n]), allowAction);
-  for (const family of [38n, 40n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), errno + 1);
+  for (const family of [38n, 40n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), errnoAction + 1);
   for (const family of [39n, 41n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), allowAction);
   assert.equal(runFilter(defaultFilter, '452'), allowAction, 'fchmodat2');
   // 0xffffffff only queries the personality. 0x400000 sets READ_IMPLIES_EXEC.
   assert.equal(runFilter(defaultFilter, 'personality', [0xffffffffn]), allowAction);
-  assert.equal(runFilter(defaultFilter, 'personality', [0x400000n]), errno + 38);
-  assert.equal(runFilter(defaultFilter, '9999'), errno + 38, 'a call of a later kernel');
+  assert.equal(runFilter(defaultFilter, 'personality', [0x400000n]), errnoAction + 38);
+  assert.equal(runFilter(defaultFilter, '9999'), errnoAction + 38, 'a call of a later kernel');
   assert.equal(
     runFilter(defaultFilter, String(0x40000000 + 165)),
-    errno + 38,
+    errnoAction + 38,
     'mount through the x32 interface',
   );
-  assert.equal(runFilter(defaultFilter, 'mount', [], x86), errno + 1);
+  assert.equal(runFilter(defaultFilter, 'mount', [], x86), errnoAction + 1);
   assert.equal(runFilter(defaultFilter, 'read', [], x86), allowAction);
   assert.equal(
     runFilter(defaultFilter, 'read', [], { ...x64, auditArch: 1 }),
-    errno + 38,
+    errnoAction + 38,
     'another architecture',
   );
 });
@@ -141,6 +141,6 @@ t.test('a profile may have null for absent fields, as Go writes it', async () =>
   const text = `{"defaultAction":"SCMP_ACT_ALLOW","architectures":null,"syscalls":[${rule}]}`;
   assert.equal(
     runFilter(compileProfile(parseProfile('a.json', Buffer.from(text)), syscallTables), 'read'),
-    errno + 1,
+    errnoAction + 1,
   );
 });

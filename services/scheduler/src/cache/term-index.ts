@@ -6,7 +6,7 @@ import type { PodAffinities, PodInfo } from '../framework/pod-info.js';
 /** An affinity term of existing pods, with the number of pods that have it, by topology domain. */
 export interface IndexedTerm {
   readonly term: AffinityTerm;
-  readonly domains: Map<string, number>;
+  readonly podCountByDomain: Map<string, number>;
 }
 
 type TermsByText = Map<string, IndexedTerm>;
@@ -54,13 +54,13 @@ export class TermIndex {
     if (domain === undefined) return;
     let entry = terms.get(term.text);
     if (entry === undefined) {
-      entry = { term, domains: new Map() };
+      entry = { term, podCountByDomain: new Map() };
       terms.set(term.text, entry);
     }
-    const count = (entry.domains.get(domain) ?? 0) + sign;
-    if (count !== 0) entry.domains.set(domain, count);
-    else entry.domains.delete(domain);
-    if (entry.domains.size === 0) terms.delete(term.text);
+    const count = (entry.podCountByDomain.get(domain) ?? 0) + sign;
+    if (count !== 0) entry.podCountByDomain.set(domain, count);
+    else entry.podCountByDomain.delete(domain);
+    if (entry.podCountByDomain.size === 0) terms.delete(term.text);
   }
 }
 

@@ -40,7 +40,7 @@ export interface Plugin {
   readonly name: string;
   /**
    * Called before a pod is queued. If it returns a status, the pod is not queued
-   * until one of the `hints` applies.
+   * until one of the `queueingHints` applies.
    */
   preEnqueue?(pod: PodInfo): Status | undefined;
   /**
@@ -72,7 +72,7 @@ export interface Plugin {
   bind?(pod: PodInfo, nodeName: string): Promise<Status | 'bound' | 'skip'>;
   postBind?(pod: PodInfo, nodeName: string): void;
   /** The cluster events that may make a pod schedulable after this plugin rejected it (KEP-4247). */
-  readonly hints?: readonly QueueingHint[];
+  readonly queueingHints?: readonly QueueingHint[];
 }
 
 export type PreFilterResult =

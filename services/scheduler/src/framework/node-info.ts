@@ -31,7 +31,7 @@ export class NodeInfo {
    */
   milliCpu = 0;
   memoryBytes = 0;
-  ephemeralBytes = 0;
+  requestedEphemeralBytes = 0;
   scalars: Map<string, number> | undefined;
   /** Total CPU requests for scoring, with defaults for containers that request nothing. */
   scoredMilliCpu = 0;
@@ -111,7 +111,7 @@ export class NodeInfo {
     const copy = new NodeInfo(this.node, this);
     copy.milliCpu = this.milliCpu;
     copy.memoryBytes = this.memoryBytes;
-    copy.ephemeralBytes = this.ephemeralBytes;
+    copy.requestedEphemeralBytes = this.requestedEphemeralBytes;
     copy.scalars = this.scalars === undefined ? undefined : new Map(this.scalars);
     copy.scoredMilliCpu = this.scoredMilliCpu;
     copy.scoredMemoryBytes = this.scoredMemoryBytes;
@@ -137,7 +137,7 @@ export class NodeInfo {
     const { requests, scoredRequests, affinities } = info;
     this.milliCpu += sign * requests.milliCpu;
     this.memoryBytes += sign * requests.memoryBytes;
-    this.ephemeralBytes += sign * requests.ephemeralBytes;
+    this.requestedEphemeralBytes += sign * requests.ephemeralBytes;
     this.scoredMilliCpu += sign * scoredRequests.milliCpu;
     this.scoredMemoryBytes += sign * scoredRequests.memoryBytes;
     if (requests.scalars !== undefined) {

@@ -68,7 +68,7 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       return { nominatedNode: bestCandidate.node.name, message: '' };
     },
     // The hints of other plugins requeue the pod when the victims are gone.
-    hints: [],
+    queueingHints: [],
   };
 }
 

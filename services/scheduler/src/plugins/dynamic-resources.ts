@@ -55,7 +55,7 @@ export function dynamicResources(handle: Handle): Plugin {
   const attempts = new WeakMap<PodInfo, Attempt>();
   return {
     name,
-    hints: queueingHints(listers),
+    queueingHints: queueingHints(listers),
     preEnqueue: ({ pod }) => {
       const claims = resourceClaimsOf(pod, listers);
       return typeof claims === 'string' ? unresolvable(name, claims) : undefined;

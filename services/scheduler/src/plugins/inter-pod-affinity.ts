@@ -37,7 +37,7 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
       return filter.isEmpty ? undefined : { filter };
     },
     preScore: (info, _nodes, snapshot) => createAffinityScorer(info, snapshot, lookup, args),
-    hints: [
+    queueingHints: [
       {
         on: ['AssignedPod/Add', 'AssignedPod/UpdateLabel', 'AssignedPod/Delete'],
         shouldRequeue: (info, event) => {
@@ -169,14 +169,14 @@ class AffinityFilter implements NodeFilter {
       };
     });
     const existingAntiAffinity: TopologyCounts[] = [];
-    for (const { term, domains } of snapshot.affinityTerms.byKind.requiredAnti.values()) {
+    for (const { term, podCountByDomain } of snapshot.affinityTerms.byKind.requiredAnti.values()) {
       if (!termMatches(term, info, labelsOf)) continue;
       const hasTerm = (otherPod: PodInfo) =>
         otherPod.affinities.requiredAnti.some(({ text }) => text === term.text);
       const { topologyKey } = term;
       existingAntiAffinity.push({
         topologyKey,
-        podsIn: (domain) => domains.get(domain) ?? 0,
+        podsIn: (domain) => podCountByDomain.get(domain) ?? 0,
         adjustments: new Map(),
         matchesPod: hasTerm,
       });
@@ -263,13 +263,13 @@ function createAffinityScorer(
   const hasPreferredTerms = preferred.length + preferredAnti.length > 0;
   const { byKind } = snapshot.affinityTerms;
   const addExistingTerms = (kind: keyof typeof byKind, weightOf: (term: AffinityTerm) => number) => {
-    for (const { term, domains } of byKind[kind].values()) {
+    for (const { term, podCountByDomain } of byKind[kind].values()) {
       const weight = weightOf(term);
       if (weight !== 0 && termMatches(term, info, lookup.labelsOf))
         weightedTerms.push({
           topologyKey: term.topologyKey,
           weight,
-          in: (domain) => domains.get(domain) ?? 0,
+          in: (domain) => podCountByDomain.get(domain) ?? 0,
         });
     }
   };

@@ -74,7 +74,7 @@ export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {
         normalize: (scores) => normalizeToMax(scores),
       };
     },
-    hints: [
+    queueingHints: [
       {
         on: ['Node/Add', 'Node/UpdateLabel'],
         shouldRequeue: (info, event) => {

@@ -16,7 +16,7 @@ export function nodeName(): Plugin {
       if (requestedName === '') return undefined;
       return { filter: { filter: (node) => (node.name === requestedName ? undefined : nameMismatch) } };
     },
-    hints: [
+    queueingHints: [
       {
         on: ['Node/Add'],
         shouldRequeue: ({ pod }, event) =>

@@ -18,7 +18,7 @@ export function nodePorts(): Plugin {
         },
       };
     },
-    hints: [
+    queueingHints: [
       {
         on: ['AssignedPod/Delete'],
         shouldRequeue: ({ hostPorts }, event) =>

@@ -20,7 +20,7 @@ export function nodeUnschedulable(): Plugin {
       if (toleratesCordon(pod.spec?.tolerations)) return undefined;
       return { filter: { filter: ({ unschedulable }) => (unschedulable ? cordonedStatus : undefined) } };
     },
-    hints: [
+    queueingHints: [
       {
         on: ['Node/Add', 'Node/UpdateTaint'],
         shouldRequeue: (_pod, event) =>

@@ -66,7 +66,7 @@ export function resourceShares(
         (mode === 'withDefaults' ? node.scoredMemoryBytes : node.memoryBytes) + podRequests.memoryBytes;
     } else if (resource.name === 'ephemeral-storage') {
       share.capacity = node.allocatable.ephemeralBytes;
-      share.requested = node.ephemeralBytes + podRequests.ephemeralBytes;
+      share.requested = node.requestedEphemeralBytes + podRequests.ephemeralBytes;
     } else {
       const podRequest = amountOf(podRequests, resource.name);
       share.capacity = podRequest === 0 ? 0 : amountOf(node.allocatable, resource.name);

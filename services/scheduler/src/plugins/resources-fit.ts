@@ -76,7 +76,7 @@ function checkResources(
     requests.memoryBytes > 0 && requests.memoryBytes > node.allocatableMemoryBytes - node.memoryBytes;
   const lacksDisk =
     requests.ephemeralBytes > 0 &&
-    requests.ephemeralBytes > node.allocatable.ephemeralBytes - node.ephemeralBytes;
+    requests.ephemeralBytes > node.allocatable.ephemeralBytes - node.requestedEphemeralBytes;
   if (requests.scalars === undefined && !lacksDisk && !lacksMemory && !lacksPodSlot) {
     if (!lacksCpu) return undefined;
     return requests.milliCpu > node.allocatableMilliCpu ? cpuAboveCapacity : tooLittleCpu;
@@ -122,7 +122,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
     preScore: (info) => ({
       score: (node) => scoreShares(resourceShares(info, node, scoredResources, 'withDefaults')),
     }),
-    hints: [
+    queueingHints: [
       { on: ['AssignedPod/Delete'] },
       {
         on: ['AssignedPod/ScaleDown'],

@@ -9,6 +9,6 @@ export function schedulingGates(): Plugin {
   return {
     name,
     preEnqueue: ({ pod }) => ((pod.spec?.schedulingGates ?? []).length === 0 ? undefined : gatedStatus),
-    hints: [{ on: ['TargetPod/GatesEliminated'] }],
+    queueingHints: [{ on: ['TargetPod/GatesEliminated'] }],
   };
 }

@@ -68,7 +68,7 @@ export function taintToleration(): Plugin {
         normalize: (scores) => normalizeToMax(scores, true),
       };
     },
-    hints: [
+    queueingHints: [
       {
         on: ['Node/Add', 'Node/UpdateTaint'],
         shouldRequeue: ({ pod }, event) => {

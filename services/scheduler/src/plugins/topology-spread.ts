@@ -56,7 +56,7 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
         !usesSystemDefaults || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
       return createSpreadScorer(info, constraints, { nodes, snapshot, requiresAllKeys });
     },
-    hints: [
+    queueingHints: [
       {
         on: ['AssignedPod/Add', 'AssignedPod/Delete', 'AssignedPod/UpdateLabel'],
         shouldRequeue: ({ pod, namespace }, event) => {

@@ -97,7 +97,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
     unreserve: (info) => binder.release(info),
     needsPreBind: (info) => binder.hasPlan(info),
     preBind: (info, nodeName) => binder.bind(info, nodeName),
-    hints: [
+    queueingHints: [
       podPvcChangedHint,
       {
         on: [

@@ -66,7 +66,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
         },
       };
     },
-    hints: [
+    queueingHints: [
       podPvcChangedHint,
       {
         on: [

@@ -81,7 +81,7 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
         },
       };
     },
-    hints: [
+    queueingHints: [
       {
         on: ['AssignedPod/Delete'],
         shouldRequeue: (info, event) => 'pod' in event && sharesVolume(info, event.pod.before),

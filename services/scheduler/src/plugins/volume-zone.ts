@@ -56,7 +56,7 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
         },
       };
     },
-    hints: [
+    queueingHints: [
       podPvcChangedHint,
       {
         on: ['Node/Add', 'Node/UpdateLabel', 'PersistentVolume/Change', 'StorageClass/Change'],

@@ -14,13 +14,13 @@ export class HintTable {
 
   constructor({ plugins }: Profile) {
     const uniquePlugins = new Set<Plugin>(Object.values(plugins).flat());
-    for (const { name, hints } of uniquePlugins) {
-      if (hints === undefined) {
+    for (const { name, queueingHints } of uniquePlugins) {
+      if (queueingHints === undefined) {
         this.#pluginsWithoutHints.add(name);
         continue;
       }
       const hintsByKind = new Map<EventKind, QueueingHint[]>();
-      for (const hint of hints)
+      for (const hint of queueingHints)
         for (const kind of hint.on) hintsByKind.set(kind, [...(hintsByKind.get(kind) ?? []), hint]);
       this.#hintsByPlugin.set(name, hintsByKind);
     }

@@ -76,7 +76,7 @@ export class SchedulingQueue {
   readonly #podKeysByPlugin = new Map<string, Set<string>>();
   readonly #inFlightPods = new Map<string, InFlightPod>();
   #bufferedEvents: ClusterEvent[] = [];
-  #firstEventIndex = 0;
+  #bufferStartIndex = 0;
   #wakeConsumer: (() => void) | undefined;
   #flushTimer: Timer | undefined;
   #backoffTimer: Timer | undefined;
@@ -143,7 +143,7 @@ export class SchedulingQueue {
 
   remove(key: string): void {
     this.#activeQueue.remove(key);
-    this.#endBackoff(key);
+    this.#removeFromBackoff(key);
     this.#removeUnschedulable(key);
     this.#inFlightPods.delete(key);
   }
@@ -172,7 +172,7 @@ export class SchedulingQueue {
     const waitingPod = this.#unschedulablePods.get(key) ?? this.#backoffQueue.get(key);
     if (waitingPod === undefined) return;
     this.#removeUnschedulable(key);
-    this.#endBackoff(key);
+    this.#removeFromBackoff(key);
     this.#enqueue(waitingPod);
   }
 
@@ -194,7 +194,7 @@ export class SchedulingQueue {
     const queuedPod = { info: nextPod.info, addedAtMs: nextPod.addedAtMs, attempts: nextPod.attempts + 1 };
     this.#inFlightPods.set(nextPod.info.key, {
       queuedPod,
-      firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length,
+      firstEventIndex: this.#bufferStartIndex + this.#bufferedEvents.length,
     });
     return queuedPod;
   }
@@ -227,9 +227,9 @@ export class SchedulingQueue {
     // The pod was removed during the attempt. A newer pod with the same name may be in flight.
     if (inFlight === undefined || inFlight.queuedPod.info.uid !== info.uid) return;
     const waitingPod: WaitingPod = { ...queued, info, lastAttemptAtMs: this.#nowMs, rejectingPlugins };
-    const hasMissedEvents = inFlight.firstEventIndex < this.#firstEventIndex;
+    const hasMissedEvents = inFlight.firstEventIndex < this.#bufferStartIndex;
     const eventsDuringAttempt = this.#bufferedEvents.slice(
-      Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex),
+      Math.max(0, inFlight.firstEventIndex - this.#bufferStartIndex),
     );
     this.done(info);
     this.#addUnschedulable(waitingPod);
@@ -282,7 +282,7 @@ export class SchedulingQueue {
     this.#wakeConsumer?.();
   }
 
-  #endBackoff(key: string): void {
+  #removeFromBackoff(key: string): void {
     this.#backoffQueue.remove(key);
     this.#earlyRetryQueue.remove(key);
   }
@@ -335,7 +335,7 @@ export class SchedulingQueue {
       nextPod = this.#backoffQueue.peek()
     ) {
       if (this.#backoffEndMs(nextPod) > this.#nowMs) break;
-      this.#endBackoff(nextPod.info.key);
+      this.#removeFromBackoff(nextPod.info.key);
       this.#enqueue(nextPod);
     }
     this.#setBackoffTimer();
@@ -351,16 +351,16 @@ export class SchedulingQueue {
     this.#bufferedEvents.push(event);
     // Trim the buffer only once every 1,000 events.
     if (this.#bufferedEvents.length % 1_000 !== 0) return;
-    let oldestNeededIndex = this.#firstEventIndex + this.#bufferedEvents.length;
+    let oldestNeededIndex = this.#bufferStartIndex + this.#bufferedEvents.length;
     for (const { firstEventIndex } of this.#inFlightPods.values())
       if (firstEventIndex >= 0) oldestNeededIndex = Math.min(oldestNeededIndex, firstEventIndex);
     const excess = this.#bufferedEvents.length - eventsMax;
-    this.#dropEvents(Math.max(oldestNeededIndex - this.#firstEventIndex, excess));
+    this.#dropEvents(Math.max(oldestNeededIndex - this.#bufferStartIndex, excess));
   }
 
   #dropEvents(count: number): void {
     if (count <= 0) return;
     this.#bufferedEvents = this.#bufferedEvents.slice(count);
-    this.#firstEventIndex += count;
+    this.#bufferStartIndex += count;
   }
 }

@@ -7,7 +7,7 @@ import { commonPrograms } from '../programs/index.js';
 import type { Program } from '../system/contract.js';
 import { findProgram, runProgram } from '../system/task.js';
 import { acceptOnlyServer, mysqld, pgIsReady, postgres, redisCli, redisServer } from './databases.js';
-import { appServer, createNodeProgram, echoGet, echoServer, webServer } from './kubelab.js';
+import { appServer, createNodeProgram, httpGetScript, echoServer, webServer } from './kubelab.js';
 import { nginx } from './nginx.js';
 import { nginxFiles } from './nginx-config.js';
 import {
@@ -94,7 +94,7 @@ const fluentdImage = serverImage('fluentd', acceptOnlyServer(24_224));
 const imageDefinitions: ReadonlyMap<string, ImageDefinition> = new Map(
   Object.entries<ImageDefinition>({
     'kubelab/app': nodeScriptImage({ 'server.mjs': appServer }),
-    'kubelab/echo': nodeScriptImage({ 'server.mjs': echoServer, 'get.mjs': echoGet }),
+    'kubelab/echo': nodeScriptImage({ 'server.mjs': echoServer, 'get.mjs': httpGetScript }),
     'kubelab/web': nodeScriptImage({ 'server.mjs': webServer }),
     'kubelab/webhook': nodeScriptImage({ 'server.mjs': webhookServer }),
     'kubelab/node': nodeImage,

@@ -11,7 +11,7 @@ import { listen, mebibyte, pathWithoutQuery, readRequestedFile, waitForSigterm }
 /** The servers still respond for this time after SIGTERM. */
 const drainMs = 1_000;
 const upstreamTimeoutMs = 1_000;
-const getTimeoutMs = 10_000;
+const httpGetTimeoutMs = 10_000;
 const contentTypes = new Map([
   ['html', 'text/html'],
   ['css', 'text/css'],
@@ -56,8 +56,8 @@ export const echoServer: Program = (task) => {
 };
 
 /** Imitates get.mjs of the echo image, which fetches a URL and prints the body. */
-export const echoGet: Program = async (task, [url]) => {
-  const response = await fetchUrl(task, { url, timeoutMs: getTimeoutMs, userAgent: 'node' });
+export const httpGetScript: Program = async (task, [url]) => {
+  const response = await fetchUrl(task, { url, timeoutMs: httpGetTimeoutMs, userAgent: 'node' });
   if (response instanceof ConnectError) {
     task.stderr(`${nodeErrorText(response, 'The operation was aborted due to timeout')}\n`);
     return 1;

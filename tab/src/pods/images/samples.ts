@@ -10,7 +10,7 @@ import { logRequest } from './web-servers.js';
 
 const healthyMs = 10_000;
 const cpuPerRequestMs = 40;
-const digitsMax = 10_000;
+const piDigitsMax = 10_000;
 
 type RenderPage = (task: Task, request: HttpRequest) => string;
 
@@ -90,8 +90,8 @@ export const agnhost: Program = (task, [mode = 'pause', ...args]) => {
  */
 export const perl: Program = (task, args) => {
   const digits = Number(/(?:print|say) (?:Math::BigFloat->)?bpi\((\d+)\)/.exec(args.join(' '))?.[1]);
-  if (!(digits > 1 && digits <= digitsMax))
-    throw new ProgramError(`only 'print bpi(DIGITS)' is simulated, up to ${digitsMax} digits`);
+  if (!(digits > 1 && digits <= piDigitsMax))
+    throw new ProgramError(`only 'print bpi(DIGITS)' is simulated, up to ${piDigitsMax} digits`);
   // Ten extra digits absorb the rounding errors of integer division.
   const guardFactor = 10n ** 10n;
   const arccot = (x: bigint) => {

@@ -172,11 +172,11 @@ async function awaitLinkDelay(
   const startedAtMs = link.monotonicMs();
   const queueDelays = (['toBackend', 'toClient'] as const).map((direction) => ({
     direction,
-    holdMs: link.scheduleChunk(direction, messageBytes),
+    getQueueDelayMs: link.scheduleChunk(direction, messageBytes),
   }));
   for (;;) {
     const dueAtMs = queueDelays.reduce(
-      (sum, { direction, holdMs }) => sum + holdMs() + link.delayMs(direction),
+      (sum, { direction, getQueueDelayMs }) => sum + getQueueDelayMs() + link.delayMs(direction),
       startedAtMs,
     );
     const remainingMs = dueAtMs - link.monotonicMs();

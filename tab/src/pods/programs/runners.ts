@@ -10,7 +10,7 @@ import { findProgram, printLines, runProgram, sleep } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 
 const watchSecondsMin = 0.1;
-const failedCommandCode = 123;
+const xargsFailureExitCode = 123;
 
 const watch: Program = async (task, args) => {
   const options = new Options(args, 'n|interval= t|no-title d', { endAtWord: true });
@@ -64,7 +64,7 @@ const xargs: Program = async (task, args) => {
       ? words.map((word) => word.split(placeholder).join(batch.join(' ')))
       : [...words, ...batch];
     if (options.has('t')) task.stderr(`${command.join(' ')}\n`);
-    if ((await runProgram({ ...task, stdin: Pipe.of('') }, command)) !== 0) exitCode = failedCommandCode;
+    if ((await runProgram({ ...task, stdin: Pipe.of('') }, command)) !== 0) exitCode = xargsFailureExitCode;
   }
   return exitCode;
 };

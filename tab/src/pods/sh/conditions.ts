@@ -4,7 +4,7 @@ import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { compilePosix, escapeRegex, translateRegex } from '../system/regex.js';
 import { resolvePath } from '../system/task.js';
 import { matchesWildcards } from '../system/wildcards.js';
-import { type Expansions, expandArithmetic, expandPattern, expandPieces, expandText } from './expand.js';
+import { type ExpansionContext, expandArithmetic, expandPattern, expandPieces, expandText } from './expand.js';
 import type { Condition } from './syntax.js';
 
 const integerComparisons = new Map(
@@ -82,7 +82,7 @@ function evaluateUnaryTest(task: Task, operator: string, operand: string): boole
 export async function evaluateCondition(
   task: Task,
   condition: Condition,
-  shell: Expansions,
+  shell: ExpansionContext,
 ): Promise<boolean> {
   switch (condition.kind) {
     case '&&':
@@ -104,7 +104,7 @@ export async function evaluateCondition(
 
 async function evaluateComparison(
   { left, operator, right }: Extract<Condition, { kind: 'binary' }>,
-  shell: Expansions,
+  shell: ExpansionContext,
 ): Promise<boolean> {
   if (operator.startsWith('-')) {
     const compare = requireComparison(operator);

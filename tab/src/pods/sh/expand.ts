@@ -13,7 +13,7 @@ import { expandTilde } from './tilde.js';
  * Expansion turns them into pieces (text marked as quoted or not), which are then split into fields
  * (arguments).
  */
-export interface Expansions {
+export interface ExpansionContext {
   /** `$1`, `$2`, ... */
   readonly args: readonly string[];
   /** Whether an unset variable is an error (`set -u`). */
@@ -32,20 +32,20 @@ type VariablePart = Extract<Part, { kind: 'variable' }>;
 type ModifierOf<Kind> = Extract<Modifier, { kind: Kind }>;
 
 /** Expands a word without splitting it, such as a here-document or the word of `case`. */
-export async function expandText(word: Word, shell: Expansions): Promise<string> {
+export async function expandText(word: Word, shell: ExpansionContext): Promise<string> {
   return joinPieces(await expandPieces(word, shell));
 }
 
 /** Expands `NAME=VALUE`. */
-export function expandAssignment(word: Word, shell: Expansions): Promise<string> {
+export function expandAssignment(word: Word, shell: ExpansionContext): Promise<string> {
   return expandText(expandTilde(word, homeFolder(shell), { inValue: true }), shell);
 }
 
-export async function expandPattern(word: Word, shell: Expansions): Promise<string> {
+export async function expandPattern(word: Word, shell: ExpansionContext): Promise<string> {
   return piecesToPattern(await expandPieces(word, shell));
 }
 
-export async function expandArithmetic(word: Word, shell: Expansions): Promise<bigint> {
+export async function expandArithmetic(word: Word, shell: ExpansionContext): Promise<bigint> {
   return evaluateArithmetic(await expandText(word, shell), {
     get: (name) => readVariableValue(name, shell),
     set: shell.set,
@@ -53,7 +53,7 @@ export async function expandArithmetic(word: Word, shell: Expansions): Promise<b
 }
 
 /** Expands braces and variables, splits the results of unquoted expansions, and resolves wildcards. */
-export async function expandFields(words: readonly Word[], shell: Expansions): Promise<string[]> {
+export async function expandFields(words: readonly Word[], shell: ExpansionContext): Promise<string[]> {
   const fields: string[] = [];
   // The text is accumulated only to enforce the size limit.
   let totalText = '';
@@ -89,7 +89,7 @@ function refuseSplitBeforeDollar(pieces: readonly Piece[], separators: string): 
   }
 }
 
-export async function expandPieces(word: Word, shell: Expansions): Promise<Piece[]> {
+export async function expandPieces(word: Word, shell: ExpansionContext): Promise<Piece[]> {
   const pieces: Piece[] = [];
   let text = '';
   for (const part of expandTilde(word, homeFolder(shell))) {
@@ -100,9 +100,9 @@ export async function expandPieces(word: Word, shell: Expansions): Promise<Piece
   return pieces;
 }
 
-const homeFolder = (shell: Expansions): string => shell.get('HOME') ?? '/';
+const homeFolder = (shell: ExpansionContext): string => shell.get('HOME') ?? '/';
 
-async function expandPart(part: Part, shell: Expansions): Promise<Piece[]> {
+async function expandPart(part: Part, shell: ExpansionContext): Promise<Piece[]> {
   switch (part.kind) {
     case 'text':
       return [{ kind: part.isQuoted ? 'quoted' : 'literal', text: part.text }];
@@ -126,7 +126,7 @@ function toPieces({ isQuoted }: Part, text: string): Piece[] {
   return text === '' ? [] : [{ kind: isQuoted ? 'quoted' : 'expanded', text }];
 }
 
-function expandArguments(part: VariablePart, shell: Expansions): Piece[] {
+function expandArguments(part: VariablePart, shell: ExpansionContext): Piece[] {
   const separators = shell.get('IFS') ?? defaultSeparators;
   if (part.isQuoted && part.name === '*') return toPieces(part, shell.args.join(separators.charAt(0)));
   if (!part.isQuoted && separators !== defaultSeparators) {
@@ -137,13 +137,13 @@ function expandArguments(part: VariablePart, shell: Expansions): Piece[] {
   return shell.args.flatMap((text): Piece[] => [boundary, { kind, text }]).slice(1);
 }
 
-function readVariableValue(name: string, shell: Expansions): string {
+function readVariableValue(name: string, shell: ExpansionContext): string {
   const value = shell.get(name);
   if (value === undefined && shell.requiresVariables) throw new ProgramError(`${name}: unbound variable`);
   return value ?? '';
 }
 
-async function expandVariable(part: VariablePart, shell: Expansions): Promise<Piece[]> {
+async function expandVariable(part: VariablePart, shell: ExpansionContext): Promise<Piece[]> {
   const { name, modifier } = part;
   if (modifier?.kind === 'fallback') return expandFallback(part, modifier, shell);
   const value = readVariableValue(name, shell);
@@ -163,7 +163,7 @@ async function expandVariable(part: VariablePart, shell: Expansions): Promise<Pi
 async function expandFallback(
   part: VariablePart,
   { operator, word }: ModifierOf<'fallback'>,
-  shell: Expansions,
+  shell: ExpansionContext,
 ): Promise<Piece[]> {
   const { name } = part;
   const value = shell.get(name);
@@ -184,7 +184,7 @@ async function expandFallback(
   return toPieces(part, text);
 }
 
-async function trimPattern(value: string, { operator, pattern }: ModifierOf<'trim'>, shell: Expansions) {
+async function trimPattern(value: string, { operator, pattern }: ModifierOf<'trim'>, shell: ExpansionContext) {
   const source = wildcardToRegex(await expandPattern(pattern, shell), operator === '#' ? '.*?' : '.*');
   const remainderGroup = operator === '%%' ? '(.*?)' : '(.*)';
   const regexSource = operator.startsWith('#') ? source + remainderGroup : remainderGroup + source;
@@ -194,7 +194,7 @@ async function trimPattern(value: string, { operator, pattern }: ModifierOf<'tri
 async function replacePattern(
   value: string,
   modifier: ModifierOf<'replace'>,
-  shell: Expansions,
+  shell: ExpansionContext,
 ): Promise<string> {
   const pattern = await expandPattern(modifier.pattern, shell);
   if (!modifier.isGlobal && /^[#%]/.test(pattern)) {
@@ -212,7 +212,7 @@ async function replacePattern(
   );
 }
 
-async function extractSubstring(value: string, modifier: ModifierOf<'substring'>, shell: Expansions) {
+async function extractSubstring(value: string, modifier: ModifierOf<'substring'>, shell: ExpansionContext) {
   const characters = [...value];
   const offset = Number(await expandArithmetic(modifier.offset, shell));
   const start = offset < 0 ? characters.length + offset : offset;

@@ -8,7 +8,7 @@ import type { RunningShell } from './builtins/contract.js';
 import { builtins, unsupportedBuiltins } from './builtins/index.js';
 import { evaluateCondition } from './conditions.js';
 import {
-  type Expansions,
+  type ExpansionContext,
   expandArithmetic,
   expandAssignment,
   expandFields,
@@ -392,7 +392,7 @@ export class Interpreter implements RunningShell {
     }
   }
 
-  #createExpansions(task: Task): Expansions {
+  #createExpansions(task: Task): ExpansionContext {
     const { state } = this;
     return {
       args: state.args.slice(1),
@@ -426,7 +426,7 @@ export class Interpreter implements RunningShell {
 }
 
 /** Expands a command's name and arguments. The values of `export A=$B` and `local A=$B` are not split. */
-async function expandCommand(words: readonly Word[], expansions: Expansions): Promise<string[]> {
+async function expandCommand(words: readonly Word[], expansions: ExpansionContext): Promise<string[]> {
   const name = plainText(words[0]?.[0]);
   if (name !== 'export' && name !== 'local') return expandFields(words, expansions);
   const fields: string[] = [];

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
 import { UnsupportedError } from '../system/errors.js';
 import { resolveEscapes } from '../system/escapes.js';
-import { EarlyEnd, type Source, type UnsupportedSyntax } from './source.js';
+import { IncompleteInputError, type Source, type UnsupportedSyntax } from './source.js';
 import {
   type Command,
   joinTexts,
@@ -72,7 +72,7 @@ export class WordParser {
     const start = scanner.position;
     for (let openParentheses = 2; openParentheses > 1; ) {
       const piece = scanner.take(/[^()]*[()]/y);
-      if (piece === undefined) throw new EarlyEnd('syntax error: unexpected end of file (expecting "))")', 2);
+      if (piece === undefined) throw new IncompleteInputError('syntax error: unexpected end of file (expecting "))")', 2);
       openParentheses += piece.endsWith('(') ? 1 : -1;
     }
     if (!scanner.accept(/\)/y))
@@ -217,7 +217,7 @@ export class WordParser {
   /** Consumes a match that ends with the closing quote, and returns it without that quote. */
   #readQuotedText(pattern: RegExp): string {
     const text = this.#scanner.take(pattern);
-    if (text === undefined) throw new EarlyEnd('syntax error: unterminated quoted string', 2);
+    if (text === undefined) throw new IncompleteInputError('syntax error: unterminated quoted string', 2);
     return text.slice(0, -1);
   }
 }

@@ -1,7 +1,7 @@
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { parseCondition } from './parse-condition.js';
 import { endOfWord, WordParser } from './parse-word.js';
-import { EarlyEnd, Source, type UnsupportedSyntax } from './source.js';
+import { IncompleteInputError, Source, type UnsupportedSyntax } from './source.js';
 import {
   type CaseBranch,
   type ChainLink,
@@ -50,7 +50,7 @@ export function isIncomplete(text: string): boolean {
     return text.endsWith('\\\n');
   } catch (error) {
     if (!(error instanceof ProgramError)) throw error;
-    return error instanceof EarlyEnd;
+    return error instanceof IncompleteInputError;
   }
 }
 
@@ -58,7 +58,7 @@ class Parser {
   readonly #scanner: Source;
   readonly #wordParser: WordParser;
   /** Here-documents, whose texts begin after the current line. */
-  #hereDocuments: Redirect[] = [];
+  #pendingHereDocuments: Redirect[] = [];
 
   constructor(scanner: Source) {
     this.#scanner = scanner;
@@ -77,10 +77,10 @@ class Parser {
   }
 
   #parseSubstitution(): Command {
-    const outerDocuments = this.#hereDocuments.splice(0);
+    const outerDocuments = this.#pendingHereDocuments.splice(0);
     const command = this.#parseList();
     this.#scanner.expect(')');
-    this.#hereDocuments = [...outerDocuments, ...this.#hereDocuments];
+    this.#pendingHereDocuments = [...outerDocuments, ...this.#pendingHereDocuments];
     if (command.commands.some((inner) => inner.kind === 'simple' && inner.words.length === 0)) {
       throw new UnsupportedError('$(<FILE); use $(cat FILE)');
     }
@@ -292,7 +292,7 @@ class Parser {
       const operator = scanner.take(/0?(<<[-<]?|<(?!\())|[12]?>&|[12&]?>>?(?!\()/y)?.replace('0', '');
       if (operator === undefined) return redirects;
       const redirect = { operator, target: this.#wordParser.parseWord() };
-      if (/^<<-?$/.test(operator)) this.#hereDocuments.push(redirect);
+      if (/^<<-?$/.test(operator)) this.#pendingHereDocuments.push(redirect);
       redirects.push(redirect);
     }
   }
@@ -300,7 +300,7 @@ class Parser {
   /** Replaces the delimiter of each here-document with its text. */
   #readHereDocuments(): void {
     const scanner = this.#scanner;
-    for (const document of this.#hereDocuments.splice(0)) {
+    for (const document of this.#pendingHereDocuments.splice(0)) {
       const delimiter = delimiterText(document.target);
       const isLiteral = document.target.some(({ isQuoted }) => isQuoted);
       let text = '';

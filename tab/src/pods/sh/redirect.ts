@@ -2,11 +2,11 @@ import type { Task } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
 import { readFile, resolvePath } from '../system/task.js';
-import { type Expansions, expandFields, expandText } from './expand.js';
+import { type ExpansionContext, expandFields, expandText } from './expand.js';
 import type { Redirect } from './syntax.js';
 
 /** Returns the words that the target of a redirection expands to. */
-export async function expandTarget({ operator, target }: Redirect, shell: Expansions): Promise<string[]> {
+export async function expandTarget({ operator, target }: Redirect, shell: ExpansionContext): Promise<string[]> {
   return operator.startsWith('<<') ? [await expandText(target, shell)] : expandFields([target], shell);
 }
 

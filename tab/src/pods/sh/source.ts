@@ -4,7 +4,7 @@ import { Scanner } from '../system/scanner.js';
 const depthMax = 32;
 
 /** A syntax error that further lines could resolve. */
-export class EarlyEnd extends ProgramError {}
+export class IncompleteInputError extends ProgramError {}
 
 /** A pattern, and the name of the unsupported syntax that it matches. */
 export type UnsupportedSyntax = readonly [pattern: RegExp, feature: string];
@@ -58,7 +58,7 @@ export class Source extends Scanner {
   syntaxError(expected?: string): ProgramError {
     const token = this.peek(/\w{1,20}|./sy);
     const hint = expected === undefined ? '' : ` (expecting ${expected})`;
-    if (token === undefined) return new EarlyEnd(`syntax error: unexpected end of file${hint}`, 2);
+    if (token === undefined) return new IncompleteInputError(`syntax error: unexpected end of file${hint}`, 2);
     return new ProgramError(`syntax error: unexpected ${JSON.stringify(token)}${hint}`, 2);
   }
 }

@@ -89,7 +89,7 @@ export function summarizeOperations(
  * Sends observations every second while a test case runs. They extend only up to the latest operation,
  * because the absence of later operations may only mean that the log has not been read yet.
  */
-export class EvidenceFeed {
+export class ObservationFeed {
   readonly #session: Session;
   readonly #operations: readonly Operation[];
   readonly #target: ServicePort;

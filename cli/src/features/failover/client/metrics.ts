@@ -8,7 +8,7 @@ import type { ClientLog, Operation } from './log.js';
 /** A client must complete an operation every second. It has stalled after this time without a success. */
 export const stallMs = 1_500;
 /** A client is healthy once it has had neither an error nor a stall for this long. */
-export const healthyMs = 3_000;
+export const healthyAfterMs = 3_000;
 const bucketsMax = 300;
 const bucketStepMs = 250;
 const examplesMax = 5;
@@ -55,7 +55,7 @@ export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Pe
     const operation = operations[index];
     if (operation?.outcome !== 'ok' || operation.timeMs < fromMs || nextAtMs - operation.timeMs > stallMs)
       return false;
-    if (latestAtMs - operation.timeMs >= healthyMs) return true;
+    if (latestAtMs - operation.timeMs >= healthyAfterMs) return true;
     nextAtMs = operation.timeMs;
   }
   return false;

@@ -13,7 +13,7 @@ import {
   withoutInterrupts,
 } from '../session.js';
 import { ClientLog } from './log.js';
-import { healthyMs, isHealthy } from './metrics.js';
+import { healthyAfterMs, isHealthy } from './metrics.js';
 import { buildClientPod, createClientPod } from './pod.js';
 
 /** The exit codes after SIGKILL, and after a SIGTERM without a handler. */
@@ -91,12 +91,12 @@ export class RunningClient {
       throw new TestFailure(`the client exited with code ${termination.exitCode} before the test was over`);
     if (defect !== undefined) throw new TestFailure(defect);
     if (!this.#spec.printsOperations)
-      return isReady(this.pod) && nowMs - sinceMs >= healthyMs ? undefined : "the client's pod is not ready";
+      return isReady(this.pod) && nowMs - sinceMs >= healthyAfterMs ? undefined : "the client's pod is not ready";
     const lastOperation = operations.at(-1);
     if (lastOperation === undefined)
       return "the client reported nothing; it must print and flush a line such as 'kubelab ok' for each operation";
     if (isHealthy(operations, { fromMs: sinceMs, toMs: nowMs })) return undefined;
-    if (nowMs - lastOperation.timeMs > healthyMs)
+    if (nowMs - lastOperation.timeMs > healthyAfterMs)
       return `the client is hung: it has reported nothing for ${Math.round((nowMs - lastOperation.timeMs) / 1_000)} s`;
     return "the client's operations fail or stall";
   }

@@ -21,7 +21,7 @@ const strictKinds = [
 
 type Component = Pick<ComponentStatus, 'name' | 'kind' | 'state' | 'strict' | 'proxyMode'>;
 
-const filterStrictKinds = (components: readonly Component[]): Component[] =>
+const selectWithStrictMode = (components: readonly Component[]): Component[] =>
   components.filter(({ kind }) => strictKinds.includes(kind));
 
 /**
@@ -29,7 +29,7 @@ const filterStrictKinds = (components: readonly Component[]): Component[] =>
  * has not reported its settings yet, so that the caller can retry.
  */
 export function requireStrict(components: readonly Component[], restartCommand: string): string | undefined {
-  const unconfirmedComponents = filterStrictKinds(components).filter(({ strict }) => !strict);
+  const unconfirmedComponents = selectWithStrictMode(components).filter(({ strict }) => !strict);
   const joinNames = (list: readonly Component[]) => list.map(({ name }) => name).join(', ');
   const lenientComponents = unconfirmedComponents.filter(({ state }) => state === 'running');
   if (lenientComponents.length === 0)
@@ -53,7 +53,7 @@ export function hasShortTolerations({ spec }: Pod): boolean {
 
 /** Returns the report's note about what can make a result better than on Kubernetes. */
 export function describeDifferences(components: readonly Component[], { containers = false }): string {
-  const runningComponents = filterStrictKinds(components).filter(({ state }) => state === 'running');
+  const runningComponents = selectWithStrictMode(components).filter(({ state }) => state === 'running');
   const isStrict = runningComponents.length > 0 && runningComponents.every(({ strict }) => strict);
   const isUserspace = components.some(({ proxyMode }) => proxyMode === 'userspace');
   const differences = [

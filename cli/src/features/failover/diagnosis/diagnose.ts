@@ -128,7 +128,7 @@ function resolveConflicts(row: Row, findings: readonly Finding[]): Finding[] {
   });
 }
 
-function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Row): Finding {
+function fallbackFinding({ result, symptoms, services, why, gaps: missingEvidenceNotes, overload }: Row): Finding {
   // A test case violates the rule 'decided' if it could neither pass nor prove a weakness.
   const undecidedTexts = result.violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
   const isUndecided = result.failures.every((text) => undecidedTexts.includes(text));
@@ -139,7 +139,7 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
         .filter((line) => services.some(({ key }) => line.includes(` ${key.replace(/^default\//, '')} `)))
         .slice(0, 1)),
     ...(overload === undefined ? [] : [toSentence(overload)]),
-    ...gaps.slice(0, 1),
+    ...missingEvidenceNotes.slice(0, 1),
   ];
   const openingSentence = isUndecided
     ? 'The row shows neither a weakness nor its absence.'
@@ -155,19 +155,19 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
   };
 }
 
-function describeSymptom(row: Row, explains: readonly Attempt[]): string {
+function describeSymptom(row: Row, explainedSymptoms: readonly Attempt[]): string {
   const { result, attempts } = row;
-  if (explains.length === 0) return toSentence(result.failures[0] ?? '');
-  const errors = explains.filter((attempt) => attempt.result !== 'stall');
+  if (explainedSymptoms.length === 0) return toSentence(result.failures[0] ?? '');
+  const errors = explainedSymptoms.filter((attempt) => attempt.result !== 'stall');
   if (errors.length === 0) {
-    const longestMs = Math.max(...explains.map(({ fromMs, toMs }) => toMs - fromMs));
+    const longestMs = Math.max(...explainedSymptoms.map(({ fromMs, toMs }) => toMs - fromMs));
     return `No operation finished for ${humanDuration(longestMs)}.`;
   }
   const fault = result.faults.at(-1);
-  // For an unplanned failure, `explains` holds only the final errors. The text reports all errors that the
+  // For an unplanned failure, `explainedSymptoms` holds only the final errors. The text reports all errors that the
   // client saw.
   const isPersistent =
-    fault !== undefined && isUnplannedFailure(fault) && explains.length > row.symptoms.length / 2;
+    fault !== undefined && isUnplannedFailure(fault) && explainedSymptoms.length > row.symptoms.length / 2;
   const reportedErrors = isPersistent
     ? attempts.filter((item) => item.toMs >= row.startMs && item.result !== 'ok' && item.result !== 'stall')
     : errors;

@@ -38,7 +38,7 @@ export function replaceHandler(oldHandler: object | undefined, fields: object): 
 }
 
 /** Delays SIGTERM until the endpoint is removed and the last requests are complete. */
-export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed: boolean): Remedy {
+export function suggestShutdownDelay(row: Row, workload: WorkloadRecord, hasHookFailed: boolean): Remedy {
   const { container } = findServingContainer(row, workload);
   const currentSleepSeconds = preStopSeconds(container);
   const sleepSeconds = Math.ceil(
@@ -95,7 +95,7 @@ export function setReadinessProbe(row: Row, workload: WorkloadRecord, handler: P
  * Suggests probing with a real request. A workload with dependencies gets a startup probe, because such a
  * readiness probe would make all replicas unready whenever a dependency fails.
  */
-export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
+export function suggestRequestProbe(row: Row, workload: WorkloadRecord): Remedy {
   const handler = findKnownRequest(row, workload, 'caller');
   const advice = 'Use a startup or readiness probe that succeeds only when the server can handle requests.';
   if (handler === undefined || dependenciesOf(row, workload).length === 0)

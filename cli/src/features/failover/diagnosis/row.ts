@@ -1,7 +1,7 @@
 /** The input (`Row`) and output (`Finding`) of the rules that diagnose why a failover test case failed. */
 
 import { ClientLog } from '../client/log.js';
-import { findGaps, healthyMs, stallMs } from '../client/metrics.js';
+import { findGaps, healthyAfterMs, stallMs } from '../client/metrics.js';
 import type { CaseResult, FaultPeriod, Period, RuleName } from '../contract.js';
 import type { Evidence } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
@@ -89,7 +89,7 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(wholePeriod.toMs, endMs);
     const finalPeriod = { fromMs: Math.max(fault.fromMs, toMs - finalWindowMs), toMs };
-    const laterPeriod = { ...wholePeriod, fromMs: fault.toMs + healthyMs };
+    const laterPeriod = { ...wholePeriod, fromMs: fault.toMs + healthyAfterMs };
     // The rule 'recovers' requires the client to work again after a fault, and 'stays-up' forbids a relapse
     // afterwards.
     const failsLater = violates(result, 'stays-up') || result.figures?.recoveryMs === null;

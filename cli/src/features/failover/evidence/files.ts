@@ -24,7 +24,7 @@ export function renderEvidenceFiles(evidence: Evidence): Map<string, string> {
   return new Map([...files].map(([name, lines]) => [name, `${lines.join('\n')}\n`]));
 }
 
-function formatPodTable({ pods, nodes, why, gaps }: Evidence): string[] {
+function formatPodTable({ pods, nodes, why, gaps: missingEvidenceNotes }: Evidence): string[] {
   const rows = pods.map(({ key, node, address, changes, removedMs }) => {
     const lastChange = removedMs === undefined ? changes.at(-1) : undefined;
     const zone = nodes.find((change) => change.node === node)?.zone;
@@ -39,7 +39,7 @@ function formatPodTable({ pods, nodes, why, gaps }: Evidence): string[] {
   return [
     ...columns([['POD', 'NODE', 'ZONE', 'IP', 'LAST STATE'], ...rows]),
     ...why.flatMap(({ sentences }) => ['', ...sentences]),
-    ...gaps.flatMap((gap) => ['', gap]),
+    ...missingEvidenceNotes.flatMap((note) => ['', note]),
   ];
 }
 

@@ -84,7 +84,7 @@ export function exactText(description: string): Field<string | undefined> {
   return optional({ type: 'string', description }, (node, name) => stringOf(node, name) || undefined);
 }
 
-export function flag(description: string): Field<boolean | undefined> {
+export function booleanField(description: string): Field<boolean | undefined> {
   return optional({ type: 'boolean', description }, (_, name, map) => readChoice(map, name, [false, true]));
 }
 

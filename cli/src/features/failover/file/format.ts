@@ -22,7 +22,7 @@ import {
   duration,
   exactText,
   type Field,
-  flag,
+  booleanField,
   fromKeys,
   list,
   nested,
@@ -69,14 +69,14 @@ const commonClientFields = {
 const probeFields = {
   rate: withDefault(count('Requests per second.', { min: 1, max: 200 }), 20),
   timeout: withDefault(duration('The timeout of a request.'), 1_000, '1s'),
-  keepAlive: withDefault(flag('Reuse connections.'), false),
+  keepAlive: withDefault(booleanField('Reuse connections.'), false),
   response: exactText('A text that the response must contain.'),
   ...commonClientFields,
 };
 const programFields = {
   files: list('Text files to mount in /client.'),
   operations: withDefault(
-    flag('Set to false if the client prints no operations. Only its exit code is then checked.'),
+    booleanField('Set to false if the client prints no operations. Only its exit code is then checked.'),
     true,
   ),
   runsFor: duration('The client exits by itself after this time, and gets no SIGTERM.'),
@@ -88,7 +88,7 @@ export const clientFields = {
   http: {
     http: nonEmptyText('The URL for the built-in HTTP probe.'),
     ...requestFields,
-    ingress: flag(
+    ingress: booleanField(
       "Send requests through the ingress controller. Default: true if an Ingress has the URL's host.",
     ),
     ...probeFields,
@@ -135,7 +135,7 @@ export const clusterFormat = section({
   timings: oneOf(timingsNames),
   proxyMode: oneOf(proxyModes),
   ipFamilies: oneOf(ipFamilyChoices),
-  strict: flag('Behave like Kubernetes. A strict test implies this.'),
+  strict: booleanField('Behave like Kubernetes. A strict test implies this.'),
   endpointDelay: duration('Additional time until Services and Ingresses apply an endpoint change.', {
     minMs: 0,
   }),
@@ -174,7 +174,7 @@ export const suiteFormat = section({
 
 export const testFormat = section({
   title: text('The name in reports.'),
-  strict: withDefault(flag('Apply the strict rules, in a cluster that behaves like Kubernetes.'), false),
+  strict: withDefault(booleanField('Apply the strict rules, in a cluster that behaves like Kubernetes.'), false),
   cluster: {
     schema: clusterFormat.schema('The temporary cluster, as for kubelab up --config.'),
     read: mapOf,
@@ -190,7 +190,7 @@ export const testFormat = section({
   manifests: list('Files, folders, kustomizations, objects, or charts as { chart, values, set, release }.', {
     type: ['string', 'object'],
   }),
-  skipUnknownKinds: withDefault(flag('Skip and list the objects whose CRD is missing.'), false),
+  skipUnknownKinds: withDefault(booleanField('Skip and list the objects whose CRD is missing.'), false),
   setupTimeout: duration('The longest wait during the installation, without image pulls. Default: timeout.', {
     minMs: 5_000,
   }),

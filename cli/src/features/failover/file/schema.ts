@@ -1,5 +1,5 @@
 /** The JSON Schema of scenario files, for editors. `npm run generate` writes it. */
-import { faultDefinition } from '@kubelab/chaos';
+import { faultCrd } from '@kubelab/chaos';
 import { scenarioFields, stepKinds, stepsMax } from '@kubelab/chaos-engine/scenario';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { fromKeys, list } from './field-types.js';
@@ -10,7 +10,7 @@ import { faultLimits, testFormat } from './format.js';
  * formats than Fault objects do, such as `5%`.
  */
 function faultSchema(): object {
-  const fields = faultDefinition.spec.versions[0]?.schema.openAPIV3Schema.properties.spec.properties ?? {};
+  const fields = faultCrd.spec.versions[0]?.schema.openAPIV3Schema.properties.spec.properties ?? {};
   const properties = Object.entries(fields)
     .filter(([name]) => name !== 'schedule' && name !== 'reason')
     .map(([name, field]) => [

@@ -1,7 +1,7 @@
 // Handles objects in a failover test's manifests whose kind the cluster does not serve.
 
 import { kinds as builtInKinds, type KubeObject } from '@kubelab/api';
-import { faultDefinition } from '@kubelab/chaos';
+import { faultCrd } from '@kubelab/chaos';
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
 import type { FailoverTest } from '../contract.js';
@@ -10,7 +10,7 @@ import { titleOf } from './objects.js';
 
 /** Returns the objects whose kind is neither built in nor defined by the manifests. */
 export function objectsWithoutCrd(objects: readonly KubeObject[]): KubeObject[] {
-  const definedKinds = [faultDefinition, ...objects]
+  const definedKinds = [faultCrd, ...objects]
     .filter(({ kind }) => kind === 'CustomResourceDefinition')
     .map(({ spec }) => `${valueAt(spec, 'group')}/${valueAt(spec, 'names', 'kind')}`);
   return objects.filter(

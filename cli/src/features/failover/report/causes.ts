@@ -9,7 +9,7 @@ import { type Cause, causeTitles } from '../diagnosis/contract.js';
 import { causeKey } from '../diagnosis/diagnose.js';
 import { isSameObject } from '../evidence/records.js';
 import { includesChange } from '../fixes/patches.js';
-import { resultTableCells, headings } from './summary.js';
+import { resultTableCells, resultTableHeadings } from './summary.js';
 
 export interface Explanation {
   readonly title: string;
@@ -103,7 +103,7 @@ function patchStatus(
 /** The metrics of each row that was rerun, before and after the patches. Empty without reruns. */
 export function comparisonTable({ cases, fixes }: TestReport): string[][] {
   const visibleCells = (cells: readonly string[]): string[] =>
-    cells.filter((_cell, index) => !['Fault', 'Replicas', 'p99'].includes(headings[index] ?? ''));
+    cells.filter((_cell, index) => !['Fault', 'Replicas', 'p99'].includes(resultTableHeadings[index] ?? ''));
   const rows = cases.flatMap((originalRow) => {
     const rerunRow = fixes?.reruns.find(({ id }) => id === originalRow.id);
     if (rerunRow === undefined) return [];
@@ -115,7 +115,7 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
     );
     return [[originalRow.id, ...cells.map((cell) => cell.replace(/ \(\S+%\)/g, ''))]];
   });
-  return rows.length === 0 ? [] : [['With patches', ...visibleCells(headings)], ...rows];
+  return rows.length === 0 ? [] : [['With patches', ...visibleCells(resultTableHeadings)], ...rows];
 }
 
 export function trialSummary({ cases, fixes }: TestReport): string[] {

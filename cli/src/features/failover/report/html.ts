@@ -13,7 +13,7 @@ import {
   trialSummary,
 } from './causes.js';
 import { chartMarkup } from './chart.js';
-import { resultTableCells, detailsOf, formatTotals, headings, legend } from './summary.js';
+import { resultTableCells, detailsOf, formatTotals, resultTableHeadings, legend } from './summary.js';
 
 /**
  * The report's own CSS. The `story*` classes come from the incident report, whose stylesheet this page
@@ -63,7 +63,7 @@ export function htmlReport(report: TestReport): string {
       element(
         'table',
         {},
-        element('tr', {}, ...headings.map((text) => element('th', {}, text))),
+        element('tr', {}, ...resultTableHeadings.map((text) => element('th', {}, text))),
         ...cases.map(renderRow),
       ),
       element('p', {}, legend),

@@ -2,7 +2,7 @@
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import { comparisonTable, explainCauses, strictWarnings, trialSummary } from './causes.js';
-import { resultTableCells, formatTotals, headings } from './summary.js';
+import { resultTableCells, formatTotals, resultTableHeadings } from './summary.js';
 
 export function markdownReport(report: TestReport): string {
   const { title, cases, error, notes, fixes } = report;
@@ -12,7 +12,7 @@ export function markdownReport(report: TestReport): string {
   const blocks = [
     `## ${escapeMarkdown(title)}: ${formatTotals(report)}`,
     error === undefined ? '' : `**Error:** ${escapeMarkdown(error)}`,
-    renderTable([headings, ...cases.map(resultTableCells)]),
+    renderTable([resultTableHeadings, ...cases.map(resultTableCells)]),
     ...explainCauses(report).flatMap(({ title, rows, parts }, index) => [
       `### ${index + 1}. ${escapeMarkdown(title)}`,
       [['Rows', rows.join(', ')] as const, ...parts]

@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import { percentText } from '../client/limits.js';
 import type { CaseResult, TestReport } from '../contract.js';
 
-export const headings = [
+export const resultTableHeadings = [
   'Fault',
   'Replicas',
   'Max gap',
@@ -20,19 +20,19 @@ export const legend =
   "Max gap is the longest time between two of the client's successes, which expect.outage limits. Unlike an incident's downtime, it includes slow responses and the time between requests.";
 
 export function resultTableCells(row: CaseResult): string[] {
-  const { id, figures, replicas } = row;
+  const { id, figures: clientMetrics, replicas } = row;
   const verdictCell = verdictText(row);
   const replicaCount = replicas.reduce((sum, workload) => sum + workload.total, 0);
   const replicasCell =
     replicaCount === 0 ? '-' : `${replicas.flatMap((workload) => workload.tested).length} of ${replicaCount}`;
-  if (figures === null) return [id, replicasCell, '-', '-', '-', '-', '-', verdictCell];
-  const { succeeded, errorRate, latencyP99Ms, recoveryMs, lostWrites, acknowledgedWrites } = figures;
-  const errorCount = figures.failed + figures.unknown;
+  if (clientMetrics === null) return [id, replicasCell, '-', '-', '-', '-', '-', verdictCell];
+  const { succeeded, errorRate, latencyP99Ms, recoveryMs, lostWrites, acknowledgedWrites } = clientMetrics;
+  const errorCount = clientMetrics.failed + clientMetrics.unknown;
   const lostWritesCell = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}`;
   return [
     id,
     replicasCell,
-    humanDuration(figures.outageMs),
+    humanDuration(clientMetrics.outageMs),
     `${errorCount}/${errorCount + succeeded}${errorRate ? ` (${percentText(errorRate)})` : ''}`,
     latencyP99Ms === null ? '-' : humanDuration(latencyP99Ms),
     recoveryMs === null ? 'never' : humanDuration(recoveryMs),
@@ -50,14 +50,14 @@ function verdictText({ verdict, failures, violations }: CaseResult): string {
   return `${verdict} (--strict: ${undecidedTexts.length === violations.length ? 'undecided' : 'fails'})`;
 }
 
-export function detailsOf({ figures, replicas }: CaseResult): string[] {
+export function detailsOf({ figures: clientMetrics, replicas }: CaseResult): string[] {
   return [
     ...replicas.map(
       ({ workload, tested, total }) =>
         `tested ${tested.length} of ${total} replicas of ${workload}: ${tested.join(', ') || 'none'}`,
     ),
-    ...(figures?.errors ?? []).map(({ message, count }) => `${count} x ${message}`),
-    ...(figures?.lostValues.length ? [`first lost values: ${figures.lostValues.join(', ')}`] : []),
+    ...(clientMetrics?.errors ?? []).map(({ message, count }) => `${count} x ${message}`),
+    ...(clientMetrics?.lostValues.length ? [`first lost values: ${clientMetrics.lostValues.join(', ')}`] : []),
   ];
 }
 

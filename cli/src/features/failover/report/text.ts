@@ -2,7 +2,7 @@ import { columns, styled, type Terminal } from '@kubelab/terminal';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import { comparisonTable, type Explanation, explainCauses, strictWarnings, trialSummary } from './causes.js';
-import { resultTableCells, detailsOf, formatTotals, headings } from './summary.js';
+import { resultTableCells, detailsOf, formatTotals, resultTableHeadings } from './summary.js';
 
 const widthMax = 110;
 const labelWidth = 11;
@@ -25,7 +25,7 @@ export function reportLines(
     cases.flatMap(rowLines),
     ...(isSaved ? [] : (fixes?.patches ?? []).map((patch) => patchText(patch).trimEnd().split('\n'))),
     ...explainCauses(report).map((explanation, index) => explanationLines(terminal, explanation, index + 1)),
-    tableLines(terminal, [headings, ...cases.map(resultTableCells)]),
+    tableLines(terminal, [resultTableHeadings, ...cases.map(resultTableCells)]),
     tableLines(terminal, comparisonTable(report)),
     [
       styled(terminal, verdict === 'passed' ? 'green' : 'red', `${title}: ${formatTotals(report)}`),

@@ -7,7 +7,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
 import type { Operation } from '../client/log.js';
-import { findGaps, type Gap, healthyMs, stallMs } from '../client/metrics.js';
+import { findGaps, type Gap, healthyAfterMs, stallMs } from '../client/metrics.js';
 import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Violation } from '../contract.js';
 
 /** Kubernetes checks every 5 s for nodes that have sent no heartbeat for 50 s. */
@@ -140,7 +140,7 @@ function recoveryViolation(
   if (healedMs === undefined) return undefined;
   // A scenario step may hold a fault too briefly to require all of `recoveredAfterMs`, so scale the required
   // healthy time down.
-  const requiredHealthyMs = Math.max(healthyMs, Math.min(recoveredAfterMs, (healedMs - fromMs) / 5));
+  const requiredHealthyMs = Math.max(healthyAfterMs, Math.min(recoveredAfterMs, (healedMs - fromMs) / 5));
   if (healedMs - disturbedUntilMs >= requiredHealthyMs) return undefined;
   if (disturbedUntilMs > deadlineMs - stallMs) return lateViolation;
   return {

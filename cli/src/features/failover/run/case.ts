@@ -1,9 +1,9 @@
 import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
-import { EvidenceFeed, findService } from '../client/evidence.js';
+import { ObservationFeed, findService } from '../client/evidence.js';
 import { describeUnmetLimits, effectiveLimits } from '../client/limits.js';
-import { buildTimeline, computeClientMetrics, findGaps, type Gap, healthyMs } from '../client/metrics.js';
+import { buildTimeline, computeClientMetrics, findGaps, type Gap, healthyAfterMs } from '../client/metrics.js';
 import { createRedactor, excerptOf, type Redact, redactLines, truncateLine } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
 import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
@@ -37,8 +37,8 @@ export class CaseRun {
   /** `figures` holds the client's metrics, such as its longest outage. */
   #measurements: Pick<CaseResult, 'figures' | 'timeline'> = { figures: null, timeline: [] };
   /** Sends the client's successes and failures to the history service, for incident reports. */
-  #evidenceFeed: EvidenceFeed | undefined;
-  #gaps: readonly Gap[] = [];
+  #observationFeed: ObservationFeed | undefined;
+  #gapsBetweenSuccesses: readonly Gap[] = [];
   /** Set once the client is healthy. */
   #faultPhase: FaultPhase | undefined;
 
@@ -61,7 +61,7 @@ export class CaseRun {
       ...(figures === null ? [] : describeUnmetLimits(figures, limits)),
       ...this.#findings.failures,
       ...(isStrict ? violations.map(({ text }) => text) : []),
-      ...unnoticedMisses(this.#findings.missedFaults, this.#gaps),
+      ...unnoticedMisses(this.#findings.missedFaults, this.#gapsBetweenSuccesses),
     ];
     const verdict = failures.length === 0 ? 'passed' : 'failed';
     this.#session.progress(verdict);
@@ -98,7 +98,7 @@ export class CaseRun {
     if (this.#case.name === 'steps') await runSteps(this.#session, this.#case, this.#findings);
     if (this.#session.test.workload === undefined) return;
     // Wait first, because pod statuses may not reflect the last step's fault yet.
-    await this.#session.host.world.timers.sleep(healthyMs, this.#session.signal);
+    await this.#session.host.world.timers.sleep(healthyAfterMs, this.#session.signal);
     const obstacle = await pollUntilClear(this.#session, () => applicationObstacle(this.#session));
     if (obstacle === undefined) return;
     const timeoutText = formatDuration(this.#session.test.timeoutMs);
@@ -124,7 +124,7 @@ export class CaseRun {
     } finally {
       // DeadlineExceeded means that the test stopped the client, which was therefore running until
       // `endedAtMs`.
-      const failure = await this.#evidenceFeed?.close(
+      const failure = await this.#observationFeed?.close(
         client.pod.status?.reason === 'DeadlineExceeded' ? client.endedAtMs : undefined,
       );
       if (failure !== undefined)
@@ -159,7 +159,7 @@ export class CaseRun {
       session.warn(
         "Incident reports do not use the client's operations; set client.service to the Service it calls.",
       );
-    else this.#evidenceFeed = new EvidenceFeed(session, log.operations, service, this.#nowMs() - healthyMs);
+    else this.#observationFeed = new ObservationFeed(session, log.operations, service, this.#nowMs() - healthyAfterMs);
   }
 
   #measure({ log, endedAtMs = this.#nowMs() }: RunningClient, redact: Redact): void {
@@ -173,8 +173,8 @@ export class CaseRun {
     // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };
     this.#measurements = { figures: metrics, timeline: buildTimeline(log.operations, endedAtMs) };
-    this.#gaps = findGaps(log.operations, endedAtMs);
-    if (!neverRecovered) notes.push(...healingNotes(this.#gaps, this.#findings));
+    this.#gapsBetweenSuccesses = findGaps(log.operations, endedAtMs);
+    if (!neverRecovered) notes.push(...healingNotes(this.#gapsBetweenSuccesses, this.#findings));
     if (metrics === null) return;
     const recording = { ...this.#case, ...this.#findings, operations: log.operations, endMs: endedAtMs };
     violations.push(...judgeOperations(recording), ...judgeData(metrics, this.#case));

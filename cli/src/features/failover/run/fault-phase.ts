@@ -1,6 +1,6 @@
 import type { Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
-import { healthyMs, isHealthy } from '../client/metrics.js';
+import { healthyAfterMs, isHealthy } from '../client/metrics.js';
 import type { RunningClient } from '../client/running-client.js';
 import type { SuiteCase, TestCase } from '../contract.js';
 import { rolloutCount } from '../rules/hold-time.js';
@@ -132,7 +132,7 @@ export class FaultPhase {
         throw this.#recoveryFailure(currentObstacle, startedAtMs);
       return currentObstacle;
     };
-    const recoveryAllowanceMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyMs : 0;
+    const recoveryAllowanceMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyAfterMs : 0;
     const obstacle = await pollUntilClear(
       session,
       findObstacle,
@@ -155,8 +155,8 @@ export class FaultPhase {
   async #observeStability(): Promise<void> {
     const { observationMs } = this.#case;
     if (observationMs === 0 || this.#hasFailed()) return;
-    // `#awaitRecovery` has already observed the first `healthyMs` of the period.
-    const remainingMs = observationMs - healthyMs;
+    // `#awaitRecovery` has already observed the first `healthyAfterMs` of the period.
+    const remainingMs = observationMs - healthyAfterMs;
     const fromMs = this.#nowMs();
     this.#findings.observations.push({ fromMs, toMs: fromMs + remainingMs });
     this.hasRecovered = false;

@@ -5,7 +5,7 @@ import type { Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Step } from '@kubelab/chaos-engine/scenario';
 import { lastsUntilHealed } from '../../faults/engine.js';
-import { type Gap, healthyMs, stallMs } from '../client/metrics.js';
+import { type Gap, healthyAfterMs, stallMs } from '../client/metrics.js';
 import {
   type CaseResult,
   type ClientMetrics,
@@ -120,7 +120,7 @@ export function unnoticedMisses(misses: readonly FaultPeriod[], gaps: readonly G
   return misses
     .filter(
       ({ fromMs, toMs }) =>
-        !gaps.some((gap) => gap.isDisturbed && gap.toMs > fromMs && gap.fromMs < toMs + healthyMs),
+        !gaps.some((gap) => gap.isDisturbed && gap.toMs > fromMs && gap.fromMs < toMs + healthyAfterMs),
     )
     .map(({ text }) => text);
 }
@@ -149,7 +149,7 @@ export function findStepFaultDefect(
  * Returns how long the scenario left the fault of each fault step active. `stepEndTimesMs` has the end time
  * of each step that ran.
  */
-export function holdDurationsMs(steps: readonly Step[], stepEndTimesMs: readonly number[]): number[] {
+export function activeDurationsMs(steps: readonly Step[], stepEndTimesMs: readonly number[]): number[] {
   const executedSteps = steps.slice(0, stepEndTimesMs.length);
   return executedSteps.flatMap((step, index) => {
     if (step.do !== 'fault') return [];

@@ -16,7 +16,7 @@ import {
   type Findings,
   findFaultDefect,
   findStepFaultDefect,
-  holdDurationsMs,
+  activeDurationsMs,
   identifiesPods,
   needsHealing,
   podKey,
@@ -123,14 +123,14 @@ function recordFaults(
 ): void {
   const { host, test } = session;
   const application = applicationOf(session, steps);
-  const holdTimesMs = holdDurationsMs(steps, stepEndTimesMs);
+  const faultDurationsMs = activeDurationsMs(steps, stepEndTimesMs);
   const knownPods = [...initialPods, ...podsAtFaults.flat()];
   const hasClient = test.client !== undefined;
   const assertsHitCount = steps.some((step) => step.do === 'expect' && step.expectation.condition.is === 'hits');
   for (const [index, record] of records.entries()) {
     const period = { fromMs: record.injectedAtMs, toMs: record.healedAtMs ?? host.world.clock.nowMs() };
     // The fault's duration excludes the time spent injecting and healing it.
-    const lastedMs = Math.min(period.toMs - period.fromMs, holdTimesMs[index] ?? 0);
+    const lastedMs = Math.min(period.toMs - period.fromMs, faultDurationsMs[index] ?? 0);
     const expiresAtMs = period.fromMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY);
     const healedMs = needsHealing(record) ? Math.min(period.toMs, expiresAtMs) : undefined;
     findings.faults.push({ text: record.text, kind: stepFaultKind(record), healedMs, ...period });

@@ -77,16 +77,16 @@ const doubleFormatter =
     return format(number, precision);
   };
 
-const digitsMax = 100;
+const fractionDigitsMax = 100;
 
 /** Like toFixed, but halves are rounded to the even digit, as in Go. */
 function formatFixedPoint(value: number, precision: number): string {
-  const places = Math.min(precision, digitsMax);
+  const places = Math.min(precision, fractionDigitsMax);
   const roundedText = value.toFixed(places);
-  const [, droppedDigits = ''] = new RegExp(`\\.\\d{${places}}(.*)$`).exec(value.toFixed(digitsMax)) ?? [];
+  const [, droppedDigits = ''] = new RegExp(`\\.\\d{${places}}(.*)$`).exec(value.toFixed(fractionDigitsMax)) ?? [];
   const isHalf = /^50*$/.test(droppedDigits) && Math.abs(value) < 1e21;
   if (!isHalf || Number(roundedText.at(-1)) % 2 === 0) return roundedText;
-  const truncatedText = value.toFixed(digitsMax).slice(0, places === 0 ? -digitsMax - 1 : places - digitsMax);
+  const truncatedText = value.toFixed(fractionDigitsMax).slice(0, places === 0 ? -fractionDigitsMax - 1 : places - fractionDigitsMax);
   return truncatedText;
 }
 
@@ -99,7 +99,7 @@ const formattersByVerb: Readonly<Record<string, VerbFormatter>> = {
   },
   f: doubleFormatter('fixed-point', formatFixedPoint),
   e: doubleFormatter('scientific', (value, precision) => {
-    const [digits = '', power = '0'] = value.toExponential(Math.min(precision, digitsMax)).split('e');
+    const [digits = '', power = '0'] = value.toExponential(Math.min(precision, fractionDigitsMax)).split('e');
     const absolutePower = Math.abs(Number(power));
     return `${digits}\u202f\u00d7\u202f10${toSuperscript(Number(power) < 0 ? '-' : '', absolutePower)}`;
   }),

@@ -2,7 +2,7 @@ import type { CertificateSigningRequest } from '../../generated/types.js';
 import { parsePemBlocks } from '../../values/pem.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain, type Format, pathSegment } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, type Format, pathSegment } from '../formats.js';
 import { conditionStatuses } from '../metadata.js';
 
 const decisionTypes = ['Approved', 'Denied'];
@@ -71,10 +71,10 @@ export function checkSigner(signer: FieldCursor<string>): void {
         signer.invalid(`validating label "${invalidLabel}": ${detail}`, text);
   };
   signer.withValue(domain).maxBytes(253);
-  checkDnsLabels(domain, dnsLabel);
+  checkDnsLabels(domain, validateDnsLabel);
   if (!domain.includes('.'))
     signer.invalid('should be a domain with at least two segments separated by dots', domain);
-  checkDnsLabels(path, dnsSubdomain);
+  checkDnsLabels(path, validateDnsSubdomain);
   // The limit leaves room for `DOMAIN/NAMESPACE.NAME`: 253 + 1 + 63 + 1 + 253 bytes.
   signer.maxBytes(571);
 }

@@ -1,7 +1,7 @@
 import type { PriorityClass, RuntimeClass } from '../../generated/types.js';
 import { canonicalKey } from '../../json/json.js';
 import type { Validator } from '../contract.js';
-import { dnsLabel } from '../formats.js';
+import { validateDnsLabel } from '../formats.js';
 import { checkLabels } from '../metadata.js';
 import { checkToleration } from '../pod/scheduling.js';
 import { preemptionPolicies } from '../pod/spec.js';
@@ -43,7 +43,7 @@ export const priorityClassValidator: Validator<PriorityClass> = {
 
 export const runtimeClassValidator: Validator<RuntimeClass> = {
   check(runtimeClass, old) {
-    runtimeClass.at('handler').checkFormat(dnsLabel);
+    runtimeClass.at('handler').checkFormat(validateDnsLabel);
     checkOverhead(runtimeClass.at('overhead').at('podFixed').reportedAt('overhead'));
     checkLabels(runtimeClass.at('scheduling').at('nodeSelector'));
     const [tolerations, seenTolerations] = [runtimeClass.at('scheduling').at('tolerations'), new Set()];

@@ -1,6 +1,6 @@
 import type { StorageVersionMigration } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { dnsSubdomain } from '../formats.js';
+import { validateDnsSubdomain } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 
 /** Returns the types of the conditions that are true. */
@@ -12,8 +12,8 @@ export const migrationValidator: Validator<StorageVersionMigration> = {
   strictFinalizers: true,
   check(migration, old) {
     const target = migration.at('spec').at('resource');
-    target.requireField('resource', 'resource is required')?.checkFormat(dnsSubdomain);
-    if (target.fields.group) target.at('group').checkFormat(dnsSubdomain);
+    target.requireField('resource', 'resource is required')?.checkFormat(validateDnsSubdomain);
+    if (target.fields.group) target.at('group').checkFormat(validateDnsSubdomain);
     if (old !== undefined) migration.at('spec').immutable(old.spec);
   },
   checkStatus(migration, old) {

@@ -1,10 +1,10 @@
 import type { Namespace } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { dnsLabel, qualifiedName } from '../formats.js';
+import { validateDnsLabel, qualifiedName } from '../formats.js';
 import { qualifiedFinalizer } from '../metadata.js';
 
 export const namespaceValidator: Validator<Namespace> = {
-  nameFormat: dnsLabel,
+  nameFormat: validateDnsLabel,
   strictFinalizers: true,
   check(namespace) {
     const finalizers = namespace.at('spec').at('finalizers');

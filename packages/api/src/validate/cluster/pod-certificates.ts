@@ -6,7 +6,7 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsSubdomain, type Format } from '../formats.js';
+import { validateDnsSubdomain, type Format } from '../formats.js';
 import { checkAnnotations, checkConditions, type StringMap } from '../metadata.js';
 import { checkSelector } from '../selectors.js';
 import { checkSigner } from './certificates.js';
@@ -30,7 +30,7 @@ function bundleNameFormat(signer = ''): Format {
     if (signer === '' && name.includes(':'))
       return ['ClusterTrustBundle without signer name must not have ":" in its name'];
     return name.startsWith(prefix)
-      ? dnsSubdomain(name.slice(prefix.length))
+      ? validateDnsSubdomain(name.slice(prefix.length))
       : [`ClusterTrustBundle for signerName ${signer} must be named with prefix ${prefix}`];
   };
 }
@@ -91,7 +91,7 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     spec.requireField('signerName')?.check(checkSigner);
     spec.ifSet('unverifiedUserAnnotations')?.check(checkUserAnnotations);
     for (const subject of ['pod', 'serviceAccount', 'node'] as const) {
-      spec.at(`${subject}Name`).checkFormat(dnsSubdomain);
+      spec.at(`${subject}Name`).checkFormat(validateDnsSubdomain);
       const uid = spec.at(`${subject}UID`);
       if (uid.text === '') uid.invalid('must not be empty');
       uid.maxBytes(128);

@@ -1,6 +1,6 @@
 import type { ClusterRole, RoleBinding } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { dnsSubdomain, pathSegment } from '../formats.js';
+import { validateDnsSubdomain, pathSegment } from '../formats.js';
 import { checkSelector } from '../selectors.js';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
@@ -44,7 +44,7 @@ export const roleBindingValidator: Validator<RoleBinding> = {
     for (const subject of binding.itemsAt('subjects')) {
       const name = subject.requireField('name');
       if (subject.fields.kind === 'ServiceAccount') {
-        name?.checkFormat(dnsSubdomain);
+        name?.checkFormat(validateDnsSubdomain);
         subject.at('apiGroup').oneOf(['']);
         if (!isNamespaced) subject.requireField('namespace');
       } else if (subject.at('kind').oneOf(['ServiceAccount', 'User', 'Group']))

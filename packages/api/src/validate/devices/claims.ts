@@ -14,7 +14,7 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { dnsLabel, dnsSubdomain } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain } from '../formats.js';
 import { checkConditions, checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { interfaceAddress } from '../network/addresses.js';
@@ -84,7 +84,7 @@ function requestNamesOf({ requests = [] }: DeviceClaim = {}): ReadonlySet<string
 
 function checkRequestName(name: FieldCursor<string>, declaredNames: ReadonlySet<string>): void {
   const parts = name.text.split('/');
-  if (parts.length <= 2) for (const part of parts) name.withValue(part).checkFormat(dnsLabel);
+  if (parts.length <= 2) for (const part of parts) name.withValue(part).checkFormat(validateDnsLabel);
   if (parts.length > 2 || !declaredNames.has(name.text)) name.invalid(unknownRequestText);
 }
 
@@ -111,10 +111,10 @@ function checkDeviceRequest(request: FieldCursor<DeviceRequest>): void {
   const [exactRequest, subRequests] = [request.ifSet('exactly'), request.ifSet('firstAvailable')];
   const exactlyOneText = 'exactly one of `exactly` or `firstAvailable` is required';
   const checkSubRequest = (subRequest: FieldCursor<DeviceSubRequest>) => {
-    subRequest.at('name').checkFormat(dnsLabel);
+    subRequest.at('name').checkFormat(validateDnsLabel);
     checkExactRequest(subRequest);
   };
-  request.at('name').checkFormat(dnsLabel);
+  request.at('name').checkFormat(validateDnsLabel);
   if (exactRequest && subRequests) request.invalid(`${exactlyOneText}, but multiple fields are set`, null);
   else if (exactRequest) checkExactRequest(exactRequest);
   else if (subRequests)
@@ -123,7 +123,7 @@ function checkDeviceRequest(request: FieldCursor<DeviceRequest>): void {
 }
 
 function checkExactRequest(request: FieldCursor<ExactDeviceRequest>): void {
-  request.requireField('deviceClassName')?.checkFormat(dnsSubdomain);
+  request.requireField('deviceClassName')?.checkFormat(validateDnsSubdomain);
   checkList(request.at('selectors'), checkDeviceSelector);
   if (request.fields.allocationMode === 'All')
     request.ifSet('count')?.invalid("must not be specified when allocationMode is 'All'");
@@ -135,7 +135,7 @@ type DeviceName = Pick<AllocatedDeviceStatus, 'driver' | 'pool' | 'device'>;
 function checkDeviceName(device: FieldCursor<DeviceName>): void {
   checkDriverName(device.at('driver'));
   checkPoolName(device.at('pool'));
-  device.at('device').checkFormat(dnsLabel);
+  device.at('device').checkFormat(validateDnsLabel);
 }
 
 function checkAllocation(allocation: FieldCursor<AllocationResult>, declaredNames: ReadonlySet<string>): void {

@@ -4,7 +4,7 @@ import type { DeviceClassConfiguration, DeviceSelector } from '../../generated/t
 import { jsonText } from '../../json/exact-json.js';
 import { isObject } from '../../json/json.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsSubdomain, regexFormat } from '../formats.js';
+import { validateDnsSubdomain, regexFormat } from '../formats.js';
 import { checkDriverName } from '../names.js';
 
 const cIdentifierFormat = regexFormat(
@@ -56,7 +56,7 @@ export function checkRawObject(rawObject: FieldCursor<unknown>): void {
 export function checkPoolName(name: FieldCursor<string>): void {
   name.maxBytes(253);
   if (name.text === '') name.required();
-  else for (const part of name.text.split('/')) name.withValue(part).checkFormat(dnsSubdomain);
+  else for (const part of name.text.split('/')) name.withValue(part).checkFormat(validateDnsSubdomain);
 }
 
 /** Checks the name of an attribute or a capacity, which may have a domain. */

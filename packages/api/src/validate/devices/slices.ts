@@ -10,7 +10,7 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain, labelValue, qualifiedName } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, labelValue, qualifiedName } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkNodeSelector } from '../selectors.js';
@@ -73,7 +73,7 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
     const selector = rule.at('spec').at('deviceSelector');
     selector.ifSet('driver')?.check(checkDriverName);
     selector.ifSet('pool')?.check(checkPoolName);
-    selector.ifSet('device')?.checkFormat(dnsLabel);
+    selector.ifSet('device')?.checkFormat(validateDnsLabel);
     checkTaint(rule.at('spec').at('taint'));
   },
   checkStatus(rule) {
@@ -91,7 +91,7 @@ function checkTaint(taint: FieldCursor<DeviceTaint>): void {
 function checkNodeSelection(spec: FieldCursor<ResourceSliceSpec>): void {
   if (spec.fields.nodeName === '')
     spec.at('nodeName').invalid('must be either unset or set to a non-empty string');
-  else spec.ifSet('nodeName')?.checkFormat(dnsSubdomain);
+  else spec.ifSet('nodeName')?.checkFormat(validateDnsSubdomain);
   spec.ifSet('nodeSelector')?.check(checkNodeSelector);
   const terms = spec.ifSet('nodeSelector')?.at('nodeSelectorTerms');
   if (terms?.length !== 1) terms?.invalid('must have exactly one node selector term');
@@ -103,7 +103,7 @@ function checkNodeSelection(spec: FieldCursor<ResourceSliceSpec>): void {
 }
 
 function checkDevice(device: FieldCursor<Device>): void {
-  device.at('name').checkFormat(dnsLabel);
+  device.at('name').checkFormat(validateDnsLabel);
   checkList(device.at('taints'), checkTaint, { max: 16 });
   const [attributes, capacities] = [device.at('attributes'), device.at('capacity')];
   const entryCount = attributes.entries().length + capacities.entries().length;

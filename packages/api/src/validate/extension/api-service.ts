@@ -1,6 +1,6 @@
 import type { APIService } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { dns1035Label, dnsSubdomain, pathSegment } from '../formats.js';
+import { validateDns1035Label, validateDnsSubdomain, pathSegment } from '../formats.js';
 
 export const apiServiceValidator: Validator<APIService> = {
   nameFormat: pathSegment,
@@ -15,8 +15,8 @@ export const apiServiceValidator: Validator<APIService> = {
         );
     if (version !== 'v1')
       spec.requireField('group', 'only v1 may have an empty group and it better be legacy kube');
-    spec.ifSet('group')?.checkFormat(dnsSubdomain);
-    spec.at('version').checkFormat(dns1035Label);
+    spec.ifSet('group')?.checkFormat(validateDnsSubdomain);
+    spec.at('version').checkFormat(validateDns1035Label);
     spec.at('groupPriorityMinimum').between(1, 20_000, 'must be positive and less than 20000');
     spec.at('versionPriority').between(1, 1000, 'must be positive and less than 1000');
     const service = spec.ifSet('service');

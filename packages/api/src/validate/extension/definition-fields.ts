@@ -6,7 +6,7 @@ import { definitionErrors, namesErrors, unknownFormatWarnings } from '../../sche
 import type { Warner } from '../../warnings/contract.js';
 import type { Validator } from '../contract.js';
 
-export const definitionValidator: Validator<CustomResourceDefinition> = {
+export const crdValidator: Validator<CustomResourceDefinition> = {
   check({ value, errors }, old) {
     if (value !== undefined) for (const error of definitionErrors(value, old)) errors.push(error);
   },
@@ -16,6 +16,6 @@ export const definitionValidator: Validator<CustomResourceDefinition> = {
   },
 };
 
-export const definitionWarner: Warner<CustomResourceDefinition> = {
+export const crdWarner: Warner<CustomResourceDefinition> = {
   warnings: ({ value }, old) => unknownFormatWarnings(value?.spec, old?.spec),
 };

@@ -13,7 +13,7 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain } from '../formats.js';
 import { checkWildcard } from '../names.js';
 
 const supportedVerbs = [
@@ -50,7 +50,7 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
     spec
       .at('priorityLevelConfiguration')
       .requireField('name', 'must reference a priority level')
-      ?.checkFormat(dnsSubdomain);
+      ?.checkFormat(validateDnsSubdomain);
     for (const rule of spec.itemsAt('rules')) {
       rule
         .requireField('subjects', 'subjects must contain at least one value')
@@ -81,11 +81,11 @@ function checkSubject(subject: FieldCursor<FlowcontrolSubject>): void {
     .requireField(field, `${field} is required when subject kind is '${kind}'`)
     ?.requireField('name');
   if (field === 'serviceAccount') {
-    if (name?.text !== '*') name?.checkFormat(dnsSubdomain);
+    if (name?.text !== '*') name?.checkFormat(validateDnsSubdomain);
     subject
       .ifSet(field)
       ?.requireField('namespace', 'must specify namespace for service account')
-      ?.checkFormat(dnsLabel);
+      ?.checkFormat(validateDnsLabel);
   }
   for (const [otherKind, otherField] of subjectFields)
     if (otherField !== field)
@@ -114,7 +114,7 @@ function checkResourceRule(rule: FieldCursor<ResourcePolicyRule>): void {
     );
   if (checkWildcard(rule.at('namespaces'), 'namespaces')) return;
   for (const name of rule.itemsAt('namespaces'))
-    for (const detail of dnsLabel(name.text))
+    for (const detail of validateDnsLabel(name.text))
       name.invalid(`each member of this list must be '*' or a DNS-1123 label; ${detail}`);
 }
 

@@ -16,8 +16,8 @@ import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
 import {
   caseInsensitive,
-  dns1035Label,
-  dnsSubdomain,
+  validateDns1035Label,
+  validateDnsSubdomain,
   type Format,
   pathSegment,
   qualifiedName,
@@ -88,15 +88,15 @@ function checkParamKind(param: FieldCursor<ParamKind>): void {
   const apiVersion = param.requireField('apiVersion');
   if (apiVersion?.checkFormat(groupVersionFormat)) {
     const [version, group] = apiVersion.text.split('/').reverse();
-    if (group) apiVersion.withValue(group).checkFormat(withJoinedErrors(dnsSubdomain));
-    if (version) apiVersion.withValue(version).checkFormat(withJoinedErrors(dns1035Label));
+    if (group) apiVersion.withValue(group).checkFormat(withJoinedErrors(validateDnsSubdomain));
+    if (version) apiVersion.withValue(version).checkFormat(withJoinedErrors(validateDns1035Label));
     else apiVersion.invalid('version must be specified');
   }
   param
     .requireField('kind')
     ?.checkFormat(
       withJoinedErrors(
-        caseInsensitive(dns1035Label),
+        caseInsensitive(validateDns1035Label),
         ',',
         'may have mixed case, but should otherwise match: ',
       ),
@@ -147,7 +147,7 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
 };
 
 function checkPolicyBinding(spec: FieldCursor<MutatingAdmissionPolicyBindingSpec>): void {
-  spec.requireField('policyName')?.checkFormat(dnsSubdomain);
+  spec.requireField('policyName')?.checkFormat(validateDnsSubdomain);
   spec.ifSet('paramRef')?.check(checkParamRef);
   spec.ifSet('matchResources')?.check(checkMatchResources);
 }

@@ -2,7 +2,7 @@ import type { MutatingWebhook, MutatingWebhookConfiguration } from '../../genera
 import { clientConfigErrors } from '../client-config.js';
 import type { Validator } from '../contract.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { dns1035Label, dnsSubdomain, withJoinedErrors } from '../formats.js';
+import { validateDns1035Label, validateDnsSubdomain, withJoinedErrors } from '../formats.js';
 import { checkSelector } from '../selectors.js';
 import { checkMatchConditions, checkRule } from './matching.js';
 
@@ -25,7 +25,7 @@ export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
 
 function checkWebhook(webhook: FieldCursor<MutatingWebhook>): void {
   const name = webhook.requireField('name');
-  if (name?.checkFormat(withJoinedErrors(dnsSubdomain)) && name.text.split('.').length < 3)
+  if (name?.checkFormat(withJoinedErrors(validateDnsSubdomain)) && name.text.split('.').length < 3)
     name.invalid('should be a domain with at least three segments separated by dots');
   webhook.itemsAt('rules').forEach(checkRule);
   webhook.ifSet('failurePolicy')?.oneOf();
@@ -47,7 +47,7 @@ function checkReviewVersions(versions: FieldCursor<string[]>): void {
   const seenVersions = new Set<string>();
   for (const version of versions.items())
     if (wasSeenBefore(seenVersions, version.text)) version.invalid('duplicate version');
-    else version.checkFormat(dns1035Label);
+    else version.checkFormat(validateDns1035Label);
   if (!seenVersions.has('v1') && !seenVersions.has('v1beta1'))
     versions.invalid('must include at least one of v1, v1beta1');
 }

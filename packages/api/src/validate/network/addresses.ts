@@ -5,7 +5,7 @@ import { hasFeature, isEnforced } from '../../features.js';
 import { canonicalCidr, isIP, networkOf, parseCidr, standardIp } from '../../values/ip.js';
 import type { Versioned } from '../../version.js';
 import type { FieldCursor } from '../cursor.js';
-import { dns1035Label, dnsLabel, type Format, portName } from '../formats.js';
+import { validateDns1035Label, validateDnsLabel, type Format, portName } from '../formats.js';
 
 const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 const invalidCidrMessage = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
@@ -48,7 +48,7 @@ export function checkCidr(range: FieldCursor<string>): boolean {
 }
 
 export function serviceNameFormat(cluster: Versioned): Format {
-  return hasFeature(cluster, 'RelaxedServiceNameValidation') ? dnsLabel : dns1035Label;
+  return hasFeature(cluster, 'RelaxedServiceNameValidation') ? validateDnsLabel : validateDns1035Label;
 }
 
 /** An IP address with a prefix length, such as `10.9.8.7/24`. */
@@ -62,7 +62,7 @@ function nonCanonicalMessages(text: string, canonical: string): string[] {
 }
 
 /** Unlike Kubernetes, this allows loopback addresses, because pods that run as plain processes have them. */
-export const endpointIp: Format = (text) => {
+export const validateEndpointIp: Format = (text) => {
   const address = standardIp(text);
   if (isIP(address) === 0) return ['must be a valid IP address'];
   if (address === '0.0.0.0' || address === '::') return [`may not be unspecified (${text})`];

@@ -3,14 +3,14 @@ import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
 import {
-  dnsLabel,
-  dnsSubdomain,
+  validateDnsLabel,
+  validateDnsSubdomain,
   type Format,
   labelValue,
   qualifiedName,
   withJoinedErrors,
 } from '../formats.js';
-import { checkIp, checkPort, endpointIp, protocols, strictIp } from './addresses.js';
+import { checkIp, checkPort, validateEndpointIp, protocols, strictIp } from './addresses.js';
 import { ipFamilyOf } from './service-addresses.js';
 
 const sliceEndpointsMax = 1000;
@@ -28,13 +28,13 @@ function checkSubset(subset: FieldCursor<EndpointSubset>): void {
   if (addresses.length === 0) subset.required('must specify `addresses` or `notReadyAddresses`');
   for (const address of addresses) {
     address.at('ip').check(checkIp);
-    address.ifSet('hostname')?.checkFormat(dnsLabel);
-    address.ifSet('nodeName')?.checkFormat(dnsSubdomain);
-    address.at('ip').checkFormat(endpointIp);
+    address.ifSet('hostname')?.checkFormat(validateDnsLabel);
+    address.ifSet('nodeName')?.checkFormat(validateDnsSubdomain);
+    address.at('ip').checkFormat(validateEndpointIp);
   }
   const ports = subset.itemsAt('ports');
   for (const port of ports) {
-    (ports.length > 1 ? port.requireField('name') : port.ifSet('name'))?.checkFormat(dnsLabel);
+    (ports.length > 1 ? port.requireField('name') : port.ifSet('name'))?.checkFormat(validateDnsLabel);
     checkPort(port.at('port'));
     port.requireField('protocol')?.oneOf(protocols);
     port.ifSet('appProtocol')?.checkFormat(qualifiedName);
@@ -55,7 +55,7 @@ export const endpointSliceValidator: Validator<EndpointSlice> = {
       for (const endpoint of endpoints.items()) checkEndpoint(endpoint, addressType.text);
     const seenNames = new Set();
     for (const port of ports.maxItems(slicePortsMax) ? ports.items() : []) {
-      if (port.fields.name) port.at('name').checkFormat(dnsLabel);
+      if (port.fields.name) port.at('name').checkFormat(validateDnsLabel);
       port.at('name').unique(seenNames);
       port.at('protocol').oneOf(protocols);
       port.ifSet('appProtocol')?.checkFormat(qualifiedName);
@@ -74,24 +74,24 @@ function checkEndpoint(endpoint: FieldCursor<Endpoint>, addressType: string): vo
     ) {
       if (ipFamilyOf(address.text) !== addressType)
         address.reportedAt(endpoint, '.addresses').invalid(`must be an ${addressType} address`);
-      address.checkFormat(endpointIp);
+      address.checkFormat(validateEndpointIp);
     }
   }
-  endpoint.ifSet('nodeName')?.checkFormat(dnsSubdomain);
-  endpoint.ifSet('hostname')?.checkFormat(dnsLabel);
+  endpoint.ifSet('nodeName')?.checkFormat(validateDnsSubdomain);
+  endpoint.ifSet('hostname')?.checkFormat(validateDnsLabel);
   const hints = endpoint.ifSet('hints');
   if (hints === undefined) return;
   checkHints(hints.at('forZones'), labelValue);
-  checkHints(hints.at('forNodes'), dnsSubdomain);
+  checkHints(hints.at('forNodes'), validateDnsSubdomain);
 }
 
 /** Checks a fully qualified domain name. `every` stops the label checks at the first invalid label. */
 function checkFqdn(name: FieldCursor<string>): void {
   if (name.text === '') name.required();
-  else if (name.checkFormat(withJoinedErrors(dnsSubdomain))) {
+  else if (name.checkFormat(withJoinedErrors(validateDnsSubdomain))) {
     if (!name.text.includes('.'))
       name.invalid('should be a domain with at least two segments separated by dots');
-    else name.text.split('.').every((label) => name.withValue(label).checkFormat(withJoinedErrors(dnsLabel)));
+    else name.text.split('.').every((label) => name.withValue(label).checkFormat(withJoinedErrors(validateDnsLabel)));
   }
 }
 

@@ -7,14 +7,14 @@ import type {
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain, type Format, pathSegment, wildcardDomain } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, type Format, pathSegment, wildcardDomain } from '../formats.js';
 import { checkDomainPath } from '../names.js';
 import { checkPort, notAnIp, serviceNameFormat } from './addresses.js';
 import { checkLoadBalancerIngress } from './service.js';
 
 export const ingressClassKey = 'kubernetes.io/ingress.class';
 
-const hostFormat: Format = (host) => (host.includes('*') ? wildcardDomain(host) : dnsSubdomain(host));
+const hostFormat: Format = (host) => (host.includes('*') ? wildcardDomain(host) : validateDnsSubdomain(host));
 
 /** Exact and Prefix paths must not contain empty or relative segments. */
 const cleanPathFormat: Format = (path) => [
@@ -38,9 +38,9 @@ export const ingressValidator: Validator<Ingress> = {
     }
     for (const tls of spec.itemsAt('tls')) {
       for (const host of tls.itemsAt('hosts')) host.checkFormat(hostFormat);
-      tls.ifSet('secretName')?.checkFormat(dnsSubdomain);
+      tls.ifSet('secretName')?.checkFormat(validateDnsSubdomain);
     }
-    spec.ifSet('ingressClassName')?.checkFormat(dnsSubdomain);
+    spec.ifSet('ingressClassName')?.checkFormat(validateDnsSubdomain);
     if (old !== undefined || ingressClassName === undefined) return;
     const annotation = ingress.at('metadata').at('annotations').ifSet(ingressClassKey);
     annotation
@@ -82,7 +82,7 @@ function checkBackend(backend: FieldCursor<IngressBackend>): void {
 }
 
 function checkTypedReference(reference: FieldCursor<TypedLocalObjectReference>): void {
-  reference.ifSet('apiGroup')?.checkFormat(dnsSubdomain);
+  reference.ifSet('apiGroup')?.checkFormat(validateDnsSubdomain);
   reference.requireField('kind')?.checkFormat(pathSegment);
   reference.requireField('name')?.checkFormat(pathSegment);
 }
@@ -101,6 +101,6 @@ export const ingressClassValidator: Validator<IngressClass> = {
     const scopeDetail = `\`parameters.scope\` is set to '${scope.text}'`;
     if (!scope.oneOf()) return;
     if (scope.text === 'Cluster') namespace?.forbidden(scopeDetail);
-    else (namespace ?? parameters.requireField('namespace', scopeDetail))?.checkFormat(dnsLabel);
+    else (namespace ?? parameters.requireField('namespace', scopeDetail))?.checkFormat(validateDnsLabel);
   },
 };

@@ -1,6 +1,6 @@
 import type { IPAddress, ServiceCIDR } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { dnsSubdomain, pathSegment } from '../formats.js';
+import { validateDnsSubdomain, pathSegment } from '../formats.js';
 import { isDualStack, legacyCidr, strictCidr, strictIp } from './addresses.js';
 
 export const ipAddressValidator: Validator<IPAddress> = {
@@ -8,7 +8,7 @@ export const ipAddressValidator: Validator<IPAddress> = {
   strictFinalizers: true,
   check(address, old) {
     const parentRef = address.at('spec').requireField('parentRef');
-    parentRef?.ifSet('group')?.checkFormat(dnsSubdomain);
+    parentRef?.ifSet('group')?.checkFormat(validateDnsSubdomain);
     parentRef?.requireField('resource')?.checkFormat(pathSegment);
     parentRef?.requireField('name')?.checkFormat(pathSegment);
     parentRef?.ifSet('namespace')?.checkFormat(pathSegment);

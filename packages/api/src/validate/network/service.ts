@@ -1,13 +1,13 @@
 import type { LoadBalancerIngress, Service, ServicePort, ServiceSpec } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, qualifiedName } from '../formats.js';
 import { checkLabels, type StringMap } from '../metadata.js';
 import {
   checkCidr,
   checkIp,
   checkPort,
-  endpointIp,
+  validateEndpointIp,
   notAnIp,
   protocols,
   serviceNameFormat,
@@ -20,7 +20,7 @@ const sourceRangesKey = 'service.beta.kubernetes.io/load-balancer-source-ranges'
 const loadBalancerOnlyText = "may only be used when `type` is 'LoadBalancer'";
 const trafficPolicies = ['Cluster', 'Local'];
 
-const hasHealthCheck = ({ type, externalTrafficPolicy }: ServiceSpec) =>
+const needsHealthCheckNodePort = ({ type, externalTrafficPolicy }: ServiceSpec) =>
   type === 'LoadBalancer' && externalTrafficPolicy === 'Local';
 
 export const serviceValidator: Validator<Service> = {
@@ -45,7 +45,7 @@ export const serviceValidator: Validator<Service> = {
         .at('timeoutSeconds')
         .between(1, 86_400, 'must be greater than 0 and less than 86400');
     if (spec.fields.type !== 'ExternalName') checkFamilies(spec);
-    for (const address of spec.itemsAt('externalIPs')) if (checkIp(address)) address.checkFormat(endpointIp);
+    for (const address of spec.itemsAt('externalIPs')) if (checkIp(address)) address.checkFormat(validateEndpointIp);
     spec.at('type').oneOf(['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']);
     checkPortNumbers(spec);
     checkLoadBalancer(spec, annotations);
@@ -62,7 +62,7 @@ export function checkLoadBalancerIngress(address: FieldCursor<LoadBalancerIngres
   address.ifSet('ip')?.check(checkIp);
   if (address.fields.ip) address.ifSet('ipMode')?.oneOf(['Proxy', 'VIP']);
   else address.ifSet('ipMode')?.forbidden('may not be specified when `ip` is not set');
-  address.ifSet('hostname')?.checkFormat(dnsSubdomain);
+  address.ifSet('hostname')?.checkFormat(validateDnsSubdomain);
   address.ifSet('hostname')?.checkFormat(notAnIp);
 }
 
@@ -71,7 +71,7 @@ function checkServiceChanges(spec: FieldCursor<ServiceSpec>, old: ServiceSpec): 
   if (spec.fields.type === 'LoadBalancer' && old.type === 'LoadBalancer')
     spec.at('loadBalancerClass').immutable(old.loadBalancerClass, 'may not change once set');
   const port = spec.ifSet('healthCheckNodePort');
-  if (hasHealthCheck(spec.fields) && old.healthCheckNodePort && port?.value !== old.healthCheckNodePort)
+  if (needsHealthCheckNodePort(spec.fields) && old.healthCheckNodePort && port?.value !== old.healthCheckNodePort)
     port?.forbidden('field is immutable');
 }
 
@@ -87,7 +87,7 @@ function checkTypeSpecificFields(spec: FieldCursor<ServiceSpec>): void {
     spec
       .withValue({ externalName: externalName.replace(/\.$/, '') })
       .requireField('externalName')
-      ?.checkFormat(dnsSubdomain);
+      ?.checkFormat(validateDnsSubdomain);
   } else if (addresses.join() !== 'None') spec.requireField('ports');
   else if (type === 'NodePort' || type === 'LoadBalancer')
     spec.reportedAt('spec.clusterIPs[0]').invalid(`may not be set to 'None' for ${type} services`, 'None');
@@ -97,7 +97,7 @@ function checkServicePorts(ports: FieldCursor<ServicePort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
     const name = ports.length > 1 ? port.requireField('name') : port.ifSet('name');
-    name?.checkFormat(dnsLabel);
+    name?.checkFormat(validateDnsLabel);
     name?.unique(seenNames);
     checkPort(port.at('port'));
     port.requireField('protocol')?.oneOf(protocols);
@@ -142,7 +142,7 @@ function checkTrafficPolicies(spec: FieldCursor<ServiceSpec>): void {
   if (type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && externalIPs !== undefined))
     policy?.oneOf(trafficPolicies);
   else policy?.invalid('may only be set for externally-accessible services');
-  if (hasHealthCheck(spec.fields)) spec.ifSet('healthCheckNodePort')?.check(checkPort);
+  if (needsHealthCheckNodePort(spec.fields)) spec.ifSet('healthCheckNodePort')?.check(checkPort);
   else
     spec
       .ifSet('healthCheckNodePort')

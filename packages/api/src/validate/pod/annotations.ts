@@ -2,7 +2,7 @@ import type { ObjectMeta } from '../../contract.js';
 import type { AppArmorProfile, PodSpec } from '../../generated/types.js';
 import { getField } from '../../json/json.js';
 import type { FieldCursor } from '../cursor.js';
-import { descendingPath } from '../formats.js';
+import { validateDescendingPath } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 import { allContainers } from './containers.js';
 
@@ -43,7 +43,7 @@ export function checkPodAnnotations(metadata: FieldCursor<ObjectMeta>, spec: Fie
     if (key === podSeccompKey || key.startsWith(seccompPrefix)) {
       const [field, profile] = [value.reportedAt(annotations, `.${key}`), seccompProfileOf(value.text)];
       if (profile === undefined) field.invalid('must be a valid seccomp profile');
-      else field.withValue(profile.localhostProfile).checkFormat(descendingPath);
+      else field.withValue(profile.localhostProfile).checkFormat(validateDescendingPath);
     } else if (key.startsWith(appArmorPrefix)) {
       const name = key.slice(appArmorPrefix.length);
       containerNames ??= new Set(allContainers(spec).map(({ fields }) => fields.name));

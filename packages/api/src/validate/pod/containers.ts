@@ -8,7 +8,7 @@ import type {
   ResourceClaim,
 } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { dnsLabel, type Format, portName } from '../formats.js';
+import { validateDnsLabel, type Format, portName } from '../formats.js';
 import { checkPort, protocols } from '../network/addresses.js';
 import { checkResourceRequirements } from '../resources.js';
 import { checkEnvFileVolumes, checkEnvironment } from './environment.js';
@@ -96,7 +96,7 @@ export const trimmedImage: Format = (image) =>
   image === image.trim() ? [] : ['must not have leading or trailing whitespace'];
 
 function checkContainer(container: FieldCursor<Container>, pod: PodContext): void {
-  container.requireField('name')?.checkFormat(dnsLabel);
+  container.requireField('name')?.checkFormat(validateDnsLabel);
   container.requireField('image');
   container.requireField('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
   container.ifSet('ports')?.check(checkContainerPorts);
@@ -146,7 +146,7 @@ export function checkUsedClaims(claims: FieldCursor<ResourceClaim[]>, podClaims:
     const isRepeated = wasSeenBefore(seenNames, name);
     if (seenReferences.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
     else {
-      claim.ifSet('request')?.checkFormat(dnsLabel);
+      claim.ifSet('request')?.checkFormat(validateDnsLabel);
       claim.withValue(request === undefined ? name : `${name}/${request}`).unique(seenReferences);
     }
     if (podClaims.has(name)) continue;

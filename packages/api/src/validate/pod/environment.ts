@@ -12,8 +12,8 @@ import type { FieldCursor } from '../cursor.js';
 import {
   asPrefix,
   validateConfigKey,
-  dnsLabel,
-  dnsSubdomain,
+  validateDnsLabel,
+  validateDnsSubdomain,
   type Format,
   qualifiedName,
   withoutBacksteps,
@@ -58,22 +58,22 @@ const variableSources = [
 ] as const;
 const multipleSourcesText = 'may not have more than one field specified at a time';
 
-const envVarName: Format = (name) =>
+const validateEnvVarName: Format = (name) =>
   /^[ -<>-~]+$/.test(name)
     ? []
     : ["a valid environment variable name must consist only of printable ASCII characters other than '='"];
 
 export function checkEnvironment(container: FieldCursor<Container>): void {
   for (const variable of container.itemsAt('env')) {
-    variable.requireField('name')?.checkFormat(envVarName);
+    variable.requireField('name')?.checkFormat(validateEnvVarName);
     if (variable.fields.valueFrom !== undefined) checkVariableSource(variable);
   }
   for (const source of container.itemsAt('envFrom')) {
-    source.ifSet('prefix')?.checkFormat(envVarName);
+    source.ifSet('prefix')?.checkFormat(validateEnvVarName);
     const references = [source.ifSet('configMapRef'), source.ifSet('secretRef')].filter(
       (reference) => reference !== undefined,
     );
-    for (const reference of references) reference.requireField('name')?.checkFormat(asPrefix(dnsSubdomain));
+    for (const reference of references) reference.requireField('name')?.checkFormat(asPrefix(validateDnsSubdomain));
     if (references.length === 0)
       container.at('envFrom').invalid('must specify one of: `configMapRef` or `secretRef`', '');
     if (references.length > 1) container.at('envFrom').invalid(multipleSourcesText, '');
@@ -85,7 +85,7 @@ function checkVariableSource(variable: FieldCursor<EnvVar>): void {
   source.ifSet('fieldRef')?.check((reference) => checkFieldReference(reference, 'variable'));
   source.ifSet('resourceFieldRef')?.check(checkResourceReference);
   for (const reference of [source.ifSet('configMapKeyRef'), source.ifSet('secretKeyRef')]) {
-    reference?.at('name').checkFormat(dnsSubdomain);
+    reference?.at('name').checkFormat(validateDnsSubdomain);
     reference?.requireField('key')?.checkFormat(validateConfigKey);
   }
   source.ifSet('fileKeyRef')?.check(checkFileReference);
@@ -103,8 +103,8 @@ function checkVariableSource(variable: FieldCursor<EnvVar>): void {
 }
 
 function checkFileReference(reference: FieldCursor<FileKeySelector>): void {
-  reference.requireField('key')?.checkFormat(envVarName);
-  reference.requireField('volumeName')?.checkFormat(dnsLabel);
+  reference.requireField('key')?.checkFormat(validateEnvVarName);
+  reference.requireField('volumeName')?.checkFormat(validateDnsLabel);
   reference.requireField('path')?.checkFormat(withoutBacksteps);
 }
 

@@ -1,6 +1,6 @@
 import type { Container, Volume, VolumeMount } from '../../generated/types.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { descendingPath, withoutBacksteps } from '../formats.js';
+import { validateDescendingPath, withoutBacksteps } from '../formats.js';
 
 /** The valid volumes of a pod, by name. */
 export type Volumes = ReadonlyMap<string, Volume>;
@@ -22,10 +22,10 @@ export function checkMounts(container: FieldCursor<Container>, volumes: Volumes)
     if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
     // Kubernetes omits the mount's index from the error paths of the following options.
     const options = mount.reportedAt(mountList);
-    options.ifSet('subPath')?.checkFormat(descendingPath);
+    options.ifSet('subPath')?.checkFormat(validateDescendingPath);
     if (mount.fields.subPath)
       mount.ifSet('subPathExpr')?.invalid('subPathExpr and subPath are mutually exclusive');
-    options.ifSet('subPathExpr')?.checkFormat(descendingPath);
+    options.ifSet('subPathExpr')?.checkFormat(validateDescendingPath);
     const propagation = options.ifSet('mountPropagation');
     propagation?.oneOf(['Bidirectional', 'HostToContainer', 'None']);
     if (propagation?.text === 'Bidirectional' && securityContext?.privileged !== true)

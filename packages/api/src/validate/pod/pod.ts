@@ -3,7 +3,7 @@ import type { Pod, PodTemplate } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsSubdomain } from '../formats.js';
+import { validateDnsSubdomain } from '../formats.js';
 import {
   checkAnnotatedProfiles,
   checkAnnotationChanges,
@@ -43,7 +43,7 @@ export const podValidator: Validator<Pod> = {
   checkSubresource(pod, old, subresource) {
     const spec = pod.at('spec');
     if (subresource !== 'resize' && subresource !== 'ephemeralcontainers') {
-      spec.ifSet('nodeName')?.checkFormat(dnsSubdomain);
+      spec.ifSet('nodeName')?.checkFormat(validateDnsSubdomain);
       return;
     }
     // validate() also checks the old pod against itself, and ignores the errors that it finds there. This

@@ -6,7 +6,7 @@ import type {
   Sysctl,
 } from '../../generated/types.js';
 import type { FieldCursor } from '../cursor.js';
-import { descendingPath } from '../formats.js';
+import { validateDescendingPath } from '../formats.js';
 import { checkWindowsOptions } from './windows.js';
 
 const sysctlPattern = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$';
@@ -59,7 +59,7 @@ function checkSeccomp(profile: FieldCursor<SeccompProfile>): void {
     path?.invalid('can only be set when seccomp type is Localhost', profile.printedValue);
   else if (path === undefined)
     profile.requireField('localhostProfile', 'must be set when seccomp type is Localhost');
-  else path.checkFormat(descendingPath);
+  else path.checkFormat(validateDescendingPath);
 }
 
 function checkAppArmor(profile: FieldCursor<AppArmorProfile>): void {

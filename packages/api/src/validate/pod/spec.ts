@@ -9,7 +9,7 @@ import { getField } from '../../json/json.js';
 import { containerResources, isPodLevelResource } from '../../shared/quota.js';
 import { compareQuantities } from '../../values/quantity.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain, qualifiedName, searchDomain } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, qualifiedName, searchDomain } from '../formats.js';
 import { checkLabels, checkLabelsAndAnnotations } from '../metadata.js';
 import { checkIp } from '../network/addresses.js';
 import { checkOverhead, checkResourceRequirements, isHugePage, resourceNameFormat } from '../resources.js';
@@ -51,19 +51,19 @@ export function checkPodSpec(spec: FieldCursor<PodSpec>, podName?: string): void
   checkHostProcesses(spec, containers);
   if (spec.fields.hostUsers === false) checkUserNamespace(spec, containers);
   spec.ifSet('hostnameOverride')?.maxBytes(64);
-  spec.ifSet('hostnameOverride')?.checkFormat(dnsSubdomain);
-  spec.ifSet('serviceAccountName')?.checkFormat(dnsSubdomain);
-  spec.ifSet('nodeName')?.checkFormat(dnsSubdomain);
+  spec.ifSet('hostnameOverride')?.checkFormat(validateDnsSubdomain);
+  spec.ifSet('serviceAccountName')?.checkFormat(validateDnsSubdomain);
+  spec.ifSet('nodeName')?.checkFormat(validateDnsSubdomain);
   spec.ifSet('activeDeadlineSeconds')?.between(1, 2 ** 31 - 1);
-  spec.ifSet('hostname')?.checkFormat(dnsLabel);
-  spec.ifSet('subdomain')?.checkFormat(dnsLabel);
+  spec.ifSet('hostname')?.checkFormat(validateDnsLabel);
+  spec.ifSet('subdomain')?.checkFormat(validateDnsLabel);
   spec.itemsAt('tolerations').forEach(checkToleration);
   for (const alias of spec.itemsAt('hostAliases')) {
     alias.at('ip').check(checkIp);
-    for (const name of alias.itemsAt('hostnames')) name.checkFormat(dnsSubdomain);
+    for (const name of alias.itemsAt('hostnames')) name.checkFormat(validateDnsSubdomain);
   }
-  spec.ifSet('priorityClassName')?.checkFormat(dnsSubdomain);
-  spec.ifSet('runtimeClassName')?.checkFormat(dnsSubdomain);
+  spec.ifSet('priorityClassName')?.checkFormat(validateDnsSubdomain);
+  spec.ifSet('runtimeClassName')?.checkFormat(validateDnsSubdomain);
   if (spec.fields.preemptionPolicy !== undefined)
     spec.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
   spec.ifSet('overhead')?.check(checkOverhead);
@@ -73,7 +73,7 @@ export function checkPodSpec(spec: FieldCursor<PodSpec>, podName?: string): void
 function checkPodClaims(claims: FieldCursor<PodResourceClaim[]>): void {
   const seenNames = new Set();
   for (const claim of claims.items()) {
-    if (claim.requireField('name')?.unique(seenNames)) claim.at('name').checkFormat(dnsLabel);
+    if (claim.requireField('name')?.unique(seenNames)) claim.at('name').checkFormat(validateDnsLabel);
     const [claimName, templateName] = [
       claim.ifSet('resourceClaimName'),
       claim.ifSet('resourceClaimTemplateName'),
@@ -82,8 +82,8 @@ function checkPodClaims(claims: FieldCursor<PodResourceClaim[]>): void {
       claim.invalid('at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified');
     if (!claimName && !templateName)
       claim.invalid('must specify one of: `resourceClaimName`, `resourceClaimTemplateName`');
-    claimName?.checkFormat(dnsSubdomain);
-    templateName?.checkFormat(dnsSubdomain);
+    claimName?.checkFormat(validateDnsSubdomain);
+    templateName?.checkFormat(validateDnsSubdomain);
   }
 }
 

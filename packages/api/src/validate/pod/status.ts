@@ -2,7 +2,7 @@ import { qosClass } from '../../defaults.js';
 import type { Pod, PodIP, PodResourceClaimStatus, PodStatus } from '../../generated/types.js';
 import { fieldErrors } from '../../status-errors.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsSubdomain, qualifiedName } from '../formats.js';
+import { validateDnsSubdomain, qualifiedName } from '../formats.js';
 import { checkIp, isDualStack } from '../network/addresses.js';
 import { checkUserOrGroupId } from './security.js';
 
@@ -17,7 +17,7 @@ export function checkPodStatus(status: FieldCursor<PodStatus>, old: Pod): void {
     condition.at('type').reportedAt(condition, '.Type').checkFormat(qualifiedName);
     condition.ifSet('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
   }
-  status.ifSet('nominatedNodeName')?.checkFormat(dnsSubdomain);
+  status.ifSet('nominatedNodeName')?.checkFormat(validateDnsSubdomain);
   status.ifSet('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
   const qos = status.at('qosClass');
   // An earlier kubelab release may have stored a QoS class that differs from the one kubelets compute.
@@ -70,7 +70,7 @@ function checkClaimStatuses(claims: FieldCursor<PodResourceClaimStatus[]>, { spe
     const name = claim.at('name');
     if (!claimNames.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
     name.unique(seenNames);
-    claim.ifSet('resourceClaimName')?.reportedAt(name).checkFormat(dnsSubdomain);
+    claim.ifSet('resourceClaimName')?.reportedAt(name).checkFormat(validateDnsSubdomain);
   }
 }
 

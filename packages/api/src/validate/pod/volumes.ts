@@ -1,5 +1,5 @@
 // Validates pod volumes. A `FieldCursor` is a value with its field path, and its methods report errors at that
-// path. A format, such as `dnsSubdomain`, is a function that returns a string's error messages.
+// path. A format, such as `validateDnsSubdomain`, is a function that returns a string's error messages.
 
 import type {
   ConfigMapVolumeSource,
@@ -11,7 +11,7 @@ import type {
 } from '../../generated/types.js';
 import { checkBundleSource, checkCertificateSource } from '../cluster/pod-certificates.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { descendingPath, dnsLabel, dnsSubdomain, type Format } from '../formats.js';
+import { validateDescendingPath, validateDnsLabel, validateDnsSubdomain, type Format } from '../formats.js';
 import { checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkClaimSpec } from '../storage/claim.js';
@@ -28,7 +28,7 @@ import type { Volumes } from './mounts.js';
 
 /** A relative path in a volume. Names that begin with `..` are reserved for the kubelet. */
 const filePathFormat: Format = (path) =>
-  /^\.\.(?!\/)/.test(path) ? [...descendingPath(path), "must not start with '..'"] : descendingPath(path);
+  /^\.\.(?!\/)/.test(path) ? [...validateDescendingPath(path), "must not start with '..'"] : validateDescendingPath(path);
 
 /**
  * The check for each volume source. The order matches Kubernetes, because it decides which source is reported
@@ -42,7 +42,7 @@ const sourceChecks: SourceChecks<Volume> = {
   hostPath: sharedSourceChecks.hostPath,
   gitRepo: (source) => {
     source.requireField('repository');
-    source.at('directory').checkFormat(descendingPath);
+    source.at('directory').checkFormat(validateDescendingPath);
   },
   gcePersistentDisk: sharedSourceChecks.gcePersistentDisk,
   awsElasticBlockStore: sharedSourceChecks.awsElasticBlockStore,
@@ -86,7 +86,7 @@ const sourceChecks: SourceChecks<Volume> = {
       .ifSet('nodePublishSecretRef')
       ?.requireField('name')
       ?.reportedAt(source, '.name')
-      .checkFormat(dnsSubdomain);
+      .checkFormat(validateDnsSubdomain);
   },
   ephemeral: (source) => source.requireField('volumeClaimTemplate')?.check(checkClaimTemplate),
   image: (source) => source.ifSet('pullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']),
@@ -108,9 +108,9 @@ export function checkVolumes(list: FieldCursor<Volume[]>, podName: string | unde
       checkSource(volume);
       checkIscsiInterfaceName(volume.fields.iscsi, name);
       if (podName && name.text && volume.fields.ephemeral)
-        for (const detail of dnsSubdomain(ephemeralPvcName(name.text)))
+        for (const detail of validateDnsSubdomain(ephemeralPvcName(name.text)))
           name.invalid(`PVC name "${ephemeralPvcName(name.text)}": ${detail}`);
-      volume.requireField('name')?.checkFormat(dnsLabel);
+      volume.requireField('name')?.checkFormat(validateDnsLabel);
       if (validVolumes.has(name.text)) name.duplicate();
     });
     if (isValid && volume.value !== undefined) validVolumes.set(name.text, volume.value);

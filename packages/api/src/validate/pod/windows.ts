@@ -8,7 +8,7 @@ import type {
   WindowsSecurityContextOptions,
 } from '../../generated/types.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsSubdomain, type Format } from '../formats.js';
+import { validateDnsSubdomain, type Format } from '../formats.js';
 
 const netBiosPattern = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
 const dnsDomainPattern = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?(\.[a-z\d]([a-z\d-]{0,61}[a-z\d])?)*$/i;
@@ -33,7 +33,7 @@ const windowsUserFormat: Format = (name) => {
 };
 
 export function checkWindowsOptions(options: FieldCursor<WindowsSecurityContextOptions>): void {
-  options.ifSet('gmsaCredentialSpecName')?.checkFormat(dnsSubdomain);
+  options.ifSet('gmsaCredentialSpecName')?.checkFormat(validateDnsSubdomain);
   const credentials = options.at('gmsaCredentialSpec');
   if (credentials.value === '') credentials.invalid('gmsaCredentialSpec cannot be an empty string');
   if (credentials.text.length > 64 * 1024)

@@ -8,7 +8,7 @@ import { deepClone, deepEqual } from '../../json/json.js';
 import { compareQuantities, quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, qualifiedName } from '../formats.js';
 import { isNativeResource, positiveAmount } from '../resources.js';
 import { checkSelector } from '../selectors.js';
 
@@ -73,7 +73,7 @@ export function checkClaimSpec(spec: FieldCursor<PersistentVolumeClaimSpec>): vo
     .reportedAt(spec, '.resources')
     .requireField('storage')
     ?.checkFormat(positiveAmount);
-  if (storageClassName) spec.at('storageClassName').checkFormat(dnsSubdomain);
+  if (storageClassName) spec.at('storageClassName').checkFormat(validateDnsSubdomain);
   spec.ifSet('volumeMode')?.oneOf();
   spec.ifSet('dataSource')?.check(checkDataSource);
   spec.ifSet('dataSourceRef')?.check(checkDataSource);
@@ -82,17 +82,17 @@ export function checkClaimSpec(spec: FieldCursor<PersistentVolumeClaimSpec>): vo
     spec.invalid('may not be specified when dataSourceRef.namespace is specified', {});
   else if (dataSource && dataSourceRef && !deepEqual(dataSource, { ...dataSourceRef, namespace: undefined }))
     spec.invalid('must match dataSourceRef', {});
-  if (volumeAttributesClassName) spec.at('volumeAttributesClassName').checkFormat(dnsSubdomain);
+  if (volumeAttributesClassName) spec.at('volumeAttributesClassName').checkFormat(validateDnsSubdomain);
 }
 
 function checkDataSource(source: FieldCursor<TypedObjectReference>): void {
   const { apiGroup, kind = '', namespace } = source.fields;
   source.requireField('name');
   source.requireField('kind');
-  if (apiGroup) source.at('apiGroup').checkFormat(dnsSubdomain);
+  if (apiGroup) source.at('apiGroup').checkFormat(validateDnsSubdomain);
   else if (kind !== 'PersistentVolumeClaim')
     source.invalid("must be 'PersistentVolumeClaim' when referencing the default apiGroup", kind);
-  if (namespace) source.at('namespace').checkFormat(dnsLabel);
+  if (namespace) source.at('namespace').checkFormat(validateDnsLabel);
 }
 
 /**

@@ -13,7 +13,7 @@ import type {
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import { type FieldCursor, wasSeenBefore } from '../cursor.js';
-import { dnsSubdomain, qualifiedName } from '../formats.js';
+import { validateDnsSubdomain, qualifiedName } from '../formats.js';
 import { bytesOfEntries, type StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkTokenLifetime } from '../pod/volumes.js';
@@ -148,7 +148,7 @@ export const capacityValidator: Validator<CSIStorageCapacity> = {
   strictFinalizers: true,
   check(capacity, old) {
     checkSelector(capacity.at('nodeTopology'));
-    capacity.at('storageClassName').checkFormat(dnsSubdomain);
+    capacity.at('storageClassName').checkFormat(validateDnsSubdomain);
     capacity.ifSet('capacity')?.checkFormat(nonNegativeAmount);
     if (old === undefined) return;
     capacity.at('nodeTopology').immutable(old.nodeTopology);
@@ -168,11 +168,11 @@ export const attachmentValidator: Validator<VolumeAttachment> = {
     else if (inlineSpec) checkInlineVolume(inlineSpec);
     else if (name) source.requireField('persistentVolumeName', 'must specify non empty persistentVolumeName');
     else source.required(message);
-    spec.at('nodeName').checkFormat(dnsSubdomain);
+    spec.at('nodeName').checkFormat(validateDnsSubdomain);
     if (old !== undefined) spec.immutable(old.spec);
     else {
       checkDriverName(spec.at('attacher'));
-      name?.checkFormat(dnsSubdomain);
+      name?.checkFormat(validateDnsSubdomain);
     }
   },
   checkStatus(attachment) {

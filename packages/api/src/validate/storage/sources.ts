@@ -1,6 +1,6 @@
 import type { ISCSIVolumeSource, Volume } from '../../generated/types.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, type Format, withoutBacksteps } from '../formats.js';
+import { validateDnsLabel, type Format, withoutBacksteps } from '../formats.js';
 
 /** A check for each member of a union of volume sources. */
 export type SourceChecks<T> = {
@@ -114,8 +114,8 @@ export const sharedSourceChecks = {
     if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + uriTemplate]);
   },
   storageos: (source) => {
-    source.requireField('volumeName')?.checkFormat(dnsLabel);
-    source.ifSet('volumeNamespace')?.checkFormat(dnsLabel);
+    source.requireField('volumeName')?.checkFormat(validateDnsLabel);
+    source.ifSet('volumeNamespace')?.checkFormat(validateDnsLabel);
     source.ifSet('secretRef')?.requireField('name');
   },
 } satisfies SourceChecks<Volume>;

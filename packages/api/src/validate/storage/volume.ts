@@ -5,7 +5,7 @@ import { deepClone, deepEqual } from '../../json/json.js';
 import { betaLabels } from '../../values/beta-labels.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain, withoutBacksteps } from '../formats.js';
+import { validateDnsLabel, validateDnsSubdomain, withoutBacksteps } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { positiveAmount } from '../resources.js';
@@ -36,7 +36,7 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
     const namespace = source.ifSet('endpointsNamespace');
     if (namespace?.text === '')
       namespace.invalid('if the endpointnamespace is set, it must be a valid namespace name');
-    else namespace?.checkFormat(dnsLabel);
+    else namespace?.checkFormat(validateDnsLabel);
   },
   flocker: sharedSourceChecks.flocker,
   nfs: sharedSourceChecks.nfs,
@@ -75,8 +75,8 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
     source.requireField('volumeHandle');
     for (const operation of ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand'] as const) {
       const secret = source.ifSet(`${operation}SecretRef`);
-      secret?.requireField('name')?.checkFormat(dnsSubdomain);
-      secret?.requireField('namespace')?.checkFormat(dnsLabel);
+      secret?.requireField('name')?.checkFormat(validateDnsSubdomain);
+      secret?.requireField('namespace')?.checkFormat(validateDnsLabel);
     }
   },
 };
@@ -105,7 +105,7 @@ export const volumeValidator: Validator<PersistentVolume> = {
       spec.fields.persistentVolumeReclaimPolicy === 'Recycle'
     )
       spec.at('persistentVolumeReclaimPolicy').forbidden("may not be 'recycle' for a hostPath mount of '/'");
-    spec.ifSet('storageClassName')?.checkFormat(dnsSubdomain);
+    spec.ifSet('storageClassName')?.checkFormat(validateDnsSubdomain);
     spec.ifSet('volumeMode')?.oneOf();
     checkAttributesClass(spec);
     if (old !== undefined) checkVolumeChanges(spec, old.spec ?? {});
@@ -135,7 +135,7 @@ function checkCapacity(capacity: FieldCursor<StringMap>): void {
 
 function checkAttributesClass(spec: FieldCursor<PersistentVolumeSpec>): void {
   if (spec.fields.volumeAttributesClassName === undefined) return;
-  spec.requireField('volumeAttributesClassName', 'an empty string is disallowed')?.checkFormat(dnsSubdomain);
+  spec.requireField('volumeAttributesClassName', 'an empty string is disallowed')?.checkFormat(validateDnsSubdomain);
   spec.requireField('csi', 'has to be specified when using volumeAttributesClassName');
 }
 

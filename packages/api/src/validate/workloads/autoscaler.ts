@@ -9,7 +9,7 @@ import type {
 import { quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, pathSegment } from '../formats.js';
+import { validateDnsLabel, pathSegment } from '../formats.js';
 import { groupVersionFormat } from '../names.js';
 import { containerResourceFormat, nonNegativeAmount } from '../resources.js';
 
@@ -71,7 +71,7 @@ function checkResourceMetric(metric: FieldCursor<MetricSpec>, sourceName: 'resou
   const resource = metric.at(sourceName).requireField('name', 'must specify a resource name');
   if (sourceName === 'containerResource') {
     resource?.checkFormat(containerResourceFormat);
-    metric.at(sourceName).requireField('container', 'must specify a container')?.checkFormat(dnsLabel);
+    metric.at(sourceName).requireField('container', 'must specify a container')?.checkFormat(validateDnsLabel);
   }
   const target = metric.at(sourceName).at('target');
   checkTarget(target);

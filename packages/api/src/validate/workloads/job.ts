@@ -7,7 +7,7 @@ import { parseCron, ScheduleError } from '../../values/schedule.js';
 import { timeZoneError } from '../../values/time-zone.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel } from '../formats.js';
+import { validateDnsLabel } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 import { checkDomainPath } from '../names.js';
 import { checkPodTemplate } from '../pod/spec.js';
@@ -43,8 +43,8 @@ export const jobValidator: Validator<Job> = {
       if (checkSelector(spec.at('selector'))) checkSelectorMatchesTemplate(selector, spec.at('template'));
     }
     const lastPodHostname = `${name.text}-${completions - 1}`;
-    // `dnsLabel` returns error messages, so a non-empty result means that the hostname is invalid.
-    if (completionMode === 'Indexed' && completions > 0 && dnsLabel(lastPodHostname).length > 0)
+    // `validateDnsLabel` returns error messages, so a non-empty result means that the hostname is invalid.
+    if (completionMode === 'Indexed' && completions > 0 && validateDnsLabel(lastPodHostname).length > 0)
       name.invalid(`will not able to create pod with invalid DNS label: ${lastPodHostname}`);
     if (old !== undefined) checkJobChanges(spec, old);
   },

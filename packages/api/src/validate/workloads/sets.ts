@@ -12,7 +12,7 @@ import type {
 import { deepEqual, isObject } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { FieldCursor } from '../cursor.js';
-import { dnsLabel, pathSegment } from '../formats.js';
+import { validateDnsLabel, pathSegment } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
@@ -78,7 +78,7 @@ const immutableFieldsMessage =
   "'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
 
 export const statefulSetValidator: Validator<StatefulSet> = {
-  nameFormat: dnsLabel,
+  nameFormat: validateDnsLabel,
   strictFinalizers: true,
   check(statefulSet, old) {
     const spec = statefulSet.at('spec');
@@ -92,7 +92,7 @@ export const statefulSetValidator: Validator<StatefulSet> = {
       for (const claim of spec.itemsAt('volumeClaimTemplates')) checkClaimSpec(claim.at('spec'));
     spec.nonNegative('replicas', 'minReadySeconds');
     spec.at('ordinals').nonNegative('start');
-    if (old === undefined && spec.fields.serviceName) spec.at('serviceName').checkFormat(dnsLabel);
+    if (old === undefined && spec.fields.serviceName) spec.at('serviceName').checkFormat(validateDnsLabel);
     checkStatefulTemplate(spec);
     if (old !== undefined && immutableFields.some((name) => !deepEqual(spec.fields[name], old.spec?.[name])))
       spec.forbidden(immutableFieldsMessage);

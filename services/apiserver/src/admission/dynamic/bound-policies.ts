@@ -12,7 +12,7 @@ import {
 import { fromJson } from '@kubelab/api/cel';
 import { Lookup } from '../../storage/lookup.js';
 import type { PluginDependencies, ReviewedAttributes } from '../contract.js';
-import { Equivalents } from './equivalents.js';
+import { EquivalentKinds } from './equivalents.js';
 import { authorizerValues, type CelVariables } from './expressions.js';
 import { matchCriteriaOf, matchRequest } from './match.js';
 import { buildAdmissionRequest } from './review.js';
@@ -45,14 +45,14 @@ export interface PolicyMatch<P, B> {
 export class BoundPolicies<P extends Policy, B extends Binding> {
   readonly #dependencies: PluginDependencies;
   readonly #lookup: Lookup;
-  readonly #equivalents: Equivalents;
+  readonly #equivalentKinds: EquivalentKinds;
   readonly #policyKind: KindInfo;
   readonly #bindingKind: KindInfo;
 
   constructor(dependencies: PluginDependencies, policyKind: KindInfo, bindingKind: KindInfo) {
     this.#dependencies = dependencies;
     this.#lookup = new Lookup(dependencies.storage);
-    this.#equivalents = new Equivalents(dependencies.groupVersions);
+    this.#equivalentKinds = new EquivalentKinds(dependencies.groupVersions);
     this.#policyKind = policyKind;
     this.#bindingKind = bindingKind;
   }
@@ -66,7 +66,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     if (bindings.length === 0) return [];
     const getNamespaceLabels = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
-    const lookups = { getNamespaceLabels, equivalents: this.#equivalents };
+    const lookups = { getNamespaceLabels, equivalents: this.#equivalentKinds };
     const matches: PolicyMatch<P, B>[] = [];
     for (const policy of sortByName(await this.#lookup.list<P>(this.#policyKind))) {
       const policyBindings = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);

@@ -5,7 +5,7 @@ import type { GroupVersion } from '../../request/group-version.js';
  * Finds the other versions of a resource, for `matchPolicy: Equivalent`
  * (https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchpolicy).
  */
-export class Equivalents {
+export class EquivalentKinds {
   readonly #groupVersions: () => readonly GroupVersion[];
   /** The served groups and versions for which `#cache` was computed. */
   #cachedGroupVersions: readonly GroupVersion[] = [];

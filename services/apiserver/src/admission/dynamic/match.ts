@@ -8,7 +8,7 @@ import {
   type RuleWithOperations,
 } from '@kubelab/api';
 import type { ReviewedAttributes } from '../contract.js';
-import type { Equivalents } from './equivalents.js';
+import type { EquivalentKinds } from './equivalents.js';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -32,7 +32,7 @@ export function matchCriteriaOf(resources: MatchResources): MatchCriteria {
 export interface MatchLookups {
   /** Called only if a selector needs the labels of a namespace. */
   readonly getNamespaceLabels: (namespace: string) => Promise<Labels>;
-  readonly equivalents: Equivalents;
+  readonly equivalents: EquivalentKinds;
 }
 
 /**

@@ -27,7 +27,7 @@ import type {
 } from '../contract.js';
 import { mutatingWebhookKind, validatingWebhookKind } from '../kinds.js';
 import { nameForError } from '../name-for-error.js';
-import { convertObject, Equivalents } from './equivalents.js';
+import { convertObject, EquivalentKinds } from './equivalents.js';
 import { authorizerValues, ExpressionError, Expressions } from './expressions.js';
 import { matchRequest } from './match.js';
 import { meetsConditions } from './policy-expressions.js';
@@ -57,7 +57,7 @@ class Webhooks {
   readonly #authorizer: Authorizer;
   readonly #lookup: Lookup;
   readonly #configurationKind: KindInfo;
-  readonly #equivalents: Equivalents;
+  readonly #equivalents: EquivalentKinds;
   readonly #observer: AdmissionObserver;
 
   constructor(dependencies: PluginDependencies, kind: KindInfo) {
@@ -66,7 +66,7 @@ class Webhooks {
     this.#callDependencies = { callWebhook: dependencies.callWebhook, lookup: this.#lookup };
     this.#configurationKind = kind;
     this.#observer = dependencies.observer;
-    this.#equivalents = new Equivalents(dependencies.groupVersions);
+    this.#equivalents = new EquivalentKinds(dependencies.groupVersions);
   }
 
   /**

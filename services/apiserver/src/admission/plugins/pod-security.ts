@@ -16,7 +16,7 @@ import { runtimeClassKind } from '../kinds.js';
 import type { Violation } from '../pod-security/checks.js';
 import {
   describeViolations,
-  evaluate,
+  evaluatePodSecurity,
   labelErrors,
   labelPrefix,
   mayBeStricter,
@@ -79,8 +79,8 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
           );
       }
       const policy = policyOf(labels, 'warn');
-      const found = await findViolations(lookup, policy, pod);
-      if (found.length > 0) scope.warn(describeViolations('would violate', policy, found));
+      const warnViolations = await findViolations(lookup, policy, pod);
+      if (warnViolations.length > 0) scope.warn(describeViolations('would violate', policy, warnViolations));
     },
   };
 }
@@ -95,7 +95,7 @@ async function findViolations(
   policy: Policy,
   pod: { readonly metadata: Partial<Pod['metadata']>; readonly spec: PodSpec },
 ): Promise<Violation[]> {
-  const podViolations = evaluate(policy, pod, minorOf(lookup));
+  const podViolations = evaluatePodSecurity(policy, pod, minorOf(lookup));
   const name = pod.spec.runtimeClassName ?? '';
   if (policy.level === 'privileged' || name === '') return podViolations;
   const runtimeClass = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);

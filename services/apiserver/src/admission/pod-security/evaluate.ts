@@ -75,7 +75,7 @@ export function labelErrors(labels: Labels): FieldError[] {
 }
 
 /** Returns the rules of the policy that the pod violates. */
-export function evaluate(
+export function evaluatePodSecurity(
   policy: Policy,
   pod: { readonly metadata: Partial<ObjectMeta>; readonly spec: PodSpec },
   latestMinor: number,

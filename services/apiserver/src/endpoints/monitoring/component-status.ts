@@ -57,7 +57,7 @@ export async function serveComponentStatuses(
     ({ metadata }) => info.name === '' || metadata.name === info.name,
   );
   if (matchingStatuses.length === 0) throw statusErrors.notFound(componentStatusKind, info.name);
-  if (form.form === 'table') {
+  if (form.representation === 'table') {
     const options = {
       nowMs: dependencies.world.clock.nowMs(),
       includeObject: includeObjectOf(call),

@@ -5,7 +5,7 @@ import { isObject } from '@kubelab/api';
 import type { MergeRule } from '../../objects/aspects.js';
 
 /** A Namespace's /finalize changes everything but the status. */
-export const finalizeAspect: MergeRule = {
+export const finalizeMergeRule: MergeRule = {
   subresource: 'finalize',
   merge: (_kind, { status }, sent) => {
     const { status: _status, ...rest } = sent;

@@ -18,7 +18,7 @@ import type { MergeRule } from '../../objects/aspects.js';
  * `kubectl debug` adds ephemeral containers to a running pod (KEP-277). They can be
  * added, but not changed or removed.
  */
-export const ephemeralAspect: MergeRule = {
+export const ephemeralContainersMergeRule: MergeRule = {
   subresource: 'ephemeralcontainers',
   merge: (_kind, old, sent) => {
     const [oldSpec, requestedSpec] = [(old as Pod).spec, (sent as Pod).spec];

@@ -50,7 +50,7 @@ export async function serveScale(request: ObjectCall, getCustomPaths: CustomPath
   if (typeof getAt(object, paths.spec) !== 'number')
     throw statusErrors.internal(`the spec replicas field ".${paths.spec.join('.')}" does not exist`);
   const scaleObject = scaleOf(object, paths);
-  if (form.form !== 'table') return reply(call, 200, scaleObject, form);
+  if (form.representation !== 'table') return reply(call, 200, scaleObject, form);
   const metadata = { resourceVersion: scaleObject.metadata.resourceVersion ?? '' };
   const options = {
     nowMs: world.clock.nowMs(),

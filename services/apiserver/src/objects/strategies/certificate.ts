@@ -32,8 +32,8 @@ export const certificateStrategy: Strategy = {
     if (!isObject(spec)) return [];
     // Imported on demand, because few clusters get such requests.
     const { csrProblem } = await import('@kubelab/pki');
-    const defect = await csrProblem(Buffer.from(String(spec.request), 'base64').toString());
-    return defect === undefined ? [] : [fieldErrors.invalid('spec.request', spec.request, defect)];
+    const csrError = await csrProblem(Buffer.from(String(spec.request), 'base64').toString());
+    return csrError === undefined ? [] : [fieldErrors.invalid('spec.request', spec.request, csrError)];
   },
   prepareUpdate: (object, old, subresource, nowMs) => {
     object.spec = old.spec;

@@ -17,7 +17,7 @@ function setTemplateGeneration({ metadata }: KubeObject, generation: number): vo
  * stored without the annotation gets it at the next template change.
  */
 export const daemonSetStrategy: Strategy = {
-  defaultCreate: (object) => setTemplateGeneration(object, Math.max(1, templateGenerationOf(object))),
+  applyCreateDefaults: (object) => setTemplateGeneration(object, Math.max(1, templateGenerationOf(object))),
   prepareUpdate: (object, old) => {
     const generation = templateGenerationOf(old) + (deepEqual(templateOf(object), templateOf(old)) ? 0 : 1);
     if (generation !== templateGenerationOf(object)) setTemplateGeneration(object, generation);

@@ -46,7 +46,7 @@ export const resourceSliceStrategy = taintTimestampStrategy(({ spec }: ResourceS
 
 export function resourceClaimStrategy(findNamespace: FindNamespace): Strategy {
   return {
-    defaultStatus: ({ status }: ResourceResourceClaim) => {
+    applyStatusDefaults: ({ status }: ResourceResourceClaim) => {
       for (const { tolerations = [] } of status?.allocation?.devices?.results ?? [])
         for (const toleration of tolerations) toleration.operator ||= 'Equal';
     },

@@ -13,7 +13,7 @@ export const namespaceStrategy: Strategy = {
     const finalizers: unknown[] = Array.isArray(spec.finalizers) ? spec.finalizers : [];
     if (!finalizers.includes('kubernetes')) spec.finalizers = [...finalizers, 'kubernetes'];
   },
-  defaultStatus: (namespace: Namespace) => {
+  applyStatusDefaults: (namespace: Namespace) => {
     namespace.status = { ...namespace.status, phase: namespace.status?.phase || 'Active' };
   },
   prepareUpdate: (object, old, subresource) => {

@@ -7,7 +7,7 @@ import type { Strategy } from '../strategy.js';
  */
 export const nodeStrategy: Strategy = {
   keepsStatus: true,
-  defaultStatus: ({ status }: Node) => {
+  applyStatusDefaults: ({ status }: Node) => {
     if (status?.capacity !== undefined && Object.keys(status.allocatable ?? {}).length === 0)
       status.allocatable = { ...status.capacity };
   },

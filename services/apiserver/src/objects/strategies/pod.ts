@@ -10,7 +10,7 @@ const gatedCondition = {
 };
 
 export const podStrategy: Strategy = {
-  defaultCreate: ({ spec }: Pod) => spec && defaultPodRequests(spec),
+  applyCreateDefaults: ({ spec }: Pod) => spec && defaultPodRequests(spec),
   /** New pods are Pending, regardless of the status that the client sent. */
   prepareCreate: (object) => {
     const { spec } = object as Pod;
@@ -33,7 +33,7 @@ export const podStrategy: Strategy = {
   /**
    * Clients that stand in for a kubelet often set only `podIP`. If it disagrees with `podIPs`, `podIP` wins.
    */
-  defaultStatus: ({ status = {} }: Pod) => {
+  applyStatusDefaults: ({ status = {} }: Pod) => {
     const firstIp = status.podIPs?.[0]?.ip;
     if (status.podIP && status.podIP !== firstIp) status.podIPs = [{ ip: status.podIP }];
     else if (firstIp !== undefined) status.podIP = firstIp;

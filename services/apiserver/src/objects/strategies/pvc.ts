@@ -6,7 +6,7 @@ import type { Strategy } from '../strategy.js';
  * (KEP-1495).
  */
 export const pvcStrategy: Strategy = {
-  defaultStatus: (claim: PersistentVolumeClaim) => {
+  applyStatusDefaults: (claim: PersistentVolumeClaim) => {
     claim.status = { ...claim.status, phase: claim.status?.phase || 'Pending' };
   },
   prepareCreate: ({ spec = {} }: PersistentVolumeClaim) => {

@@ -9,7 +9,7 @@ export const volumeStrategy: Strategy = {
   prepareCreate: (object) => {
     object.status = { phase: 'Pending', lastPhaseTransitionTime: object.metadata.creationTimestamp };
   },
-  defaultStatus: (volume: PersistentVolume) => {
+  applyStatusDefaults: (volume: PersistentVolume) => {
     volume.status = { ...volume.status, phase: volume.status?.phase || 'Pending' };
   },
   prepareUpdate: ({ status }: PersistentVolume, old: PersistentVolume, subresource, nowMs) => {

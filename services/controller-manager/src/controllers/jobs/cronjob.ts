@@ -22,7 +22,7 @@ const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
  * The controller wakes up this long after a scheduled time, so that a small clock difference to the apiserver
  * does not make a run appear early.
  */
-const graceMs = 100;
+const clockSkewMarginMs = 100;
 /** More missed runs than this indicate a problem, such as clock skew or a long downtime. */
 const missedRunsMax = 100;
 
@@ -81,7 +81,7 @@ async function reconcile(
   }
   const nowMs = context.world.clock.nowMs();
   const nextRunMs = cronJob.spec.suspend === true ? undefined : schedule?.next(nowMs);
-  if (nextRunMs !== undefined) queue.addAfter(key, nextRunMs - nowMs + graceMs);
+  if (nextRunMs !== undefined) queue.addAfter(key, nextRunMs - nowMs + clockSkewMarginMs);
   return undefined;
 }
 

@@ -133,11 +133,11 @@ export class NodeHeartbeats {
    * exited only if its lease is not renewed either.
    */
   #hasExited(heartbeat: Heartbeat, watch: ProcessWatch | undefined): boolean {
-    const endedAtMs = watch?.exitedAtMs;
-    if (endedAtMs === undefined || heartbeat.atMs > endedAtMs) return false;
+    const exitedAtMs = watch?.exitedAtMs;
+    if (exitedAtMs === undefined || heartbeat.atMs > exitedAtMs) return false;
     const { restartGraceMs } = this.#limits;
     const limitMs = watch?.hasResponded === true ? restartGraceMs : Math.max(twoRenewalsMs, restartGraceMs);
-    return this.#context.world.clock.monotonicMs() - endedAtMs > limitMs;
+    return this.#context.world.clock.monotonicMs() - exitedAtMs > limitMs;
   }
 
   forget(name: string): void {

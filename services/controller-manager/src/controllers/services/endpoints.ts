@@ -136,7 +136,7 @@ const appProtocolOf = ({ appProtocol }: { readonly appProtocol?: string }) =>
   appProtocol === undefined ? {} : { appProtocol };
 
 /** Groups pods for which the Service's ports resolve to the same numbers. */
-export function groupByPorts(
+export function groupPodsByPorts(
   service: Service,
   pods: readonly Pod[],
 ): { ports: ResolvedPort[]; pods: Pod[] }[] {
@@ -295,7 +295,7 @@ function buildSubsets(service: Service, matchingPods: readonly Pod[]) {
     targetRef: targetRefOf(pod),
   });
   const addressesOf = (pods: readonly Pod[]) => pods.map(addressOf).sort((a, b) => (a.ip < b.ip ? -1 : 1));
-  const subsets = groupByPods(service, backendPods.slice(0, addressesMax)).map(
+  const subsets = groupPortsByPods(service, backendPods.slice(0, addressesMax)).map(
     ({ ports, pods }): EndpointSubset => {
       const addresses = addressesOf(pods.filter(countsAsReady));
       const notReadyAddresses = addressesOf(pods.filter((pod) => !countsAsReady(pod)));
@@ -315,11 +315,11 @@ function buildSubsets(service: Service, matchingPods: readonly Pod[]) {
  * Groups ports by the set of pods that serve them. So each port is in one subset, and a pod may be in
  * several.
  */
-function groupByPods(
+function groupPortsByPods(
   service: Service,
   backendPods: readonly Pod[],
 ): { ports: ResolvedPort[]; pods: Pod[] }[] {
-  const groups = groupByPorts(service, backendPods);
+  const groups = groupPodsByPorts(service, backendPods);
   // A headless Service needs no ports.
   if ((service.spec?.ports ?? []).length === 0) return groups;
   const distinctPorts = new Map(

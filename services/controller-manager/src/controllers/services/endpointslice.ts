@@ -12,7 +12,7 @@ import { keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddressOf } from '../../pods.js';
 import {
-  groupByPorts,
+  groupPodsByPorts,
   hasManagedEndpoints,
   hostnameFieldOf,
   isBackend,
@@ -28,7 +28,7 @@ import type { EndpointGroup } from './slices-plan.js';
 import { HintEventRecorder, isTopologyAware, topologyOf, withHints } from './topology-hints.js';
 import { TriggerTimes } from './trigger-times.js';
 
-const endpointsMax = 100;
+const endpointsPerSliceMax = 100;
 const manager = 'endpointslice-controller.k8s.io';
 const zoneLabel = 'topology.kubernetes.io/zone';
 /** A Service is reconciled again at this interval while one of its pods is bound to a missing Node. */
@@ -43,7 +43,7 @@ export const endpointSliceController: Controller = {
     watchServices(context, queue);
     watchTopology(context, (key) => queue.add(key));
     const services = context.informer<Service>(serviceKind);
-    const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: serviceKind });
+    const writer = new SliceWriter(context, queue, { manager, endpointsPerSliceMax, ownerKind: serviceKind });
     const triggerTimes = new TriggerTimes();
     const hintEvents = new HintEventRecorder(context.events);
     services.addHandlers({
@@ -153,7 +153,7 @@ function buildEndpointGroups(
 ): EndpointGroup[] {
   const nodes = isTopologyAware(service) ? context.informer<Node>(nodeKind).list() : [];
   return serviceFamilies(service).flatMap((addressType) => {
-    const groups = groupByPorts(
+    const groups = groupPodsByPorts(
       service,
       servicePods.filter((pod) => isBackend(pod, addressType)),
     );

@@ -14,7 +14,7 @@ import { SliceWriter } from './slice-writer.js';
 import type { EndpointGroup } from './slices-plan.js';
 
 /** Limit of mirrored endpoints per subset (Kubernetes' --mirroring-max-endpoints-per-subset). */
-const endpointsMax = 1_000;
+const endpointsPerSliceMax = 1_000;
 const manager = 'endpointslicemirroring-controller.k8s.io';
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror';
 const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -29,7 +29,7 @@ export const endpointSliceMirroringController: Controller = {
     const enqueue = (object: KubeObject) => queue.add(keyOf(object));
     services.addHandlers({ changed: enqueue, deleted: enqueue });
     endpoints.addHandlers({ changed: enqueue, deleted: enqueue });
-    const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: endpointsKind });
+    const writer = new SliceWriter(context, queue, { manager, endpointsPerSliceMax, ownerKind: endpointsKind });
     return async (key, callContext) => {
       if (writer.requeueIfCacheStale(key, callContext)) return undefined;
       const owner = endpoints.get(key);
@@ -55,7 +55,7 @@ function isMirrored({ metadata: { labels, annotations } }: Endpoints, service: S
 function buildEndpointGroups({ subsets = [] }: Endpoints): EndpointGroup[] {
   return subsets.flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {
     const mirroredAddresses = [...addresses, ...notReadyAddresses]
-      .slice(0, endpointsMax)
+      .slice(0, endpointsPerSliceMax)
       .map(({ ip, ...rest }, index) => ({
         family: ipFamilyOf(ip),
         endpoint: { addresses: [standardIp(ip)], conditions: { ready: index < addresses.length }, ...rest },

@@ -35,7 +35,7 @@ interface WriterOptions {
   /** The controller's value for the managed-by label. */
   readonly manager: string;
   readonly ownerKind: KindInfo;
-  readonly endpointsMax: number;
+  readonly endpointsPerSliceMax: number;
 }
 
 interface DesiredSlices {
@@ -112,7 +112,7 @@ export class SliceWriter {
     { owner, groups, triggerTime, ...desiredMetadata }: DesiredSlices,
     callContext: CallContext,
   ): Promise<void> {
-    const { manager, ownerKind, endpointsMax } = this.#options;
+    const { manager, ownerKind, endpointsPerSliceMax } = this.#options;
     const { namespace = '', name, deletionTimestamp } = owner.metadata;
     const key = keyOf(owner);
     const labels = definedEntries({
@@ -137,7 +137,7 @@ export class SliceWriter {
     const ownedSlices = existingSlices.filter(
       (slice) => isOwnedBy(slice, owner) || (staysEmpty(slice) && hasDesiredMetadata(slice)),
     );
-    const { create, update, remove } = planSlices(ownedSlices, groups, endpointsMax, hasDesiredMetadata);
+    const { create, update, remove } = planSlices(ownedSlices, groups, endpointsPerSliceMax, hasDesiredMetadata);
     const newMetadata = {
       namespace,
       name: '',

@@ -57,7 +57,7 @@ export const daemonSetController: Controller = {
     const ownerType: OwnerType<DaemonSet> = { kind: daemonSetKind, selectorOf: ({ spec }) => spec?.selector };
     watchOwnedPods(context, ownerType, queue, expectations);
     watchOwned(context, ownerType, controllerRevisionKind, queue);
-    const controller = new DaemonManager(context, queue, expectations);
+    const controller = new DaemonSetReconciler(context, queue, expectations);
     return (key, callContext) => controller.reconcile(key, callContext);
   },
 };
@@ -67,7 +67,7 @@ function affectsDaemonSets(node: Node, old: Node): boolean {
   return !deepEqual([node.metadata.labels, node.spec], [old.metadata.labels, old.spec]);
 }
 
-class DaemonManager {
+class DaemonSetReconciler {
   readonly #context: ControllerContext;
   readonly #queue: WorkQueue;
   readonly #expectations: Expectations;

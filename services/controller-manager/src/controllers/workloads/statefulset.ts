@@ -169,8 +169,8 @@ async function applySteps(
       ? !hasStaleClaim(context, set, step.ordinal)
       : informer.get(keyOf(step.pod)) === step.pod,
   );
-  const deleted = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
-  expectations.expect(key, steps.length - deleted.length, deleted, context.world.clock.monotonicMs());
+  const deletedUids = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
+  expectations.expect(key, steps.length - deletedUids.length, deletedUids, context.world.clock.monotonicMs());
   // Count the pods here: status.currentReplicas may still include a pod that the update has deleted.
   const currentReplicas = countPodsAtRevision(pods, currentRevision.metadata.name);
   for (const step of steps) {

@@ -35,7 +35,7 @@ let endStream = () => {};
 
 /** The API calls that `grantTemporarily` uses to grant the permissions that a lab requests. */
 const grantor: Grantor = {
-  call: (method, head) => callComponent('chaos-0', method, head),
+  call: (method, params) => callComponent('chaos-0', method, params),
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
 };
 

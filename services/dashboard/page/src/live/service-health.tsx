@@ -6,7 +6,7 @@ import { useSlices } from '../objects/cluster-feeds.js';
 import { updateActivity } from './activity-feed.js';
 
 /** `NAMESPACE/NAME` of the Services that select pods, and have no ready endpoint. */
-export const emptyServices = signal<readonly string[]>([]);
+export const servicesWithoutEndpoints = signal<readonly string[]>([]);
 
 /**
  * A navigation bar indicator that counts the Services without ready endpoints. Also records their changes in
@@ -16,14 +16,14 @@ export function ServiceHealth() {
   const sliceFeed = useSlices();
   useEffect(() => {
     const hasEndpointsByService = computeServiceReadiness(sliceFeed?.items.items() ?? []);
-    emptyServices.value = [...hasEndpointsByService.keys()].filter(
+    servicesWithoutEndpoints.value = [...hasEndpointsByService.keys()].filter(
       (service) => !hasEndpointsByService.get(service),
     );
     updateActivity((activity) => activity.recordServices(hasEndpointsByService, clusterNowMs()));
   }, [sliceFeed?.version.value]);
-  const { length: downCount } = emptyServices.value;
+  const { length: downCount } = servicesWithoutEndpoints.value;
   return downCount === 0 ? null : (
-    <a class="health health-bad" href="#/" title={emptyServices.value.join(', ')}>
+    <a class="health health-bad" href="#/" title={servicesWithoutEndpoints.value.join(', ')}>
       <span class="dot" aria-hidden="true" />
       {downCount === 1 ? '1 Service' : `${downCount} Services`} down
     </a>

@@ -26,25 +26,25 @@ const sourceNameOf = ({ component, namespace, pod }: LogLine) => component ?? `$
  * up.
  */
 export function LogLineList(
-  props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly viewState: LogViewState },
+  props: Pick<LogRows, 'rows' | 'firstRowNumber'> & { readonly viewState: LogViewState },
 ) {
-  const { rows, firstNumber, viewState } = props;
+  const { rows, firstRowNumber, viewState } = props;
   const listRef = useRef<HTMLDivElement>(null);
   const { height } = useSize(listRef);
-  const scrollState = useRef({ firstNumber, top: 0, isAtEnd: true });
+  const scrollState = useRef({ firstNumber: firstRowNumber, top: 0, isAtEnd: true });
   const [scrollOffset, setScrollOffset] = useState(Number.POSITIVE_INFINITY);
   const [openLine, setOpenLine] = useState<LogLine | undefined>(undefined);
   useLayoutEffect(() => {
     const element = listRef.current;
     if (element === null) return;
-    const rowsAddedAbove = scrollState.current.firstNumber - firstNumber;
+    const rowsAddedAbove = scrollState.current.firstNumber - firstRowNumber;
     // After older lines were loaded, scroll so that the newest of them are visible.
     const shiftPixels = rowsAddedAbove * linePixels - (rowsAddedAbove > 0 ? height / 2 : 0);
     const staysAtEnd = scrollState.current.isAtEnd && rowsAddedAbove <= 0 && openLine === undefined;
     if (staysAtEnd) element.scrollTop = element.scrollHeight;
     else if (rowsAddedAbove !== 0)
       element.scrollTop = rowsAddedAbove > 0 ? shiftPixels : scrollState.current.top + shiftPixels;
-    scrollState.current = { firstNumber, top: element.scrollTop, isAtEnd: staysAtEnd };
+    scrollState.current = { firstNumber: firstRowNumber, top: element.scrollTop, isAtEnd: staysAtEnd };
     setScrollOffset(element.scrollTop);
   }, [rows, height]);
   const visibleRowCount = Math.ceil(height / linePixels);
@@ -74,12 +74,12 @@ export function LogLineList(
               .slice(firstRendered, firstRendered + visibleRowCount + 2 * overscanRows)
               .map((row, index) =>
                 'gap' in row ? (
-                  <div key={firstNumber + firstRendered + index} class="o-log-line l-gap">
+                  <div key={firstRowNumber + firstRendered + index} class="o-log-line l-gap">
                     <span class="l-time">{clockText(row.gap.timeMs)}</span> {gapText(row.gap)}
                   </div>
                 ) : (
                   <Row
-                    key={firstNumber + firstRendered + index}
+                    key={firstRowNumber + firstRendered + index}
                     line={row.line}
                     viewState={viewState}
                     isOpen={row.line === openLine}

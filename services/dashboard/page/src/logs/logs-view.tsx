@@ -113,7 +113,7 @@ function Results({ viewState }: { readonly viewState: LogViewState }) {
       {log.rows.length === 0 ? (
         <NoLines viewState={viewState} />
       ) : (
-        <LogLineList rows={log.rows} firstNumber={log.firstNumber} viewState={viewState} />
+        <LogLineList rows={log.rows} firstRowNumber={log.firstRowNumber} viewState={viewState} />
       )}
     </>
   );

@@ -55,7 +55,7 @@ export class ActivityLog {
   /** When Services lost their last endpoint. */
   readonly #emptiedAtMs = new Map<string, number>();
   /** The uids of the pods that have been seen failing. */
-  #failedPods: ReadonlySet<string> = new Set();
+  #failedPodUids: ReadonlySet<string> = new Set();
   readonly #overloadDetector = new OverloadDetector();
   #entries: readonly ActivityEntry[] = [];
 
@@ -135,9 +135,9 @@ export class ActivityLog {
     pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[],
     atMs: number,
   ): void {
-    const failedPods = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPods.has(uid));
+    const failedPods = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPodUids.has(uid));
     const reportedOwners = new Set(
-      failedPods.filter(({ uid }) => this.#failedPods.has(uid)).map(({ owner, uid }) => owner || uid),
+      failedPods.filter(({ uid }) => this.#failedPodUids.has(uid)).map(({ owner, uid }) => owner || uid),
     );
     for (const { uid, owner, key, status } of failedPods) {
       if (reportedOwners.has(owner || uid)) continue;
@@ -150,7 +150,7 @@ export class ActivityLog {
         target: `#/objects/pods/${key}`,
       });
     }
-    this.#failedPods = new Set(failedPods.map(({ uid }) => uid));
+    this.#failedPodUids = new Set(failedPods.map(({ uid }) => uid));
   }
 
   /**

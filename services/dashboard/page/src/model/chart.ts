@@ -15,7 +15,7 @@ export interface PlacedPod extends Box {
 }
 
 export interface PlacedHeader extends Box {
-  readonly head: RowHeader;
+  readonly header: RowHeader;
   readonly band: Band;
 }
 
@@ -28,7 +28,7 @@ export interface Chart {
    * The header cards of Services, Ingresses and workloads. When machines wrap onto several lines (tiers), a
    * header is repeated in each tier that shows its row.
    */
-  readonly heads: readonly PlacedHeader[];
+  readonly headers: readonly PlacedHeader[];
   /** The machines whose kubelet does not respond. Connections are drawn around them. */
   readonly downMachines: readonly Machine[];
 }
@@ -41,7 +41,7 @@ export function rowSizeOf({ headers, pods }: Row, machineOf: MachineOf, hasConta
   const podsPerMachine: Record<string, number> = Object.create(null);
   for (const name of pods.map(machineOf)) podsPerMachine[name] = (podsPerMachine[name] ?? 0) + 1;
   const containersMax = hasContainers ? Math.max(0, ...pods.map((pod) => pod.containers.length)) : 0;
-  return { heads: headers.length, podsPerMachine: podsPerMachine, containersMax: containersMax };
+  return { headerCount: headers.length, podsPerMachine: podsPerMachine, containersMax: containersMax };
 }
 
 export function buildChart(
@@ -51,7 +51,7 @@ export function buildChart(
   downMachineNames: readonly string[] = [],
 ): Chart {
   const pods = new Map<string, PlacedPod>();
-  const heads = layout.bands.flatMap((band) => {
+  const headers = layout.bands.flatMap((band) => {
     const row = rows[band.row] ?? { headers: [], pods: [] };
     for (const machine of band.machines)
       for (const [index, pod] of row.pods
@@ -59,8 +59,8 @@ export function buildChart(
         .entries())
         pods.set(pod.key, { pod, band, machine, ...podBox(band, machine, index) });
     const height = band.height / row.headers.length;
-    return row.headers.map((head, index) => ({
-      head,
+    return row.headers.map((header, index) => ({
+      header,
       band,
       x: band.x,
       y: band.y + index * height,
@@ -71,7 +71,7 @@ export function buildChart(
   return {
     layout,
     pods,
-    heads,
+    headers,
     downMachines: layout.machines.filter(({ name }) => downMachineNames.includes(name)),
   };
 }

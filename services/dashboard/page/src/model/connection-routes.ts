@@ -42,10 +42,10 @@ type Stop =
 /** Returns the route of a connection, and a route for each failed attempt. Hidden parts are left out. */
 export function connectionRoutes(connection: Connection, chart: Chart): ConnectionRoute[] {
   const { hops, service } = connection;
-  const head = findHeaderStop(chart, 'service', service);
+  const serviceHeader = findHeaderWaypoint(chart, 'service', service);
   const { visitors, places } = chart.layout;
   const stops = [
-    findPodStop(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
+    findPodWaypoint(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
   ];
   const routes: ConnectionRoute[] = [];
   const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
@@ -66,21 +66,21 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
       });
   };
   for (const hop of hops) {
-    const hopStop =
-      hop.role === 'ingress' ? findHeaderStop(chart, 'ingress', hop.ingress) : findCardStop(chart, hop.by);
-    stops.push(hopStop);
-    if (!hasNextHop(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(head);
+    const hopWaypoint =
+      hop.role === 'ingress' ? findHeaderWaypoint(chart, 'ingress', hop.ingress) : findCardWaypoint(chart, hop.by);
+    stops.push(hopWaypoint);
+    if (!hasNextHop(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(serviceHeader);
     for (const attempt of hop.attempts) {
       const isLastAttempt = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
       const isFailed = attempt.result !== 'connected' || (isLastAttempt && isBroken);
-      const end = findBackendStop(chart, hop, attempt);
+      const end = findBackendWaypoint(chart, hop, attempt);
       // If the pod is no longer drawn, a failed attempt ends at the Service's card, and a successful attempt
       // gets no line.
-      if (isFailed) addRoute(end ?? (stops.includes(head) ? undefined : head), true);
-      else if (isLastAttempt && (end !== undefined || (head && attempt.node === undefined)))
-        addRoute(end ?? head, false);
+      if (isFailed) addRoute(end ?? (stops.includes(serviceHeader) ? undefined : serviceHeader), true);
+      else if (isLastAttempt && (end !== undefined || (serviceHeader && attempt.node === undefined)))
+        addRoute(end ?? serviceHeader, false);
     }
-    if (hop.attempts.length === 0 && hasFailed(hop)) addRoute(stops.includes(head) ? undefined : head, true);
+    if (hop.attempts.length === 0 && hasFailed(hop)) addRoute(stops.includes(serviceHeader) ? undefined : serviceHeader, true);
   }
   return routes;
 }
@@ -92,26 +92,26 @@ function placeFailureMark(stop: Stop): Point {
   return stop.kind === 'pod' ? { x: x - 4, y: y + 2 } : { x: x + width + markRadius, y: y + height / 2 };
 }
 
-function findPodStop({ pods }: Chart, key = ''): Stop | undefined {
+function findPodWaypoint({ pods }: Chart, key = ''): Stop | undefined {
   const box = pods.get(key);
   return box && { kind: 'pod', box };
 }
 
-function findHeaderStop({ heads }: Chart, kind: string, key = ''): Stop | undefined {
-  const box = heads.find(({ head }) => head.kind === kind && head.key === key);
+function findHeaderWaypoint({ headers }: Chart, kind: string, key = ''): Stop | undefined {
+  const box = headers.find(({ header }) => header.kind === kind && header.key === key);
   return box && { kind: 'head', box };
 }
 
-function findCardStop({ layout }: Chart, name: string): Stop | undefined {
+function findCardWaypoint({ layout }: Chart, name: string): Stop | undefined {
   const box = layout.places.get(name);
   if (box?.zone !== 'machine') return undefined;
   const machine = layout.machines.findLast(({ x, y }) => x < box.x && y < box.y);
   return machine === undefined ? { kind: 'entrance', box } : { kind: 'proxy', box, machine };
 }
 
-function findBackendStop(chart: Chart, { role, service }: Hop, { name }: Attempt): Stop | undefined {
-  if (role === 'load-balancer') return findCardStop(chart, name.replace('node-', 'kube-proxy-'));
-  return findPodStop(chart, `${service.split('/')[0]}/${name}`);
+function findBackendWaypoint(chart: Chart, { role, service }: Hop, { name }: Attempt): Stop | undefined {
+  if (role === 'load-balancer') return findCardWaypoint(chart, name.replace('node-', 'kube-proxy-'));
+  return findPodWaypoint(chart, `${service.split('/')[0]}/${name}`);
 }
 
 const middleOf = ({ x, y, width, height }: Box): Point => ({ x: x + width / 2, y: y + height / 2 });
@@ -151,7 +151,7 @@ function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[]
   // The gutter is the column to the left of the machines.
   const isInGutter = ({ kind }: Stop) => kind === 'entrance' || kind === 'head';
   if (isInGutter(from) && isInGutter(to)) {
-    const isStraightLine = to.kind === 'entrance' || (from.kind === 'entrance' && to.box === chart.heads[0]);
+    const isStraightLine = to.kind === 'entrance' || (from.kind === 'entrance' && to.box === chart.headers[0]);
     if (isStraightLine) return [start, { x: end.x, y: to.kind === 'head' ? to.box.y : bottomOf([to.box]) }];
     const x = from.box.x - 7;
     return [start, { x, y: start.y }, { x, y: end.y }, { x: to.box.x, y: end.y }];

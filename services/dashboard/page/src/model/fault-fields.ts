@@ -14,8 +14,8 @@ const durationField: FaultField = {
  * pause, come first.
  */
 export const faultChoices = [...new Set<FaultKind>(['kill', 'pause', ...faultKinds])].map((kind) => {
-  const { form, isInstant } = faultTypeOf(kind);
-  return { ...form, kind, fields: isInstant ? form.fields : [...form.fields, durationField] };
+  const { dashboardForm, isInstant } = faultTypeOf(kind);
+  return { ...dashboardForm, kind, fields: isInstant ? dashboardForm.fields : [...dashboardForm.fields, durationField] };
 });
 
 export const faultGroups = ['Processes', 'Network', 'Pods', 'Other'] as const;
@@ -49,7 +49,7 @@ type FormValues = Readonly<Record<string, string>>;
 /** Returns the fault that the form describes. The chaos service validates it. */
 export function buildFault(kind: FaultKind, values: FormValues): FaultInput {
   const fields = {};
-  for (const { name, type, toFaultFields } of [...faultTypeOf(kind).form.fields, durationField]) {
+  for (const { name, type, toFaultFields } of [...faultTypeOf(kind).dashboardForm.fields, durationField]) {
     const input = (values[name] ?? '').trim();
     if (input === '' || (type === 'flag' && input !== 'true')) continue;
     const value = type === 'number' ? Number(input) : input;

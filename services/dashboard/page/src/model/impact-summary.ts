@@ -1,4 +1,4 @@
-import type { Effect, Interval } from '@kubelab/history/availability';
+import type { IncidentImpact, Interval } from '@kubelab/history/availability';
 
 const servicesMax = 3;
 
@@ -9,7 +9,7 @@ const servicesMax = 3;
 export function summarizeImpact({
   noWrites,
   services,
-}: Pick<Effect, 'noWrites' | 'services'>): string | undefined {
+}: Pick<IncidentImpact, 'noWrites' | 'services'>): string | undefined {
   const formatLabel = (name: string, outages: readonly Interval[]) =>
     outages.some(({ toMs }) => toMs === undefined) ? `${name} (still failing)` : name;
   // `noWrites`, `noPod` and `failing` are lists of outage intervals. An interval without `toMs` has not ended

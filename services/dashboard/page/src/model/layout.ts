@@ -39,7 +39,7 @@ export interface DiagramContents {
   /** Undefined in a recording, which is replayed without pod data. */
   readonly rows: readonly RowSize[] | undefined;
   /** Whether to draw the card for external clients, which is needed if a Service or Ingress is shown. */
-  readonly hasVisitors?: boolean;
+  readonly hasExternalClients?: boolean;
   /** Whether some nodes have no separate box and are grouped in the box `otherNodes`. */
   readonly hasOtherNodes: boolean;
   /** Nodes whose kubelet is not a component, and that get a box of their own. Default: none. */
@@ -206,7 +206,7 @@ function groupParts({
   names,
   show,
   rows,
-  hasVisitors: hasExternalClients = false,
+  hasExternalClients: hasExternalClients = false,
   hasOtherNodes,
   foreignNodes = [],
 }: DiagramContents): Omit<Parts, 'isCompact'> {

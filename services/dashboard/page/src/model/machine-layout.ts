@@ -29,7 +29,7 @@ export interface Machine extends Box {
 export type PodVariant = 'containers' | 'full' | 'line' | 'wide' | 'named' | 'small';
 
 export interface RowSize {
-  readonly heads: number;
+  readonly headerCount: number;
   /** The number of pods in each machine. */
   readonly podsPerMachine: Readonly<Record<string, number>>;
   /** The most containers in one pod, if they are drawn, or else 0. */
@@ -105,7 +105,7 @@ const stretchedStyles = [
 const podGap = 6;
 const machineWidthMin = 2 * (cardWidthMin + padding) + gap;
 
-const gutterWidthOf = ({ rows }: MachineContents) => (rows?.some(({ heads }) => heads > 0) ? gutterWidth : 0);
+const gutterWidthOf = ({ rows }: MachineContents) => (rows?.some(({ headerCount }) => headerCount > 0) ? gutterWidth : 0);
 
 function machineWidthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: MachineContents): number {
   const needsRoom =
@@ -200,19 +200,19 @@ function layOutBands(
   let nextY = y;
   return rows.flatMap((shape, row) => {
     const pods = Math.max(...names.map((name) => shape.podsPerMachine[name] ?? 0));
-    if (pods === 0 && (tier > 0 || shape.heads === 0)) return [];
+    if (pods === 0 && (tier > 0 || shape.headerCount === 0)) return [];
     const { look, pod } = choosePodStyle(shape, { pods, width, isLarge: hasLargePods });
     const lineCount = Math.ceil(pods / podsPerLine(pod, width));
     const podsHeight =
       spaceAbove(pod) + (lineCount - 1) * podSpacingOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
-    const band = { row, look, pod, y: nextY, height: Math.max(shape.heads * cardHeight, podsHeight) };
+    const band = { row, look, pod, y: nextY, height: Math.max(shape.headerCount * cardHeight, podsHeight) };
     nextY += band.height + bandGap;
     return band;
   });
 }
 
 function choosePodStyle(
-  { heads, containersMax }: RowSize,
+  { headerCount, containersMax }: RowSize,
   cell: { pods: number; width: number; isLarge: boolean },
 ) {
   const largeVariants: PodVariant[] = containersMax > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
@@ -224,7 +224,7 @@ function choosePodStyle(
     const { look, widthMax } = stretchedStyle;
     return { look, pod: { ...podSizes[look], width: Math.min(widthPerPod, widthMax) } };
   }
-  const styles: PodVariant[] = [...largeVariants, heads === 0 ? 'wide' : 'named'];
+  const styles: PodVariant[] = [...largeVariants, headerCount === 0 ? 'wide' : 'named'];
   const look = styles.find(fits) ?? 'small';
   const { width, height } = podSizes[look];
   return {
@@ -269,15 +269,15 @@ export function isGuest(name: string): boolean {
  */
 function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
   const innerWidth = boxWidth - 2 * padding;
-  const [nodeComponents, guests] = [names.filter((name) => !isGuest(name)).sort(), names.filter(isGuest)];
-  const guestsWidth = guests.length * (sideWidth + gap);
-  const fitsInOneRow = innerWidth - guestsWidth + gap >= nodeComponents.length * (cardWidthMin + gap);
+  const [nodeComponents, colocatedComponents] = [names.filter((name) => !isGuest(name)).sort(), names.filter(isGuest)];
+  const colocatedWidth = colocatedComponents.length * (sideWidth + gap);
+  const fitsInOneRow = innerWidth - colocatedWidth + gap >= nodeComponents.length * (cardWidthMin + gap);
   const componentWidth =
-    (innerWidth - (fitsInOneRow ? guestsWidth : 0) + gap) / Math.max(1, nodeComponents.length) - gap;
+    (innerWidth - (fitsInOneRow ? colocatedWidth : 0) + gap) / Math.max(1, nodeComponents.length) - gap;
   // The name of a kube-proxy is longer than that of a kubelet.
   const extraProxyWidth = nodeComponents.length === 2 ? 8 : 0;
   let x = padding;
-  return [...nodeComponents, ...guests].map((name): PlacedCard => {
+  return [...nodeComponents, ...colocatedComponents].map((name): PlacedCard => {
     const card = { name, zone: 'machine', height: cardHeight } as const;
     if (isGuest(name) && !fitsInOneRow) {
       const y = padding + cardHeight + laneHeight;

@@ -74,7 +74,7 @@ export function buildPodLinks(
   const boxOf = ({ kind, key }: FlowEndpoint) =>
     kind === 'pod'
       ? chart.pods.get(key)
-      : chart.heads.find(({ head }) => head.kind === kind && head.key === key);
+      : chart.headers.find(({ header }) => header.kind === kind && header.key === key);
   const pairs = new Map<string, { from: Box; to: Box; flows: PodFlow[] }>();
   // Skip healthy connections to Services. They are already drawn, either through a kube-proxy or directly to
   // the pod.
@@ -103,7 +103,7 @@ export function buildPodLinks(
       to,
     };
   });
-  const occupiedBoxes: Box[] = [...chart.pods.values(), ...chart.heads, ...chart.layout.places.values()];
+  const occupiedBoxes: Box[] = [...chart.pods.values(), ...chart.headers, ...chart.layout.places.values()];
   return links
     .sort((a, b) => Number(isBroken(b)) - Number(isBroken(a)) || b.bytesPerSecond - a.bytesPerSecond)
     .slice(0, linksMax)

@@ -30,7 +30,7 @@ export class Rates {
   add(from: string, to: string, messages: number, bytes: number, nowMs: number): void {
     this.#advance(nowMs);
     const key = linkKey(from, to);
-    const slots = this.#slotsByLink.get(key) ?? emptySlots();
+    const slots = this.#slotsByLink.get(key) ?? emptyBuckets();
     const slot = slots[this.#currentSecond % slots.length];
     if (slot === undefined) return;
     slot.messages += messages;
@@ -69,6 +69,6 @@ export class Rates {
   }
 }
 
-function emptySlots(): Slot[] {
+function emptyBuckets(): Slot[] {
   return Array.from({ length: windowSeconds + 1 }, () => ({ messages: 0, bytes: 0 }));
 }

@@ -16,9 +16,9 @@ export const apiState = computed(() => apiHealth.value.state);
 export const lastKnownLists = signal<ReadonlyMap<object, LastKnownFacts>>(new Map());
 
 /** Adds a list to `lastKnownLists`, or removes the list if the second argument is undefined. */
-export function markLastKnown(list: object, facts: LastKnownFacts | undefined): void {
+export function markLastKnown(list: object, metadata: LastKnownFacts | undefined): void {
   const lists = new Map(lastKnownLists.peek());
-  if (facts !== undefined) lastKnownLists.value = lists.set(list, facts);
+  if (metadata !== undefined) lastKnownLists.value = lists.set(list, metadata);
   else if (lists.delete(list)) lastKnownLists.value = lists;
 }
 

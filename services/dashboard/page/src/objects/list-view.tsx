@@ -19,7 +19,7 @@ import {
   selectColumns,
   splitWords,
 } from './model/table.js';
-import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from './parts.js';
+import { ErrorNotice, StaleDataBanner, NamespaceField, Spinner } from './parts.js';
 import { useFeed } from './use-feed.js';
 import { VirtualTable } from './virtual-table.js';
 
@@ -163,7 +163,7 @@ function Rows(props: {
     return <ErrorNotice error={state.error} subject={kind.resource} />;
   return (
     <>
-      <FeedBanner state={state} />
+      <StaleDataBanner state={state} />
       <p class="o-count" role="status">
         <span class="number">{rows.length === total ? total : `${rows.length} of ${total}`}</span>{' '}
         {total === 1 ? kind.kind.toLowerCase() : kind.resource}

@@ -19,7 +19,7 @@ import {
 } from './model/nodes.js';
 import { bytesText, cpuText, type PodCell } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
-import { Age, ErrorNotice, FeedBanner, PodCells, Spinner, ToneLegend } from './parts.js';
+import { Age, ErrorNotice, StaleDataBanner, PodCells, Spinner, ToneLegend } from './parts.js';
 
 /** Sorts `node-2` before `node-10`. */
 const nameCollator = new Intl.Collator('en', { numeric: true });
@@ -94,7 +94,7 @@ function NodeGrid(props: {
     );
   return (
     <>
-      <FeedBanner state={state} />
+      <StaleDataBanner state={state} />
       <p class="o-count" role="status">
         {loads.filter(({ node }) => node.ready).length} of {loads.length} nodes are ready
         {unavailableReason === '' ? '' : `. Usage is not shown: ${unavailableReason}`}

@@ -36,7 +36,7 @@ function adviceFor(error: Error): string {
 }
 
 /** Shown together with the previous data while the connection is interrupted. */
-export function FeedBanner({ state }: { readonly state: FeedState }) {
+export function StaleDataBanner({ state }: { readonly state: FeedState }) {
   if (state.kind !== 'broken') return null;
   return (
     <p class="o-banner" role="status">

@@ -76,7 +76,7 @@ export function VirtualTable({ label, columns, rows, order, onSort, linkOf }: Vi
     >
       <div class="o-grid-head" role="row" aria-rowindex={1} style={{ gridTemplateColumns: template }}>
         {columns.map((column, index) => (
-          <HeadCell key={column.name} column={column} index={index} order={order} onSort={onSort} />
+          <HeaderCell key={column.name} column={column} index={index} order={order} onSort={onSort} />
         ))}
       </div>
       <div
@@ -120,7 +120,7 @@ function GridRow(props: {
   const { row, index, columns, template, now, isActive, href } = props;
   return (
     <div
-      class={`o-grid-row${row.deleting ? ' o-deleting' : ''}`}
+      class={`o-grid-row${row.isDeleting ? ' o-deleting' : ''}`}
       role="row"
       id={`row-${row.key}`}
       aria-rowindex={index + 2}
@@ -149,7 +149,7 @@ function GridRow(props: {
   );
 }
 
-function HeadCell(props: {
+function HeaderCell(props: {
   readonly column: Column;
   readonly index: number;
   readonly order: SortOrder;

@@ -15,7 +15,7 @@ import {
   type ReplicaSetCard,
   type Workload,
 } from './model/workloads.js';
-import { Age, ErrorNotice, FeedBanner, NamespaceField, PodCells, Spinner, ToneLegend } from './parts.js';
+import { Age, ErrorNotice, StaleDataBanner, NamespaceField, PodCells, Spinner, ToneLegend } from './parts.js';
 import { WorkloadActions } from './workload-actions.js';
 
 const resources = ['deployments', 'statefulsets', 'daemonsets', 'jobs'] as const;
@@ -111,7 +111,7 @@ function WorkloadList(props: {
     );
   return (
     <>
-      {errorState === undefined ? null : <FeedBanner state={errorState} />}
+      {errorState === undefined ? null : <StaleDataBanner state={errorState} />}
       <ul class="o-workloads">
         {workloads.map((workload) => (
           <WorkloadCard

@@ -39,7 +39,7 @@ export interface RestoreOptions extends NewClusterOptions {
 export async function restoreSnapshot(
   world: World,
   options: RestoreOptions,
-): Promise<{ readonly revision: number; readonly foreignPasswords: readonly string[] }> {
+): Promise<{ readonly revision: number; readonly usersNeedingPassword: readonly string[] }> {
   const { dataDirectory, snapshotPath, name } = options;
   if (!(name in options.initialCluster))
     throw new Error(`${name} is not in its initial cluster: add it to --initial-cluster`);
@@ -69,7 +69,7 @@ export async function restoreSnapshot(
   // Write member.json last, so that an interrupted restore does not leave a directory that looks complete.
   await claimDataDirectory(world, dataDirectory, { ...record, restored: true });
   await state.store.close('etcdserver: server stopped');
-  return { revision, foreignPasswords: usersNeedingPassword };
+  return { revision, usersNeedingPassword: usersNeedingPassword };
 }
 
 /** Puts every key again with its current value, which gives it a new revision, and compacts the history. */

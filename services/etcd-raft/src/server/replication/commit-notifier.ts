@@ -9,7 +9,7 @@ import type { RaftTransport } from '../peers/raft-transport.js';
  */
 const burstWindowMs = 5;
 /** How long a `commit` message is delayed during a burst. */
-const holdMs = 2;
+const burstDelayMs = 2;
 
 /**
  * Sends a Raft leader's messages, but briefly delays `commit` messages, which only announce a new commit
@@ -66,7 +66,7 @@ export class CommitNotifier {
     this.#lastScheduledAtMs = nowMs;
     const { timers } = this.#world;
     const flush = () => this.#flush();
-    return isBurst ? timers.setTimeout(flush, holdMs) : timers.setImmediate(flush);
+    return isBurst ? timers.setTimeout(flush, burstDelayMs) : timers.setImmediate(flush);
   }
 
   #flush(): void {

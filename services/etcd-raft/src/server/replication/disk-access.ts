@@ -2,7 +2,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { Raft } from '../../raft/raft.js';
 
-export interface DiskAccessDependencies {
+export interface DiskLockDependencies {
   readonly world: Pick<World, 'clock'>;
   readonly raft: Pick<Raft, 'setDiskStalled'>;
   readonly log: Logger;
@@ -17,14 +17,14 @@ export interface DiskAccessDependencies {
  * A lock that lets only one writer use the disk at a time: the Raft loop, which writes the WAL, or a
  * snapshot. If the lock is held for too long, it reports a stalled disk to Raft.
  */
-export class DiskAccess {
-  readonly #dependencies: DiskAccessDependencies;
+export class DiskLock {
+  readonly #dependencies: DiskLockDependencies;
   /** Undefined while the lock is free. */
   #acquiredAtMs: number | undefined;
   #isStalled = false;
   #waiters: (() => void)[] = [];
 
-  constructor(dependencies: DiskAccessDependencies) {
+  constructor(dependencies: DiskLockDependencies) {
     this.#dependencies = dependencies;
   }
 

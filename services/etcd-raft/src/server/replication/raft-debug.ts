@@ -9,7 +9,7 @@ import type { Raft } from '../../raft/raft.js';
 import type { RaftClock } from './raft-clock.js';
 
 /** The terms of this many entries at the end of the log are reported. */
-const entriesMax = 64;
+const recentEntriesMax = 64;
 
 export interface RaftDebugSource {
   readonly node: RaftNode;
@@ -57,9 +57,9 @@ function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftM
   };
 }
 
-/** Returns the index at which each term starts, within the last `entriesMax` entries. */
+/** Returns the index at which each term starts, within the last `recentEntriesMax` entries. */
 function recentTermStarts(log: RaftLog): RaftTermStart[] {
-  const firstIndex = Math.max(log.firstIndex, log.lastIndex - entriesMax + 1);
+  const firstIndex = Math.max(log.firstIndex, log.lastIndex - recentEntriesMax + 1);
   return log
     .entriesBetween(firstIndex, log.lastIndex)
     .filter(({ term }, position, entries) => term !== entries[position - 1]?.term)

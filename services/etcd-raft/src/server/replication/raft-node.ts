@@ -17,7 +17,7 @@ import { SnapshotStore } from '../../wal/snapshot-file.js';
 import { Wal } from '../../wal/wal.js';
 import type { RaftReceiver, RaftTransport, SnapshotSink, SnapshotTransfer } from '../peers/raft-transport.js';
 import { CommitNotifier } from './commit-notifier.js';
-import { DiskAccess } from './disk-access.js';
+import { DiskLock } from './disk-access.js';
 import { ElectionSteps } from './election-steps.js';
 import { LogCompressor } from './log-compressor.js';
 import { PendingReads } from './pending-reads.js';
@@ -119,7 +119,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   readonly #options: RaftNodeOptions;
   readonly #raft: Raft;
   readonly #wal: Wal;
-  readonly #disk: DiskAccess;
+  readonly #disk: DiskLock;
   readonly #proposals: Proposals;
   readonly #reads: PendingReads;
   readonly #transfer: PendingTransfer;
@@ -155,7 +155,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#wal = wal;
     this.#timeouts = options;
     this.#raft = createRaft(world, options, recovered);
-    this.#disk = new DiskAccess({
+    this.#disk = new DiskLock({
       world,
       raft: this.#raft,
       log,

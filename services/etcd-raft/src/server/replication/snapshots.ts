@@ -207,7 +207,7 @@ export class Snapshots {
       this.#isOpening = false;
     });
     this.#incomingSnapshot = incomingSnapshot;
-    const end = () => {
+    const clearIncomingSnapshot = () => {
       if (this.#incomingSnapshot === incomingSnapshot) this.#incomingSnapshot = undefined;
     };
     return {
@@ -218,7 +218,7 @@ export class Snapshots {
         return incomingSnapshot.write(chunk);
       },
       abort: async () => {
-        end();
+        clearIncomingSnapshot();
         await incomingSnapshot.close();
       },
       finish: async () => {
@@ -227,7 +227,7 @@ export class Snapshots {
           recordLeaderContact();
           await this.#runInBackground(() => this.#install(file));
         } finally {
-          end();
+          clearIncomingSnapshot();
         }
       },
     };

@@ -10,7 +10,7 @@ const burstGapMs = 5;
  * How long messages are delayed for a spare follower, which is a follower that the leader does not need for a
  * quorum.
  */
-const holdMs = 2;
+const batchDelayMs = 2;
 /** Larger messages are sent immediately, because little is saved by combining them. */
 const delayableBytesMax = 64 * 1024;
 
@@ -18,7 +18,7 @@ type DelayableMessage = RaftMessage & { readonly type: 'appendEntries' | 'heartb
 
 /**
  * Batches a Raft leader's messages to spare followers. During a burst of requests, only the fastest majority
- * gets each message immediately. Spare followers get one batch every `holdMs`, which saves them wake-ups and
+ * gets each message immediately. Spare followers get one batch every `batchDelayMs`, which saves them wake-ups and
  * fsyncs, and they stay close enough to replace a follower that fails. This is safe, because Raft tolerates
  * delayed messages and lost heartbeats.
  */
@@ -45,7 +45,7 @@ export class SpareFollowers {
     if (canDelay(message) && this.#isSpare(message.to) && this.#isInBurst(message.to)) {
       if (batch === undefined) this.#batchesByFollower.set(message.to, [message]);
       else coalesce(batch, message);
-      this.#flushTimer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
+      this.#flushTimer ??= this.#world.timers.setTimeout(() => this.#flush(), batchDelayMs);
       return;
     }
     if (batch !== undefined) this.#sendBatch(message.to, batch);

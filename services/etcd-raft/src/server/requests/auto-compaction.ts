@@ -1,7 +1,7 @@
 import { StoreError } from '@kubelab/store';
 import type { Timer } from '@kubelab/world';
 import { parsePeriodMs } from '@kubelab/world/duration';
-import { forwardInternal, type ServerDependencies } from './dependencies.js';
+import { submitInternalCommand, type ServerDependencies } from './dependencies.js';
 
 /** Like etcd's --auto-compaction-mode and --auto-compaction-retention. */
 export type AutoCompaction =
@@ -47,7 +47,7 @@ export class AutoCompactor {
     const { node, state, telemetry } = this.#dependencies;
     const revision = this.#compactableRevision();
     if (revision <= state.store.compactRevision || node.status().role !== 'leader') return;
-    forwardInternal(this.#dependencies, { type: 'compact', revision }).then(
+    submitInternalCommand(this.#dependencies, { type: 'compact', revision }).then(
       () => telemetry.log.info({ revision }, 'history was compacted'),
       (error: unknown) => {
         const isAlreadyCompacted = error instanceof StoreError && error.code === 'compacted';

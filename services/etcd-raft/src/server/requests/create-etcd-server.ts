@@ -25,7 +25,7 @@ import { type AutoCompaction, AutoCompactor } from './auto-compaction.js';
 import { createClusterServer } from './cluster-server.js';
 import {
   authenticateCaller,
-  forwardInternal,
+  submitInternalCommand,
   readBarrier,
   type ServerDependencies,
   submitCommand,
@@ -334,7 +334,7 @@ class MemberPublisher {
     }
     this.#isPublishing = true;
     const command = { type: 'memberPublish', id: memberId, name, clientUrls: urls } as const;
-    forwardInternal(this.#dependencies, command)
+    submitInternalCommand(this.#dependencies, command)
       .catch((error: unknown) => {
         if (!(error instanceof StoreError)) throw error;
         telemetry.log.debug({ error }, 'this member is not registered yet; it retries');

@@ -10,7 +10,7 @@ import { isNotLeaderError } from './raft-errors.js';
 /**
  * Interval at which the leader checks for expired leases, as in etcd. The timer only runs while leases exist.
  */
-const expiryCheckMs = 500;
+const expiryCheckIntervalMs = 500;
 const readyRetryMs = 50;
 
 /** Marks a log entry as proposed by etcd itself, so that it needs no user. */
@@ -139,7 +139,7 @@ export class LeaseManager {
       this.#expiryTimer = undefined;
       this.#checkLeases();
       this.#scheduleCheck();
-    }, expiryCheckMs);
+    }, expiryCheckIntervalMs);
   }
 
   /**
@@ -149,12 +149,12 @@ export class LeaseManager {
   #checkLeases(): void {
     const { lessor } = this.#options;
     const nowMs = this.#nowMs();
-    for (const id of lessor.takeExpired(nowMs)) this.#enqueue({ type: 'leaseRevoke', id });
+    for (const id of lessor.takeExpired(nowMs)) this.#proposeInBackground({ type: 'leaseRevoke', id });
     const checkpoints = lessor.takeCheckpoints(nowMs);
-    if (checkpoints.length > 0) this.#enqueue({ type: 'leaseCheckpoint', checkpoints });
+    if (checkpoints.length > 0) this.#proposeInBackground({ type: 'leaseCheckpoint', checkpoints });
   }
 
-  #enqueue(command: Command): void {
+  #proposeInBackground(command: Command): void {
     const { node, log } = this.#options;
     node.enqueue(encodeEntry(command, internalOrigin)).catch((error: unknown) => {
       if (!isNotLeaderError(error))

@@ -5,7 +5,7 @@ import { noMember } from '../../state/members.js';
 import { mayPut } from '../../state/txn-checks.js';
 import {
   authenticateCaller,
-  forwardInternal,
+  submitInternalCommand,
   readBarrier,
   type ServerDependencies,
   submitCommand,
@@ -177,7 +177,7 @@ export class Quota {
     const { memberId, telemetry } = this.#dependencies;
     const command = { type: 'alarm', action: 'activate', memberId, alarm: 'noSpace' } as const;
     try {
-      await forwardInternal(this.#dependencies, command);
+      await submitInternalCommand(this.#dependencies, command);
     } catch (error) {
       telemetry.log.warn({ error }, 'the alarm could not be raised; the next put retries');
     }

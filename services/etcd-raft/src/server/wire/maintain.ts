@@ -6,15 +6,15 @@ import type { RunningEtcdServer } from '../requests/create-etcd-server.js';
 
 /**
  * Handles the `store.maintain` RPC, with which a chaos scenario lowers or restores this etcd member's quota,
- * compacts, defragments or clears alarms. `head` is the request: `{ action, roomBytes? }`, where `roomBytes`
+ * compacts, defragments or clears alarms. `request` is the request: `{ action, roomBytes? }`, where `roomBytes`
  * is the free space that the action `limit` leaves. Returns the resulting database size.
  */
 export async function runMaintenanceAction(
   { server, quota }: RunningEtcdServer,
-  head: unknown,
+  request: unknown,
   caller: Caller,
 ): Promise<{ readonly dbBytes: number }> {
-  const { action, roomBytes } = propertiesOf(head);
+  const { action, roomBytes } = propertiesOf(request);
   const { revision } = (await server.status(caller)).header;
   if (action === 'limit' && typeof roomBytes === 'number' && roomBytes >= 0) quota.limitFreeSpace(roomBytes);
   else if (action === 'unlimit') quota.limitFreeSpace(Number.POSITIVE_INFINITY);

@@ -1,4 +1,4 @@
-import type { Effect } from '@kubelab/history/availability';
+import type { IncidentImpact } from '@kubelab/history/availability';
 import type { BlindSpot } from '../availability/blind-spots.js';
 import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
@@ -43,7 +43,7 @@ const totalFailureLines: Readonly<Record<string, ImpactLine>> = {
 export function describeImpact(
   assessment: Assessment,
   model: ClusterModel,
-): Pick<Effect, 'impact' | 'caveats' | 'noticed'> {
+): Pick<IncidentImpact, 'impact' | 'caveats' | 'noticed'> {
   const { nowMs } = model.evidence;
   const toSentence = (text: string) => `${text}.`;
   const apiImpactLine = describeApiImpact(assessment, model);

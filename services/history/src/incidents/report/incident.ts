@@ -1,4 +1,4 @@
-import type { Effect } from '@kubelab/history/availability';
+import type { IncidentImpact } from '@kubelab/history/availability';
 import type { Incident } from '@kubelab/history/incidents';
 import { spansIn, type TargetStates, toTimeline } from '../availability/states.js';
 import type { Assessment } from '../inference/assessment.js';
@@ -61,7 +61,7 @@ function subjectsOf({ root, roots, links }: IncidentGraph): string[] {
   return [...new Set(subjects)].slice(0, subjectsMax);
 }
 
-function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'failure'> {
+function effectOf(assessment: Assessment, model: ClusterModel): Omit<IncidentImpact, 'failure'> {
   const { api, services, observed, servedMs } = assessment;
   // A truncated list retains its last interval, which shows whether the outage has ended.
   const limitIntervals = (spans: readonly Span[]) =>

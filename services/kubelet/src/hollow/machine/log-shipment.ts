@@ -11,7 +11,7 @@ import {
 import { noBytes, type WireService, type WireStream } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { SimulatedLog, SimulatedRuntime } from '../../runtime/hollow/contract.js';
-import { describePod } from '../../streaming/log-origin.js';
+import { labelsAndOwnersOf } from '../../streaming/log-origin.js';
 
 /** How often logs are polled. A container that is created and removed between two polls is missed. */
 const pollIntervalMs = 500;
@@ -76,7 +76,7 @@ async function sendNewLines(
       if (followedLogs.has(id) || pod === undefined) continue;
       followedLogs.set(id, {
         log: runtime.logOf(id),
-        origin: { namespace, pod: name, uid, container, restarts, ...describePod(pod) },
+        origin: { namespace, pod: name, uid, container, restarts, ...labelsAndOwnersOf(pod) },
       });
       // Request the cursor at which history-0 wants this log to resume.
       send({ type: 'ask', id });

@@ -3,13 +3,13 @@ import { chmod, chown, lchown, mkdir, open, readdir, rmdir, stat, writeFile } fr
 import { dirname } from 'node:path';
 import type { Pod } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { hasSingleId } from '../../machine/user-ids.adapter.js';
+import { hasSingleUserId } from '../../machine/user-ids.adapter.js';
 
 /**
  * Whether the kubelet may chown files. If not, every container runs as the kubelet's user or as a user mapped
  * to it, and so already owns the files of its volumes.
  */
-const mayChangeOwners = () => process.platform === 'linux' && process.getuid?.() === 0 && !hasSingleId();
+const mayChangeOwners = () => process.platform === 'linux' && process.getuid?.() === 0 && !hasSingleUserId();
 
 /**
  * O_PATH of open(2), for which Node.js has no constant. It refers to a file without opening it, which is safe

@@ -3,7 +3,7 @@
 import { monitorFiles } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
 import { readLogTail } from '../../log/reader.js';
-import { hasSingleId } from '../../machine/user-ids.adapter.js';
+import { hasSingleUserId } from '../../machine/user-ids.adapter.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import type { Inventory } from '../inventory.js';
 import { waitForLogDrain } from '../log-writer.js';
@@ -90,7 +90,7 @@ export async function observeExit(
   const exitCode = exitText === undefined || exitText === '' ? 137 : Number(exitText);
   const failedOnUnmappedId =
     exitCode !== 0 &&
-    hasSingleId() &&
+    hasSingleUserId() &&
     idErrorPattern.test(await readLogTail(world, `${directory}/log`, logLinesMax));
   const currentFile = inventory.findContainer(id) ?? file;
   if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.

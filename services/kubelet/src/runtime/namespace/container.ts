@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { monitorFiles, type Spec } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
 import { findLockedOptions, isWithin, readMountTable } from '../../machine/mount-table.adapter.js';
-import { hasSingleId, isInUserNamespace } from '../../machine/user-ids.adapter.js';
+import { hasSingleUserId, isInUserNamespace } from '../../machine/user-ids.adapter.js';
 import { type ContainerConfig, type Mount, RuntimeError } from '../cri.js';
 import { resolveImageVolumeFolder } from '../image-volume.adapter.js';
 import { readJson, readRecord, readText, writeRecord, writeScratch } from '../process/files.js';
@@ -213,7 +213,7 @@ async function buildBundle(
   // A user namespace also needs the built-in runtime: crun and runc mount from within a user namespace, whose
   // root cannot enter the data directory.
   const hasUserNamespace =
-    firstHostIdOf(sandbox) !== undefined || needsNestedUserNamespace(identity, hasSingleId());
+    firstHostIdOf(sandbox) !== undefined || needsNestedUserNamespace(identity, hasSingleUserId());
   const runtime: OciRuntime = hasUserNamespace || needsNodev ? { name: 'built-in' } : node.ociRuntime;
   const cgroupKey = [sandbox.id, cgroupNameOf(config)] as const;
   const spec = buildOciSpec({
@@ -229,7 +229,7 @@ async function buildBundle(
     writableSysfs: securityContext?.privileged === true && (await allowsWritableSysfs()),
     cgroupsPath: runcManagesCgroups && runtime.name === 'runc' ? cgroups.path(...cgroupKey) : undefined,
     needsNodev,
-    hasSingleId: hasSingleId(),
+    hasSingleId: hasSingleUserId(),
     ...filesystem,
   });
   return { directory, spec, runtime, cgroups: cgroups?.directories(...cgroupKey) ?? [] };

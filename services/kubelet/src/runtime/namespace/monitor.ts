@@ -1,5 +1,5 @@
 import {
-  execPlan,
+  buildExecPlan,
   InvalidBundleError,
   monitorFiles,
   monitorPlan,
@@ -103,7 +103,7 @@ export function buildExecCommand(
     if (runtime.name === 'built-in')
       return launcher.prepareCommand(
         `${directory}/${planFile}`,
-        execPlan(spec, process, { architecture: launcher.architecture, planFile, pid }),
+        buildExecPlan(spec, process, { architecture: launcher.architecture, planFile, pid }),
       );
     await writeScratch(world, `${directory}/${processFile}`, JSON.stringify(process));
     return buildOciCommandLine(bundle, runtime.path, process, ['exec', '--process', processFile]);

@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import { groupIdCount, hasSingleId, userIdCount } from '../../machine/user-ids.adapter.js';
+import { groupIdCount, hasSingleUserId, userIdCount } from '../../machine/user-ids.adapter.js';
 import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
 import { readText } from '../process/files.js';
 import { readTextInRoot } from './image/rootfs-paths.adapter.js';
@@ -99,7 +99,7 @@ export async function resolveIdentity(
 
 /** Throws RuntimeError if the container's user namespace, or that of the cluster, lacks one of the ids. */
 export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): void {
-  if (hasSingleId()) return; // A nested user namespace maps any id to the single one.
+  if (hasSingleUserId()) return; // A nested user namespace maps any id to the single one.
   const hasUserNamespace = firstHostIdOf(sandbox) !== undefined;
   const requiredIds = [
     { kind: 'user', id: uid, idCount: hasUserNamespace ? idsPerPod : userIdCount(), file: '/etc/subuid' },

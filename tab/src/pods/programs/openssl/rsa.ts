@@ -5,7 +5,7 @@ import type { Random } from '@kubelab/world';
 
 export const publicExponent = 65_537n;
 /** A multiple of all small primes, which rules out most candidates cheaply. */
-const factorial = Array.from({ length: 2_000 }, (_, at) => BigInt(at + 1)).reduce((a, b) => a * b);
+const smallPrimesMultiple = Array.from({ length: 2_000 }, (_, at) => BigInt(at + 1)).reduce((a, b) => a * b);
 
 export interface RsaKey {
   readonly modulus: bigint;
@@ -35,7 +35,7 @@ export function sign({ modulus, privateExponent }: RsaKey, digestInfo: string): 
 function randomPrime(random: Random, bits: number): bigint {
   const randomStart = BigInt(`0x${Buffer.from(random.bytes(bits / 8)).toString('hex')}`);
   for (let candidate = randomStart | (3n << BigInt(bits - 2)) | 1n; ; candidate += 2n) {
-    if (candidate % publicExponent === 1n || extendedGcd(factorial, candidate).divisor !== 1n) continue;
+    if (candidate % publicExponent === 1n || extendedGcd(smallPrimesMultiple, candidate).divisor !== 1n) continue;
     if (modPow(2n, candidate - 1n, candidate) === 1n) return candidate;
   }
 }

@@ -25,12 +25,12 @@ function parseWrites({ log }: Row): Write[] {
 }
 
 export function detectLostWrites(row: Row): Finding[] {
-  const { figures, limits, faults } = row.result;
+  const { figures: clientMetrics, limits, faults } = row.result;
   const writes = parseWrites(row);
   const missingWrites = writes.filter(({ isLost }) => isLost);
   // Also gives up if this count differs from the report's, which happens when values in the saved log were
   // redacted.
-  if (missingWrites.length <= (limits.lostWrites ?? 0) || missingWrites.length !== figures?.lostWrites)
+  if (missingWrites.length <= (limits.lostWrites ?? 0) || missingWrites.length !== clientMetrics?.lostWrites)
     return [];
   const faultAfter = ({ timeMs }: Write): FaultPeriod | undefined =>
     faults.find(({ toMs }) => toMs + propagationMs >= timeMs) ?? faults.at(-1);
@@ -80,8 +80,8 @@ function explainLostData(
   isTotalLoss: boolean,
 ): Pick<Finding, 'id' | 'advice' | 'evidence' | 'certainty'> {
   const baseFinding = { certainty: 'likely', evidence } as const;
-  const hitCount = fault.pods?.filter((key) => key.includes(`/${workload?.name}-`)).length ?? 1;
-  if (workload !== undefined && workload.replicas > hitCount) {
+  const targetedPodCount = fault.pods?.filter((key) => key.includes(`/${workload?.name}-`)).length ?? 1;
+  if (workload !== undefined && workload.replicas > targetedPodCount) {
     const advice =
       'Raise the replication factor of the data, and wait for the copies before acknowledging a write.';
     return { ...baseFinding, id: 'data-not-replicated', advice };

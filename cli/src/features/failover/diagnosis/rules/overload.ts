@@ -2,7 +2,7 @@
  * Diagnosis rules for a failed failover test case (`row`). They attribute timeouts to an overloaded test
  * machine instead of blaming the application.
  */
-import { healthyMs } from '../../client/metrics.js';
+import { healthyAfterMs } from '../../client/metrics.js';
 import { type Attempt, type Finding, overlaps, type Row, successRate } from '../row.js';
 
 /**
@@ -22,9 +22,9 @@ export function detectOverload(row: Row): Finding[] {
   const coincidesWithFault = result.faults.some(
     (fault) =>
       fault.healedMs !== undefined &&
-      symptoms.every((symptom) => overlaps(symptom, { ...fault, toMs: fault.toMs + healthyMs })) &&
+      symptoms.every((symptom) => overlaps(symptom, { ...fault, toMs: fault.toMs + healthyAfterMs })) &&
       (successRate(row, fault) ?? 0) < 0.6 &&
-      (successRate(row, { fromMs: fault.toMs + healthyMs, toMs: result.toMs }) ?? 0) > 0.9,
+      (successRate(row, { fromMs: fault.toMs + healthyAfterMs, toMs: result.toMs }) ?? 0) > 0.9,
   );
   if (overloadReport === undefined || coincidesWithFault || !areMostlyTimeouts(symptoms)) return [];
   return [

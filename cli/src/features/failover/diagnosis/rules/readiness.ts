@@ -9,7 +9,7 @@ import {
   suggestReadinessProbe,
   containerChange,
   findKnownRequest,
-  fixEarlyReadiness,
+  suggestRequestProbe,
   setReadinessProbe,
   specChange,
 } from '../remedies.js';
@@ -173,7 +173,7 @@ export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Fin
           ...baseFinding,
           id: 'ready-too-early',
           evidence: `${observation} Its readiness probe (${describeProbe(probe)}) had already succeeded.`,
-          ...fixEarlyReadiness(row, workload),
+          ...suggestRequestProbe(row, workload),
         },
       ];
     }),

@@ -4,7 +4,7 @@
  */
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
-import { containerChange, delayShutdown } from '../remedies.js';
+import { containerChange, suggestShutdownDelay } from '../remedies.js';
 import { type Attempt, type Finding, type Row, symptomsIn } from '../row.js';
 import { canServe, eventsOf, isInUse, nameOf, podsOf, propagationMs, servicesOf } from '../timeline.js';
 import { findServingContainer, graceSeconds, preStopSeconds } from '../workload-settings.js';
@@ -21,7 +21,7 @@ interface Shutdown {
   readonly wasKilled: boolean;
   readonly hasHookFailed: boolean;
   /** The time from the deletion to SIGTERM, or 0 if it is unknown. */
-  readonly delayMs: number;
+  readonly sigtermDelayMs: number;
 }
 
 function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
@@ -47,32 +47,32 @@ function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
     const hookMs = hasHookFailed ? 0 : (preStopSeconds(container) ?? 0) * 1_000;
     const isOverdue = exitedAtMs - deletedAtMs >= graceMs - statusDelayMs;
     const wasKilled = isOverdue && (exit?.lastExit?.code === 137 || hookMs > graceMs || graceMs === 0);
-    return { pod, deletedAtMs, exitedAtMs, wasKilled, hasHookFailed, delayMs: Math.min(hookMs, graceMs) };
+    return { pod, deletedAtMs, exitedAtMs, wasKilled, hasHookFailed, sigtermDelayMs: Math.min(hookMs, graceMs) };
   });
 }
 
 export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
   const { container } = findServingContainer(row, workload);
   return findShutdowns(row, workload).map((shutdown): Finding => {
-    const { pod, deletedAtMs, exitedAtMs, delayMs, wasKilled, hasHookFailed } = shutdown;
+    const { pod, deletedAtMs, exitedAtMs, sigtermDelayMs, wasKilled, hasHookFailed } = shutdown;
     // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
     // over existing connections.
     const routedErrors = row.symptoms.filter(
-      ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + delayMs - marginMs,
+      ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + sigtermDelayMs - marginMs,
     );
     const errorsAtExit = routedErrors.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
     const isRejected = ({ fromMs, result }: Attempt): boolean =>
       fromMs >= deletedAtMs || result === 'refused';
     const shutdownDuration = humanDuration(exitedAtMs - deletedAtMs);
     const certainty = isInUse(row, workload) ? 'observed' : 'likely';
-    const baseFinding = { certainty, workload, ...delayShutdown(row, workload, hasHookFailed) } as const;
+    const baseFinding = { certainty, workload, ...suggestShutdownDelay(row, workload, hasHookFailed) } as const;
     if (wasKilled && errorsAtExit.length > 0) {
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
       return { ...baseFinding, id: 'grace-period-too-short', explainedSymptoms: errorsAtExit, evidence };
     }
     const isQuickExit = exitedAtMs - deletedAtMs <= propagationMs;
     if (
-      delayMs < propagationMs &&
+      sigtermDelayMs < propagationMs &&
       routedErrors.some(isRejected) &&
       (isQuickExit || errorsAtExit.length < routedErrors.length)
     ) {
@@ -110,15 +110,15 @@ export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[
     ({ lifecycle }) => lifecycle?.preStop === undefined,
   );
   return findShutdowns(row, workload)
-    .filter(({ delayMs }) => delayMs > 0 && hooklessContainers.length > 0)
-    .map(({ pod, deletedAtMs, delayMs }) => {
-      const lifecycle = { preStop: { sleep: { seconds: Math.ceil(delayMs / 1_000) } } };
+    .filter(({ sigtermDelayMs }) => sigtermDelayMs > 0 && hooklessContainers.length > 0)
+    .map(({ pod, deletedAtMs, sigtermDelayMs }) => {
+      const lifecycle = { preStop: { sleep: { seconds: Math.ceil(sigtermDelayMs / 1_000) } } };
       const containerNames = hooklessContainers.map(({ name }) => name).join(', ');
       return {
         id: 'no-shutdown-delay',
         certainty: 'likely',
         workload,
-        explainedSymptoms: symptomsIn(row, { fromMs: deletedAtMs, toMs: deletedAtMs + delayMs }),
+        explainedSymptoms: symptomsIn(row, { fromMs: deletedAtMs, toMs: deletedAtMs + sigtermDelayMs }),
         evidence: `Requests failed while ${nameOf(pod)} ran its preStop hook. These containers have none, and got SIGTERM at once: ${containerNames}.`,
         advice: 'Delay their shutdown too, or make them init containers with restartPolicy: Always.',
         changes: hooklessContainers.map((container) => containerChange(workload, container, { lifecycle })),

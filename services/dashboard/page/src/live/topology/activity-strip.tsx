@@ -12,7 +12,7 @@ import { link, setQuery } from '../../router.js';
 import { activityEntries, updateActivity } from '../activity-feed.js';
 import { chaosError, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { lacksComponent } from '../live.js';
-import { emptyServices } from '../service-health.js';
+import { servicesWithoutEndpoints } from '../service-health.js';
 import { type RecentIncidents, useIncidents } from './incidents.js';
 import { ServiceAlerts } from './service-alerts.js';
 import { useUserChanges } from './user-changes.js';
@@ -29,7 +29,7 @@ const incidentLink = ({ id }: IncidentSummary) => link('/incidents', String(id))
 export function ActivityStrip() {
   const recentIncidents = useIncidents();
   const lines = useActivityEntries();
-  const isHealthy = emptyServices.value.length === 0 && recentIncidents.incidents.length === 0;
+  const isHealthy = servicesWithoutEndpoints.value.length === 0 && recentIncidents.incidents.length === 0;
   return (
     <>
       <FreshnessBanner

@@ -35,18 +35,18 @@ export function Bands(props: {
   const failureByService = new Map(recentFailures.map(({ service, outcome }) => [service, outcome]));
   const callersByService = collectCallers(chart, sinceMs);
   const renderHeader = (placedHeader: PlacedHeader) => {
-    const { kind, key, pods, endpoints } = placedHeader.head;
+    const { kind, key, pods, endpoints } = placedHeader.header;
     const [namespace, name] = key.split('/');
     const [failure, rate = 0] = kind === 'service' ? [failureByService.get(key), rates.get(key)] : [];
     const isDown = kind === 'service' && !endpoints && pods?.every(({ tone }) => tone !== 'ready');
     const isUnreachable = kind === 'service' && pods?.every((pod) => podProblems.value.has(pod.key));
     const hasProblem =
-      isDown || isUnreachable || failure !== undefined || placedHeader.head.isServed === false;
+      isDown || isUnreachable || failure !== undefined || placedHeader.header.isServed === false;
     return (
       <button
         type="button"
         key={`${kind}/${key}/${placedHeader.band.machines[0]?.name}`}
-        class={`head head-${kind} ${hasProblem ? 'head-bad' : ''} ${highlightClass(partsOfHeader(placedHeader.head))}`}
+        class={`head head-${kind} ${hasProblem ? 'head-bad' : ''} ${highlightClass(partsOfHeader(placedHeader.header))}`}
         style={boxStyle(placedHeader)}
         title={`${kindTitles[kind]} ${key}`}
         data-service={kind === 'service' ? key : undefined}
@@ -59,21 +59,21 @@ export function Bands(props: {
         </span>
         <span class="head-rate number">{rate > 0 ? `${rateText(rate)}/s` : ''}</span>
         <span class="head-words">
-          {kindTitles[kind]} · {isDown ? 'no ready pod' : (failure ?? statusText(placedHeader.head))}
+          {kindTitles[kind]} · {isDown ? 'no ready pod' : (failure ?? statusText(placedHeader.header))}
         </span>
       </button>
     );
   };
   return (
     <>
-      {chart.heads
+      {chart.headers
         .filter(({ y, band }) => y === band.y)
-        .map(({ head, band }) => (
-          <div key={band.y} class={`band band-${head.kind}`} style={boxStyle(band)}>
-            {head.kind === 'service' && callersByService.has(head.key) ? (
-              <em>called by {[...(callersByService.get(head.key) ?? [])].sort().join(', ')}</em>
+        .map(({ header, band }) => (
+          <div key={band.y} class={`band band-${header.kind}`} style={boxStyle(band)}>
+            {header.kind === 'service' && callersByService.has(header.key) ? (
+              <em>called by {[...(callersByService.get(header.key) ?? [])].sort().join(', ')}</em>
             ) : null}
-            {head.rules?.map((rule) => (
+            {header.rules?.map((rule) => (
               <span key={rule}>{rule}</span>
             ))}
           </div>
@@ -81,7 +81,7 @@ export function Bands(props: {
       {connections.value.length === 0 || externalClientsBox === undefined ? null : (
         <TrafficLayer {...props} />
       )}
-      {chart.heads.map(renderHeader)}
+      {chart.headers.map(renderHeader)}
       {externalClientsBox === undefined ? null : (
         <button
           type="button"

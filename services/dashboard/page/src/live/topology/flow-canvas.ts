@@ -234,7 +234,7 @@ export class FlowCanvas {
     context.restore();
     this.#sparks = this.#sparks.filter(({ startMs, flightMs }) => nowMs < startMs + flightMs);
     this.#drawLinks();
-    this.#drawSparks(nowMs);
+    this.#drawParticles(nowMs);
   }
 
   #drawLinks(): void {
@@ -268,7 +268,7 @@ export class FlowCanvas {
   }
 
   /** Uses one path per colour and width, so a thousand lines take hardly longer than a few. */
-  #drawSparks(nowMs: number): void {
+  #drawParticles(nowMs: number): void {
     const context = this.#context;
     const [tail, head] = [
       { x: 0, y: 0 },

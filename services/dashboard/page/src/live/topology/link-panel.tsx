@@ -18,11 +18,11 @@ import { SidePanelHeader } from './side-panel-header.js';
 const renderIntervalMs = 250;
 
 /** Follows the messages of a link, latest first. */
-function useMessages(edge: readonly [string, string], isFrozen: () => boolean): readonly ListedMessage[] {
+function useMessages(linkEnds: readonly [string, string], isFrozen: () => boolean): readonly ListedMessage[] {
   const visibleMessages = useSignal<readonly ListedMessage[]>([]);
   useEffect(() => {
     let receivedMessages = visibleMessages.peek();
-    const stopWatching = watchEdge(edge, (newMessages) => {
+    const stopWatching = watchEdge(linkEnds, (newMessages) => {
       receivedMessages = mergeMessages(receivedMessages, newMessages);
     });
     const timer = setInterval(() => {
@@ -32,7 +32,7 @@ function useMessages(edge: readonly [string, string], isFrozen: () => boolean): 
       stopWatching();
       clearInterval(timer);
     };
-  }, [edge.join()]);
+  }, [linkEnds.join()]);
   return visibleMessages.value;
 }
 

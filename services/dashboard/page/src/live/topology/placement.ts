@@ -12,7 +12,7 @@ import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoveTracker } from '../../model/pod-moves.js';
 import type { Scene } from '../../model/scene.js';
 import { useNodes, useObjects, usePods, useReplicaSets, useWorkloads } from '../../objects/cluster-feeds.js';
-import { foreignNodesOf, type NodeCard } from '../../objects/model/nodes.js';
+import { externalNodeNames, type NodeCard } from '../../objects/model/nodes.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { updateActivity } from '../activity-feed.js';
 
@@ -87,7 +87,7 @@ export function usePlacement(
   const placeholder = podsVersion === 0 ? placeholderText : undefined;
   return useMemo(() => {
     const contentsByBox = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
-    const foreignNodes = foreignNodesOf(nodes, componentNames);
+    const foreignNodes = externalNodeNames(nodes, componentNames);
     // The empty name collects the unscheduled pods.
     const boxNames = new Set(['', ...componentNames, ...foreignNodes]);
     const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodes);

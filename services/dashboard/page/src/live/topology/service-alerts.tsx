@@ -1,7 +1,7 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { objectLink } from '../../objects/links.js';
 import { link } from '../../router.js';
-import { emptyServices } from '../service-health.js';
+import { servicesWithoutEndpoints } from '../service-health.js';
 
 const alertsMax = 2;
 
@@ -17,7 +17,7 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
         (subjects.includes(`service/${service}`) ||
           effect?.services.some((candidate) => candidate.service === service)),
     );
-  const services = emptyServices.value.toSorted(
+  const services = servicesWithoutEndpoints.value.toSorted(
     (a, b) => (findIncident(b)?.id ?? 0) - (findIncident(a)?.id ?? 0),
   );
   if (services.length === 0) return null;

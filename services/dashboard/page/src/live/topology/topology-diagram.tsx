@@ -89,14 +89,14 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
     if (layout !== undefined) flowCanvas.current?.setLayout(layout, scale);
   }, [layout, scale]);
   // The names are joined into a string, so that the effect below can compare them by value.
-  const downNames = props.states
+  const joinedInactiveNames = props.states
     .filter(({ state }) => state !== 'running' && state !== 'starting')
     .map(({ name }) => name)
     .join();
   const plannedKeys = useMemo(() => plannedLinks(componentNames), [componentNames]);
   useEffect(() => {
     const brokenKeys = findBrokenLinks(faults, componentNames);
-    const isDown = (name: string) => downNames.split(',').includes(name);
+    const isDown = (name: string) => joinedInactiveNames.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
     // appear only when selected.
     const shouldDraw = ({ key, a, b }: LinkRate) =>
@@ -117,8 +117,8 @@ function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, 
           : ('quiet' as const),
     }));
     flowCanvas.current?.setLinks(drawnLinks, { selected, hiddenGroups });
-  }, [links, selected, hiddenGroups, faults, plannedKeys, downNames]);
-  return { canvas, drawing: flowCanvas };
+  }, [links, selected, hiddenGroups, faults, plannedKeys, joinedInactiveNames]);
+  return { canvas, flowCanvas: flowCanvas };
 }
 
 /** The diagram: machines with their pods, a canvas with the links, and a button for each component. */
@@ -132,7 +132,7 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
   const { chart, scale } = useChart(componentNames, placement, size, downComponents);
   const layout = chart?.layout;
   const height = Math.floor((layout?.height ?? 0) * scale);
-  const { canvas, drawing: flowCanvas } = useFlowCanvas(props, layout, scale);
+  const { canvas, flowCanvas: flowCanvas } = useFlowCanvas(props, layout, scale);
   const linkAt = (event: MouseEvent) => flowCanvas.current?.linkAt(event.offsetX, event.offsetY);
   const statesByName = new Map(states.map((state) => [state.name, state]));
   const getCard = (name: string) => buildCard(name, statesByName.get(name), members);
@@ -167,7 +167,7 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
           }}
         />
         <div class="plane-layer" style={scaleStyle}>
-          {chart?.heads.length ? <Bands chart={chart} selected={selected} select={select} /> : null}
+          {chart?.headers.length ? <Bands chart={chart} selected={selected} select={select} /> : null}
           {placement && chart?.pods.size ? (
             <PodLinks chart={chart} pods={placement.pods} select={select} />
           ) : null}

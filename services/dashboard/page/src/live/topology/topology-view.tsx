@@ -64,9 +64,9 @@ export default function TopologyView() {
   const members = useMemo(() => raftHistory.membersAt(Number.POSITIVE_INFINITY), [raftChangeCount.value]);
   const { query } = route.value;
   // An open guide (a tutorial chapter, lab or exercise) can limit the diagram to certain parts.
-  const guideParts = scene.value.show;
-  const show = guideParts ?? (query.get('show') === 'application' ? applicationParts : undefined);
-  const placement = usePlacement(componentNames, show, guideParts ? '' : (query.get('filter') ?? ''));
+  const partsShownByGuide = scene.value.show;
+  const show = partsShownByGuide ?? (query.get('show') === 'application' ? applicationParts : undefined);
+  const placement = usePlacement(componentNames, show, partsShownByGuide ? '' : (query.get('filter') ?? ''));
   const mainRef = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (mainRef.current !== null) animatePodMoves(mainRef.current, placement.moves);
@@ -78,7 +78,7 @@ export default function TopologyView() {
     <div class="topology">
       <header class="view-head">
         <h1>Topology</h1>
-        {guideParts ? null : <DiagramFilters placement={placement} />}
+        {partsShownByGuide ? null : <DiagramFilters placement={placement} />}
         <CollapsibleFilters values={[...hiddenGroups.value]}>
           {show ? null : (
             <button
@@ -106,7 +106,7 @@ export default function TopologyView() {
             <div class="plane card">
               <div class="loading" aria-busy="true" />
             </div>
-          ) : guideParts?.join() === 'etcd-raft' ? (
+          ) : partsShownByGuide?.join() === 'etcd-raft' ? (
             <ElectionDiagram
               selected={selected}
               select={select}
@@ -138,7 +138,7 @@ export default function TopologyView() {
         {connections.value.length > 0 && placement.rows.some(({ headers }) => headers.length > 0) ? (
           <ConnectionsStrip select={select} />
         ) : null}
-        {showsAny(guideParts, ['etcd-raft']) ? <ActivityStrip /> : null}
+        {showsAny(partsShownByGuide, ['etcd-raft']) ? <ActivityStrip /> : null}
       </div>
     </div>
   );

@@ -24,8 +24,8 @@ export function useChart(
     [placement],
   );
   // The diagram shows external clients only if some row has a Service or an Ingress.
-  const hasVisitors = rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
-  const contents = { names: componentNames, show, rows: rowSizes, hasVisitors, hasOtherNodes, foreignNodes };
+  const hasExternalClients = rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
+  const contents = { names: componentNames, show, rows: rowSizes, hasExternalClients, hasOtherNodes, foreignNodes };
   const scaledLayout = useMemo(
     () => (frame.width > 0 ? fitLayout(contents, frame) : undefined),
     [frame, JSON.stringify(contents)],

@@ -12,7 +12,7 @@ export class LogRows {
   readonly #rowsMax: number;
   readonly #seenGaps = new SeenGaps();
   #rows: readonly LogEntry[] = [];
-  #firstNumber = 0;
+  #firstRowNumber = 0;
   /** Gaps that precede the first line. They are held back until older lines are loaded. */
   #earlierGaps: readonly Gap[] = [];
   #olderCursor: string | undefined;
@@ -28,8 +28,8 @@ export class LogRows {
   }
 
   /** The number of the first row. A row keeps its number when others are added or removed above it. */
-  get firstNumber(): number {
-    return this.#firstNumber;
+  get firstRowNumber(): number {
+    return this.#firstRowNumber;
   }
 
   get hasOlder(): boolean {
@@ -59,7 +59,7 @@ export class LogRows {
     );
     this.#earlierGaps = pendingGaps.filter(({ timeMs }) => timeMs < fromMs);
     this.#rows = [...newRows, ...this.#rows];
-    this.#firstNumber -= newRows.length;
+    this.#firstRowNumber -= newRows.length;
     this.#olderCursor = older;
   }
 
@@ -69,7 +69,7 @@ export class LogRows {
     if (newRows.length === 0) return false;
     const droppedCount = Math.max(0, this.#rows.length + newRows.length - this.#rowsMax);
     this.#rows = [...this.#rows, ...newRows].slice(droppedCount);
-    this.#firstNumber += droppedCount;
+    this.#firstRowNumber += droppedCount;
     this.#hasEvictedRows ||= droppedCount > 0;
     return true;
   }

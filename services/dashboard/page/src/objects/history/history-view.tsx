@@ -10,7 +10,7 @@ import { kinds, useKinds } from '../discovery.js';
 import { parseNamespaceSegment } from '../links.js';
 import { formatDateTime, indexAt, searchChanges } from '../model/history.js';
 import { findKind } from '../model/kinds.js';
-import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from '../parts.js';
+import { ErrorNotice, StaleDataBanner, NamespaceField, Spinner } from '../parts.js';
 import { ChangeDetail, RevisionComparison } from './history-detail.js';
 import { ChangeTable, Slider } from './history-parts.js';
 import { useChanges } from './use-changes.js';
@@ -119,7 +119,7 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   const coverageNotices = (
     <>
       <HistoryCoverage page={page} />
-      {error === undefined ? null : <FeedBanner state={{ kind: 'broken', error }} />}
+      {error === undefined ? null : <StaleDataBanner state={{ kind: 'broken', error }} />}
     </>
   );
   const index = requestedRevision === 0 ? changes.length - 1 : indexAt(changes, requestedRevision);

@@ -54,14 +54,14 @@ export function toNodeCard(node: Node, status: string): NodeCard {
  * The topology draws a separate box for at most this many nodes with an external kubelet. Beyond that, they
  * share one box with the hollow (simulated) nodes.
  */
-const foreignNodesMax = 8;
+const externalNodesMax = 8;
 
 /** Returns the real nodes whose kubelet is not run by kubelab, such as a node that joined with kubeadm. */
-export function foreignNodesOf(nodes: readonly NodeCard[], componentNames: readonly string[]): string[] {
+export function externalNodeNames(nodes: readonly NodeCard[], componentNames: readonly string[]): string[] {
   const externalNodes = nodes.filter(
     ({ name, labels }) => labels.type !== 'hollow' && !componentNames.includes(name),
   );
-  return externalNodes.length > foreignNodesMax ? [] : externalNodes.map(({ name }) => name).sort();
+  return externalNodes.length > externalNodesMax ? [] : externalNodes.map(({ name }) => name).sort();
 }
 
 export function zoneOf({ labels }: NodeCard): string | undefined {

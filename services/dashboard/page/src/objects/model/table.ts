@@ -20,7 +20,7 @@ export interface Row {
   readonly name: string;
   readonly uid: string;
   readonly createdAtMs: number;
-  readonly deleting: boolean;
+  readonly isDeleting: boolean;
   readonly cells: readonly Cell[];
 }
 
@@ -72,7 +72,7 @@ export function parseRow({ cells, object }: RawRow): Row {
     name,
     uid: stringOrEmpty(metadata.uid),
     createdAtMs: Date.parse(stringOrEmpty(metadata.creationTimestamp)),
-    deleting: typeof metadata.deletionTimestamp === 'string',
+    isDeleting: typeof metadata.deletionTimestamp === 'string',
     cells: cells.map(parseCell),
   };
 }

@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { queryHistory } from '../../history-client.js';
 import { Notice } from '../../ui/notice.js';
 import type { RawRow } from '../model/table.js';
-import { Age, ErrorNotice, FeedBanner, Spinner } from '../parts.js';
+import { Age, ErrorNotice, StaleDataBanner, Spinner } from '../parts.js';
 import { useFeed } from '../use-feed.js';
 
 interface EventLine {
@@ -61,7 +61,7 @@ export function EventsTab({ object }: { readonly object: JsonObject }) {
     );
   return (
     <>
-      <FeedBanner state={state} />
+      <StaleDataBanner state={state} />
       {recordedEvents.note === '' ? null : <p class="o-note">{recordedEvents.note}</p>}
       <EventsTable lines={lines} />
     </>

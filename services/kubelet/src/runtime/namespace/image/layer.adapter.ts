@@ -4,7 +4,7 @@ import { chmod, lstat, mkdir, open, readdir, rm, rmdir } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises';
 import { quoteTarName, readTar, type TarEntry, TarError } from '@kubelab/registry';
 import { codeOf, propertiesOf } from '@kubelab/world/helpers';
-import { hasSingleId, userIdCount } from '../../../machine/user-ids.adapter.js';
+import { hasSingleUserId, userIdCount } from '../../../machine/user-ids.adapter.js';
 import { RuntimeError } from '../../cri.js';
 import { toolCommand, toolsMountPoint } from '../host/tools.js';
 import { scriptPath, systemPath } from '../shell.js';
@@ -221,7 +221,7 @@ async function extract(
   { root, digest, toolsDirectory }: ExtractTarget,
   archive: AsyncIterable<Buffer> | number,
 ): Promise<void> {
-  const ownerFlags = hasSingleId() ? ['--no-same-owner'] : [];
+  const ownerFlags = hasSingleUserId() ? ['--no-same-owner'] : [];
   const scriptArgs = [scriptPath('extract-layer.sh'), root, toolsDirectory, toolsMountPoint];
   // `recursive` accepts an existing mount point, which earlier versions left in the layers they unpacked.
   await mkdir(`${root}${toolsMountPoint}`, { recursive: true });
